@@ -11,7 +11,7 @@ std::vector<Command> node_drain(const View& view) {
   std::set<StoreId> drained;
   // The stores that may take over a leadership, each with the number of ranges that it leads.
   std::map<StoreId, std::size_t> leads;
-  for (const StoreSeen& seen : view.stores) {
+  for (const StoreInfo& seen : view.stores) {
     if (seen.drains) drained.insert(seen.store);
     if (!seen.drains && !seen.leaves && seen.silent_us == 0) leads[seen.store] = 0;
   }

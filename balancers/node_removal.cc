@@ -10,11 +10,11 @@ namespace skald::balancers {
 namespace {
 
 /// True if a majority of the range's voters is alive. Only then can its replicas be moved.
-bool has_live_quorum(const range::Descriptor& range, const std::vector<StoreSeen>& stores) {
+bool has_live_quorum(const range::Descriptor& range, const std::vector<StoreInfo>& stores) {
   std::size_t voters = 0, alive = 0;
   for (const range::Replica& replica : range.replicas) {
     if (replica.role == range::Replica::Role::kLearner) continue;
-    const auto seen = std::ranges::find(stores, replica.store, &StoreSeen::store);
+    const auto seen = std::ranges::find(stores, replica.store, &StoreInfo::store);
     ++voters;
     alive += seen != stores.end() && seen->silent_us == 0 ? 1 : 0;
   }
@@ -23,9 +23,9 @@ bool has_live_quorum(const range::Descriptor& range, const std::vector<StoreSeen
 
 }  // namespace
 
-std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& stores,
+std::string why_not_removed(range::StoreId store, const std::vector<StoreInfo>& stores,
                             const Ranges& ranges) {
-  const bool others = std::ranges::any_of(stores, [store](const StoreSeen& seen) {
+  const bool others = std::ranges::any_of(stores, [store](const StoreInfo& seen) {
     return seen.store != store && seen.silent_us == 0 && !seen.leaves;
   });
   if (!others) return "no other node is alive that could take over";
@@ -36,9 +36,9 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& 
          "the dead nodes first, or `recover` if they are lost for good";
 }
 
-std::string describe_rest(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted) {
+std::string describe_rest(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted) {
   std::size_t left = 0, alive = 0;
-  for (const StoreSeen& seen : stores) {
+  for (const StoreInfo& seen : stores) {
     left += seen.leaves ? 0 : 1;
     alive += !seen.leaves && seen.silent_us == 0 ? 1 : 0;
   }

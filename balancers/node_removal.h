@@ -24,11 +24,11 @@ using Ranges = std::map<RangeId, range::Descriptor>;
 
 /// Returns the reason why the store's node cannot be removed, worded for the operator. Empty if it
 /// can be removed. `stores` has one entry per node, including dead nodes.
-std::string why_not_removed(range::StoreId store, const std::vector<StoreSeen>& stores,
+std::string why_not_removed(range::StoreId store, const std::vector<StoreInfo>& stores,
                             const Ranges& ranges);
 
 /// Tells the operator how many nodes remain, and how many node losses the ranges then survive.
-std::string describe_rest(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
+std::string describe_rest(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted);
 
 bool has_replicas(range::StoreId store, const Ranges& ranges);
 

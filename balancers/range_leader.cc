@@ -13,7 +13,7 @@ namespace {
 std::optional<Command> spread_leaders(const View& view) {
   std::map<StoreId, std::size_t> leads;
   std::set<StoreId> drained;
-  for (const StoreSeen& seen : view.stores) {
+  for (const StoreInfo& seen : view.stores) {
     if (seen.drains) {
       drained.insert(seen.store);
     } else if (seen.silent_us == 0) {
@@ -43,7 +43,7 @@ std::optional<Command> spread_leaders(const View& view) {
 }
 
 std::optional<Command> gather_leaders(const View& view, StoreId at) {
-  const auto seen = std::ranges::find(view.stores, at, &StoreSeen::store);
+  const auto seen = std::ranges::find(view.stores, at, &StoreInfo::store);
   if (!view.is_alive(at) || seen->is_suspect || seen->starts || seen->drains || seen->leaves)
     return std::nullopt;
   for (const auto& [id, range] : view.ranges()) {

@@ -35,7 +35,7 @@ Rebalance::Step Rebalance::step(const std::vector<std::uint64_t>& clients) {
     idle_ms_ = 0;
   }
   if (moved_ - away >= returned_by_then_ + kInVainPerNode * nodes) return {Outcome::clients_stick};
-  if ((idle_ms_ += kStepMs) > kPatienceMs) return {Outcome::clients_stay_away};
+  if ((idle_ms_ += kStepMs) > kTimeoutMs) return {Outcome::clients_stay_away};
   return {Outcome::goes_on, plan(clients, share)};
 }
 

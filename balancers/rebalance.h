@@ -15,7 +15,7 @@ class Rebalance {
  public:
   static constexpr std::uint64_t kStepMs = 200;
   /// The time to wait for moved clients to reconnect.
-  static constexpr std::uint64_t kPatienceMs = 30'000;
+  static constexpr std::uint64_t kTimeoutMs = 30'000;
 
   enum class Outcome : std::uint8_t {
     goes_on,

@@ -21,7 +21,7 @@ std::uint64_t rank(RangeId range, StoreId store) {
   return x ^ (x >> 31);
 }
 
-struct Picture {
+struct Topology {
   RangeId range;
   Standing now;
   /// The time for which each store has been silent; 0 if it is alive. Has an entry for every node
@@ -58,50 +58,50 @@ struct Picture {
 };
 
 /// The voter to drop first. Prefers dead voters.
-StoreId most_dispensable(const Picture& picture, const std::set<StoreId>& voters) {
+StoreId most_dispensable(const Topology& topology, const std::set<StoreId>& voters) {
   return *std::max_element(voters.begin(), voters.end(), [&](StoreId a, StoreId b) {
-    if (picture.is_dead(a) != picture.is_dead(b)) return picture.is_dead(b);
-    return rank(picture.range, a) < rank(picture.range, b);
+    if (topology.is_dead(a) != topology.is_dead(b)) return topology.is_dead(b);
+    return rank(topology.range, a) < rank(topology.range, b);
   });
 }
 
 /// The stores that could join `voters`, the best first.
-std::vector<StoreId> candidates_for(const Picture& picture, const std::set<StoreId>& voters) {
+std::vector<StoreId> candidates_for(const Topology& topology, const std::set<StoreId>& voters) {
   std::vector<StoreId> candidates;
-  for (const auto& [store, silent] : picture.silent_us) {
-    const bool may = silent == 0 && !picture.leaving.contains(store);
+  for (const auto& [store, silent] : topology.silent_us) {
+    const bool may = silent == 0 && !topology.leaving.contains(store);
     if (may && !voters.contains(store)) candidates.push_back(store);
   }
-  picture.sort(candidates);
+  topology.sort(candidates);
   return candidates;
 }
 
-std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
-  const std::vector<StoreId> candidates = candidates_for(picture, picture.now.voters);
-  std::set<StoreId> voters = picture.now.voters;
-  std::size_t count = std::max(voters_wanted({}, picture.nodes()), voters.size());
+std::set<StoreId> choose_voters(const Topology& topology, std::uint32_t wanted) {
+  const std::vector<StoreId> candidates = candidates_for(topology, topology.now.voters);
+  std::set<StoreId> voters = topology.now.voters;
+  std::size_t count = std::max(voters_wanted({}, topology.nodes()), voters.size());
   auto candidate = candidates.begin();
   // There may not be enough candidates, so replace the most urgent voters first. Among dead voters,
   // start with the one that has been silent longest, as it is the least likely to return.
   std::vector<StoreId> by_need(voters.begin(), voters.end());
   std::ranges::stable_sort(by_need, std::greater(), [&](StoreId voter) {
-    return std::tuple(picture.leaving.contains(voter), picture.replaced.contains(voter),
-                      picture.silent_us.at(voter));
+    return std::tuple(topology.leaving.contains(voter), topology.replaced.contains(voter),
+                      topology.silent_us.at(voter));
   });
   for (const StoreId voter : by_need) {
-    const bool leaves = picture.leaving.contains(voter);
+    const bool leaves = topology.leaving.contains(voter);
     if (leaves) {
       voters.erase(voter);
-      count = voters_wanted({}, picture.nodes());
+      count = voters_wanted({}, topology.nodes());
     }
     if (candidate == candidates.end()) continue;
-    const bool learns = picture.now.learners.contains(*candidate);
-    const std::uint64_t patience_us = picture.starting.contains(*candidate) ? 1
-                                      : learns                              ? timing::kToLearnerUs
+    const bool learns = topology.now.learners.contains(*candidate);
+    const std::uint64_t timeout_us = topology.starting.contains(*candidate) ? 1
+                                     : learns                               ? timing::kToLearnerUs
                                                                             : timing::kToNewCopyUs;
-    const bool may_return = picture.silent_us.at(voter) < patience_us &&
-                            (!picture.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
-    if (!leaves && !picture.replaced.contains(voter) && may_return) continue;
+    const bool may_return = topology.silent_us.at(voter) < timeout_us &&
+                            (!topology.is_dead(voter) || SKALD_GUARD(Guard::kDeadAwaited));
+    if (!leaves && !topology.replaced.contains(voter) && may_return) continue;
     voters.erase(voter);
     voters.insert(*candidate++);
   }
@@ -113,7 +113,7 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
   }
   if (voters.size() % 2 == 0 && added) voters.erase(*added);
   while (voters.size() > count || (voters.size() % 2 == 0 && !voters.empty())) {
-    voters.erase(most_dispensable(picture, voters));
+    voters.erase(most_dispensable(topology, voters));
   }
   return voters;
 }
@@ -121,43 +121,44 @@ std::set<StoreId> choose_voters(const Picture& picture, std::uint32_t wanted) {
 /// Moves voters from the zone that has the most to the zone that has the fewest, as long as that
 /// improves the balance. Dead voters are moved first, followed by voters that exist only in the
 /// plan so far.
-void spread_over_zones(const Picture& picture, std::set<StoreId>& voters) {
+void spread_over_zones(const Topology& topology, std::set<StoreId>& voters) {
   for (;;) {
-    std::vector<StoreId> candidates = candidates_for(picture, voters);
+    std::vector<StoreId> candidates = candidates_for(topology, voters);
     if (candidates.empty() || voters.empty()) return;
     const StoreId from = std::ranges::max(voters, {}, [&](StoreId voter) {
-      return std::tuple(picture.neighbours(voter, voters), picture.is_dead(voter),
-                        !picture.now.voters.contains(voter), rank(picture.range, voter));
+      return std::tuple(topology.neighbours(voter, voters), topology.is_dead(voter),
+                        !topology.now.voters.contains(voter), rank(topology.range, voter));
     });
     const StoreId to = *std::ranges::min_element(candidates, {}, [&](StoreId store) {
-      return std::pair(picture.neighbours(store, voters), !picture.now.voters.contains(store));
+      return std::pair(topology.neighbours(store, voters), !topology.now.voters.contains(store));
     });
-    if (picture.neighbours(to, voters) >= picture.neighbours(from, voters)) return;
+    if (topology.neighbours(to, voters) >= topology.neighbours(from, voters)) return;
     // Do not replace a live voter with a store that is just starting. That store may have been
     // started to replace a voter whose death we have not noticed yet, so keep it available.
-    const bool displaces = picture.now.voters.contains(from) && !picture.is_dead(from);
-    if (displaces && picture.starting.contains(to) && !picture.now.voters.contains(to)) return;
+    const bool displaces = topology.now.voters.contains(from) && !topology.is_dead(from);
+    if (displaces && topology.starting.contains(to) && !topology.now.voters.contains(to)) return;
     voters.erase(from);
     voters.insert(to);
   }
 }
 
-std::set<StoreId> choose_learners(const Picture& picture, const std::set<StoreId>& voters,
+std::set<StoreId> choose_learners(const Topology& topology, const std::set<StoreId>& voters,
                                   std::int32_t wanted) {
   std::vector<StoreId> others;
-  for (const auto& [store, silent] : picture.silent_us) {
+  for (const auto& [store, silent] : topology.silent_us) {
     // A dead store cannot become a learner, but an existing learner stays one while it is away.
-    const bool may = silent == 0 || picture.now.learners.contains(store);
-    if (may && !picture.leaving.contains(store) && !voters.contains(store)) others.push_back(store);
+    const bool may = silent == 0 || topology.now.learners.contains(store);
+    if (may && !topology.leaving.contains(store) && !voters.contains(store))
+      others.push_back(store);
   }
-  picture.sort(others);
+  topology.sort(others);
   if (wanted >= 0 && others.size() > static_cast<std::size_t>(wanted)) {
     others.resize(static_cast<std::size_t>(wanted));
   }
   return {others.begin(), others.end()};
 }
 
-bool is_willing(const StoreSeen& seen) { return !seen.leaves && !seen.declines; }
+bool is_willing(const StoreInfo& seen) { return !seen.leaves && !seen.declines; }
 
 bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
   return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
@@ -168,15 +169,15 @@ bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
 /// * The store to be marked is a voter, because only a live store can take over its vote.
 /// * The store to be marked is starting, because its node must not become ready until the range can
 ///   survive a failure.
-void spare_those_that_decline(Picture& picture, const std::vector<StoreSeen>& stores,
+void spare_those_that_decline(Topology& topology, const std::vector<StoreInfo>& stores,
                               const ReplicaCount& wanted) {
   const auto willing = std::ranges::count_if(stores, is_willing);
   const auto alive = std::ranges::count_if(
-      stores, [](const StoreSeen& seen) { return is_willing(seen) && seen.silent_us == 0; });
-  for (const StoreSeen& seen : stores) {
-    const bool votes = picture.now.voters.contains(seen.store);
+      stores, [](const StoreInfo& seen) { return is_willing(seen) && seen.silent_us == 0; });
+  for (const StoreInfo& seen : stores) {
+    const bool votes = topology.now.voters.contains(seen.store);
     if (seen.declines && are_enough(votes || seen.starts ? alive : willing, wanted))
-      picture.leaving.insert(seen.store);
+      topology.leaving.insert(seen.store);
   }
 }
 
@@ -188,9 +189,9 @@ std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes) {
   return nodes >= 3 ? 3 : 1;
 }
 
-std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted) {
+std::size_t holders_of(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted) {
   const auto willing = std::ranges::count_if(stores, is_willing);
-  const auto stay = std::ranges::count(stores, false, &StoreSeen::leaves);
+  const auto stay = std::ranges::count(stores, false, &StoreInfo::leaves);
   return static_cast<std::size_t>(are_enough(willing, wanted) ? willing : stay);
 }
 
@@ -208,10 +209,10 @@ bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted,
 }
 
 std::string zone_with_majority(const range::Descriptor& range,
-                               const std::vector<StoreSeen>& stores) {
+                               const std::vector<StoreInfo>& stores) {
   const std::set<StoreId> voters = standing_of(range).voters;
   std::map<std::string, std::size_t> seats;
-  for (const StoreSeen& seen : stores) {
+  for (const StoreInfo& seen : stores) {
     if (!seen.zone.empty()) seats[seen.zone] += voters.count(seen.store);
   }
   for (const auto& [zone, count] : seats) {
@@ -221,37 +222,37 @@ std::string zone_with_majority(const range::Descriptor& range,
 }
 
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
-                                                 const std::vector<StoreSeen>& stores,
+                                                 const std::vector<StoreInfo>& stores,
                                                  const ReplicaCount& wanted) {
-  Picture picture{range.id, standing_of(range), {}, {}};
+  Topology topology{range.id, standing_of(range), {}, {}};
   // Plan nothing while a store is suspect (silent, but not yet declared dead). We will know within
   // seconds whether it is alive. Making that store a voter could block the range for a minute, and
   // treating it as dead could remove voters needlessly.
   const bool is_unsure =
-      std::ranges::any_of(stores, &StoreSeen::is_suspect) && SKALD_GUARD(Guard::kSuspectAwaited);
-  if (picture.now.is_changing || is_unsure) return std::nullopt;
-  for (const StoreSeen& seen : stores) {
-    picture.silent_us[seen.store] = seen.silent_us;
-    if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) picture.starting.insert(seen.store);
-    if (seen.is_replaced && seen.silent_us != 0) picture.replaced.insert(seen.store);
-    if (seen.leaves) picture.leaving.insert(seen.store);
-    if (!seen.zone.empty()) picture.zones[seen.store] = seen.zone;
+      std::ranges::any_of(stores, &StoreInfo::is_suspect) && SKALD_GUARD(Guard::kSuspectAwaited);
+  if (topology.now.is_changing || is_unsure) return std::nullopt;
+  for (const StoreInfo& seen : stores) {
+    topology.silent_us[seen.store] = seen.silent_us;
+    if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) topology.starting.insert(seen.store);
+    if (seen.is_replaced && seen.silent_us != 0) topology.replaced.insert(seen.store);
+    if (seen.leaves) topology.leaving.insert(seen.store);
+    if (!seen.zone.empty()) topology.zones[seen.store] = seen.zone;
   }
-  spare_those_that_decline(picture, stores, wanted);
+  spare_those_that_decline(topology, stores, wanted);
   // If we have not heard from a member since this node started, treat it as if it had just died.
   for (const range::Replica& member : range.replicas) {
-    picture.silent_us.try_emplace(member.store, 1);
+    topology.silent_us.try_emplace(member.store, 1);
   }
   const auto alive = static_cast<std::size_t>(std::ranges::count_if(
-      picture.now.voters, [&](StoreId voter) { return !picture.is_dead(voter); }));
-  if (2 * alive <= picture.now.voters.size()) return std::nullopt;
+      topology.now.voters, [&](StoreId voter) { return !topology.is_dead(voter); }));
+  if (2 * alive <= topology.now.voters.size()) return std::nullopt;
   Standing next;
-  next.voters = choose_voters(picture, wanted.voters);
-  if (SKALD_GUARD(Guard::kZonesSpread)) spread_over_zones(picture, next.voters);
-  next.learners = choose_learners(picture, next.voters, wanted.learners);
+  next.voters = choose_voters(topology, wanted.voters);
+  if (SKALD_GUARD(Guard::kZonesSpread)) spread_over_zones(topology, next.voters);
+  next.learners = choose_learners(topology, next.voters, wanted.learners);
   const auto will_live = static_cast<std::size_t>(std::ranges::count_if(
-      next.voters, [&](const StoreId voter) { return !picture.is_dead(voter); }));
-  if (next == picture.now || 2 * will_live <= next.voters.size()) return std::nullopt;
+      next.voters, [&](const StoreId voter) { return !topology.is_dead(voter); }));
+  if (next == topology.now || 2 * will_live <= next.voters.size()) return std::nullopt;
   return range::ChangeReplicas{std::move(next.voters), std::move(next.learners)};
 }
 

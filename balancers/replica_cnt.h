@@ -30,7 +30,7 @@ std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes);
 /// The number of stores, dead or alive, that should hold replicas. Stores that are configured with
 /// `hold_replicas = false` are excluded if enough other stores remain. "Enough" means three, or the
 /// configured number of voters if that is higher.
-std::size_t holders_of(const std::vector<StoreSeen>& stores, const ReplicaCount& wanted);
+std::size_t holders_of(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted);
 std::size_t voters_among(const range::Descriptor& range, const std::set<range::StoreId>& stores);
 /// True if the range can survive the loss of any one node. Only voters in `stores` are counted. If
 /// the range is meant to have fewer than three voters (see voters_wanted()), it is enough that it
@@ -41,12 +41,12 @@ bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted,
 /// If the stores span at least three zones, returns the zone that has a majority of the range's
 /// voters. Empty if there is no such zone.
 std::string zone_with_majority(const range::Descriptor& range,
-                               const std::vector<StoreSeen>& stores);
+                               const std::vector<StoreInfo>& stores);
 
 /// Returns the membership change that the range's leader should make, or nullopt if the range needs
 /// none or cannot be changed now. `stores` has one entry per node, including dead nodes.
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
-                                                 const std::vector<StoreSeen>& stores,
+                                                 const std::vector<StoreInfo>& stores,
                                                  const ReplicaCount& wanted);
 /// Plans the commands for all ranges that `view.self` leads.
 std::vector<Command> replica_cnt(const View& view, const ReplicaCount& wanted);

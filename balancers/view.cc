@@ -6,7 +6,7 @@
 namespace skald::balancers {
 
 bool View::is_alive(range::StoreId store) const {
-  const auto seen = std::ranges::find(stores, store, &StoreSeen::store);
+  const auto seen = std::ranges::find(stores, store, &StoreInfo::store);
   return seen != stores.end() && seen->silent_us == 0;
 }
 

@@ -20,7 +20,7 @@
 
 namespace skald::balancers {
 
-struct StoreSeen {
+struct StoreInfo {
   range::StoreId store;
   std::uint64_t silent_us = 0;  ///< how long a dead store has been silent; 0 if it is alive
   /// True if an operator is removing the node. Another store then replaces it as a voter at once.
@@ -47,7 +47,7 @@ struct StoreSeen {
 struct View {
   range::StoreId self;
   /// One entry for each node that is a member or has a replica, including dead nodes.
-  std::vector<StoreSeen> stores;
+  std::vector<StoreInfo> stores;
   std::shared_ptr<const landscape::Landscape> landscape;
   std::map<range::StoreId, std::string> names = {};  ///< the node name of each store
   /// The loads of the ranges that `self` leads. They are not gossiped, because they change all the

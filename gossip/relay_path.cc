@@ -55,16 +55,16 @@ RelayPath::Step RelayPath::tick(std::optional<std::uint64_t> silent_us,
     asked_us_.reset();
     gap_ = 0;
     has_lost_frames_ = false;
-    if (now_us - broken_us_ >= timing::kRelayStableUs) patience_us_ = timing::kRelayBrokenUs;
+    if (now_us - broken_us_ >= timing::kRelayStableUs) timeout_us_ = timing::kRelayBrokenUs;
     return {};
   }
   if (!since_us_) since_us_ = now_us;
   choose(now_us);
   Step step;
-  if (silent_us && *silent_us >= patience_us_ && via_) {
+  if (silent_us && *silent_us >= timeout_us_ && via_) {
     step.is_broken = true;
     broken_us_ = now_us;
-    patience_us_ = std::min(2 * patience_us_, timing::kRelayBrokenMaxUs);
+    timeout_us_ = std::min(2 * timeout_us_, timing::kRelayBrokenMaxUs);
   }
   step.has_lost_frames = take_loss(now_us);
   const bool is_tired = !via_ && now_us - *since_us_ >= timing::kRelayTiredUs;

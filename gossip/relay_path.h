@@ -73,7 +73,7 @@ class RelayPath {
   std::optional<std::uint64_t> since_us_;  // time at which the node stopped answering directly
   std::optional<std::uint64_t> asked_us_;
   std::size_t next_ = 0;  // index of the next neighbour to probe
-  std::uint64_t patience_us_ = timing::kRelayBrokenUs;
+  std::uint64_t timeout_us_ = timing::kRelayBrokenUs;
   std::uint64_t broken_us_ = 0;  // last time that a connection was found broken
   std::uint64_t gap_ = 0;        // time of our last possible frame loss; also used as its id
   std::uint64_t their_gap_ = 0;

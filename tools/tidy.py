@@ -31,9 +31,9 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 OWN_TIMES = [f"actors/{name}" for name in (
     "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "operations/*",
     "sink/*", "broker/authenticator.cc", "broker/connection_actor.*", "broker/connection_log.*",
-    "broker/loop_survey.cc", "cluster/balancer_library.cc", "node/rules_in_force.cc",
+    "broker/loop_queries.cc", "cluster/balancer_library.cc", "node/rules_in_force.cc",
     "process/logging.cc", "state/core_actors.cc", "state/health.h", "state/node_state.h",
-    "store/log_writer.cc", "store/store_survey.cc")]
+    "store/log_writer.cc", "store/store_queries.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.
@@ -102,6 +102,17 @@ RETIRED_NAMES = [
     ("(?<!half )life", "liveness epoch", []),
     ("wish(?:es|ed)?", "request", []),
     ("figures", "stats", []),
+    ("plugs?", "client stream", []),
+    ("desks?", "API handler", []),
+    ("doors?", "listener", []),
+    ("upkeep", "maintenance", []),
+    ("surveys?", "query", []),
+    ("boards?|pictures?", "status", []),
+    ("askers?", "requester", []),
+    ("patience", "timeout", []),
+    ("manners?", "options", []),
+    ("buried", "closed", []),
+    ("durable sessions?", "persistent session", []),
     ("gates?", "what it does: barrier, throttle, scheduler", []),
 ]
 
@@ -346,7 +357,7 @@ class Tidy:
         for pattern, instead, but in retired:
             if matches(path, but):
                 continue
-            for found in re.finditer(rf"\b{pattern}\b", words):
+            for found in re.finditer(rf"\b(?:{pattern})\b", words):
                 self.complain("retired-word", path, words.count("\n", 0, found.start()) + 1,
                               f"{found.group()}: say {instead}")
 

@@ -26,7 +26,7 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::uint64_t kPatienceUs = 2'000'000;
+constexpr std::uint64_t kTimeoutUs = 2'000'000;
 // Time after which the actor forgets a question or command that is still unanswered.
 constexpr std::uint64_t kForgetUs = 60'000'000;
 constexpr std::uint64_t kUsPerS = 1'000'000;
@@ -51,66 +51,67 @@ caf::behavior AdminActor::make_behavior() {
   });
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
-        loop().base(), fd_, node_.ctl, [this](std::uint64_t asker, const std::string& bytes) {
+        loop().base(), fd_, node_.ctl, [this](std::uint64_t requester, const std::string& bytes) {
           enter();
           const Result<admin::Question> question = admin::decode_question(bytes);
-          if (lend(asker, question)) return;
-          asked(question, "skald ctl on this machine", [this, asker](const std::string& bytes) {
-            if (socket_) socket_->answer(asker, bytes);
+          if (lend(requester, question)) return;
+          asked(question, "skald ctl on this machine", [this, requester](const std::string& bytes) {
+            if (socket_) socket_->answer(requester, bytes);
           });
         });
   }
-  return {[this](ClusterSeen& seen) {
-            if (seen.round != round_) return;
-            picture_.cluster = seen.cluster;
-            picture_.nodes = std::move(seen.nodes);
-            picture_.balancers_off = std::move(seen.balancers_off);
-            picture_.balancer_settings = std::move(seen.balancer_settings);
-            if (--awaited_ == 0) complete();
-          },
-          [this](RangesSeen& seen) {
-            if (seen.round != round_) return;
-            std::ranges::move(seen.ranges, std::back_inserter(picture_.ranges));
-            std::ranges::move(seen.epochs, std::back_inserter(epochs_));
-            if (--awaited_ == 0) complete();
-          },
-          [this](Commanded& done) { answer(done.asker, std::move(done.answer)); },
-          [this](const PartWanted& wanted) {
-            return PartSeen{wanted.question, wanted.actor,
-                            own_.look(wanted.question, *wanted.what, is_peer(wanted.question))};
-          },
-          [this](PartSeen& seen) {
-            gatherings_.heard(seen.question, seen.actor, std::move(seen.part));
-            carry_out_gatherings();
-          },
-          [this](const ApiAsked& asked) {
-            const auto who = caf::actor_cast<caf::actor>(current_sender());
-            const auto reply = [this, who, number = asked.number](admin::Answer answer) {
-              send(who, ApiAnswered{number, std::move(answer)});
-            };
-            const std::uint64_t asker = add(reply);
-            audit(asker, asked.question, asked.by);
-            carry_out(asker, asked.question);
-          },
-          [this](OperatorCommand& hashed) { use_records(hashed.asker, std::move(hashed.command)); },
-          [this](ConsoleAsked& question) {
-            asked(admin::decode_question(question.question), "skald console on this machine",
-                  std::move(question.answer));
-          },
-          [this](ConsoleOpened& opened) { console_opened(std::move(opened.answer)); },
-          [this](const PeerFrames& frames) { hear(frames); },
-          [this](const PeerChanged& change) {
-            if (change.connected) {
-              connected_.insert(change.node);
-            } else if (connected_.erase(change.node) > 0) {
-              gatherings_.lost(change.node);
-              carry_out_gatherings();
-            }
-          },
-          [this](Stop) {
-            close();
-            return Stopped{name()};
-          }};
+  return {
+      [this](ClusterInfo& info) {
+        if (info.round != round_) return;
+        status_.cluster = info.cluster;
+        status_.nodes = std::move(info.nodes);
+        status_.balancers_off = std::move(info.balancers_off);
+        status_.balancer_settings = std::move(info.balancer_settings);
+        if (--awaited_ == 0) complete();
+      },
+      [this](RangesInfo& info) {
+        if (info.round != round_) return;
+        std::ranges::move(info.ranges, std::back_inserter(status_.ranges));
+        std::ranges::move(info.epochs, std::back_inserter(epochs_));
+        if (--awaited_ == 0) complete();
+      },
+      [this](Commanded& done) { answer(done.requester, std::move(done.answer)); },
+      [this](const PartWanted& wanted) {
+        return PartInfo{wanted.question, wanted.actor,
+                        own_.look(wanted.question, *wanted.what, is_peer(wanted.question))};
+      },
+      [this](PartInfo& info) {
+        gatherings_.heard(info.question, info.actor, std::move(info.part));
+        carry_out_gatherings();
+      },
+      [this](const ApiAsked& asked) {
+        const auto who = caf::actor_cast<caf::actor>(current_sender());
+        const auto reply = [this, who, number = asked.number](admin::Answer answer) {
+          send(who, ApiAnswered{number, std::move(answer)});
+        };
+        const std::uint64_t requester = add(reply);
+        audit(requester, asked.question, asked.by);
+        carry_out(requester, asked.question);
+      },
+      [this](OperatorCommand& hashed) { use_records(hashed.requester, std::move(hashed.command)); },
+      [this](ConsoleAsked& question) {
+        asked(admin::decode_question(question.question), "skald console on this machine",
+              std::move(question.answer));
+      },
+      [this](ConsoleOpened& opened) { console_opened(std::move(opened.answer)); },
+      [this](const PeerFrames& frames) { hear(frames); },
+      [this](const PeerChanged& change) {
+        if (change.connected) {
+          connected_.insert(change.node);
+        } else if (connected_.erase(change.node) > 0) {
+          gatherings_.lost(change.node);
+          carry_out_gatherings();
+        }
+      },
+      [this](Stop) {
+        close();
+        return Stopped{name()};
+      }};
 }
 
 void AdminActor::close() {
@@ -118,7 +119,7 @@ void AdminActor::close() {
   sink_tester_.reset();
   console_.reset();
   internal_clients_.clear();
-  askers_.clear();
+  requesters_.clear();
   socket_.reset();
   ticker_.reset();
 }
@@ -126,7 +127,7 @@ void AdminActor::close() {
 void AdminActor::tick() {
   const std::uint64_t now_us = Clock::monotonic_us();
   if (socket_) socket_->tick();
-  if (awaited_ > 0 && now_us - round_us_ > kPatienceUs) complete();
+  if (awaited_ > 0 && now_us - round_us_ > kTimeoutUs) complete();
   if (!listening_) listen();
   std::erase_if(internal_clients_, [](const auto& one) { return !one->tick(); });
   if (console_ && console_->ended()) {
@@ -136,17 +137,17 @@ void AdminActor::tick() {
   own_.tick(now_us);
   gatherings_.tick(Clock::cluster_us());
   carry_out_gatherings();
-  std::erase_if(askers_,
+  std::erase_if(requesters_,
                 [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });
 }
 
 /// Turns an admin socket connection into an MQTT connection, by handing it to the acceptor. Returns
 /// false and does nothing unless the question is a valid OpenClient.
-bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& question) {
+bool AdminActor::lend(std::uint64_t requester, const Result<admin::Question>& question) {
   const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
   if (open == nullptr || !node_.state().has_loops() || !may_be_tenant(open->tenant)) return false;
   if (open->subscription_id > codec::kMaxVarint) return false;
-  const int fd = socket_->hand_over(asker, admin::encode(admin::Done{"speak MQTT"}));
+  const int fd = socket_->hand_over(requester, admin::encode(admin::Done{"speak MQTT"}));
   OwnClient own{fd, auth::own_identity(auth::ClientKind::importer, open->tenant, open->user)};
   const auto id = static_cast<std::uint32_t>(open->subscription_id);
   if (!open->queue.empty()) own.queue = dist::InboxMatches::named(open->queue, id);
@@ -158,52 +159,53 @@ bool AdminActor::lend(std::uint64_t asker, const Result<admin::Question>& questi
 /// `answer_bytes` is called with the encoded Answer, now or later.
 void AdminActor::asked(const Result<admin::Question>& question, const char* by,
                        std::function<void(std::string)> answer_bytes) {
-  const std::uint64_t asker = add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
-    answer_bytes(admin::encode(std::move(answer)));
-  });
-  if (question) audit(asker, *question, by);
-  carry_out(asker, question);
+  const std::uint64_t requester =
+      add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
+        answer_bytes(admin::encode(std::move(answer)));
+      });
+  if (question) audit(requester, *question, by);
+  carry_out(requester, question);
 }
 
 /// Writes the command to the audit log. This happens before the command runs, so that it is logged
 /// even if it is never answered.
-void AdminActor::audit(std::uint64_t asker, const admin::Question& question,
+void AdminActor::audit(std::uint64_t requester, const admin::Question& question,
                        const std::string& by) {
   const std::string what = admin::audit_text(question);
-  if (!what.empty()) log_audit(askers_.at(asker).audit = what + " by " + by);
+  if (!what.empty()) log_audit(requesters_.at(requester).audit = what + " by " + by);
 }
 
 std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_peer) {
-  askers_[++last_asker_] = {std::move(reply), Clock::monotonic_us(), is_peer};
-  return last_asker_;
+  requesters_[++last_requester_] = {std::move(reply), Clock::monotonic_us(), is_peer};
+  return last_requester_;
 }
 
 // -- the questions that the admin actor answers itself
 
 template <class Question>
-void AdminActor::handle(std::uint64_t asker, Question&) {
-  answer(asker, admin::Refused{"no actor answers this"});
+void AdminActor::handle(std::uint64_t requester, Question&) {
+  answer(requester, admin::Refused{"no actor answers this"});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::Look&) {
-  waiting_.push_back(asker);
+void AdminActor::handle(std::uint64_t requester, admin::ShowStatus&) {
+  waiting_.push_back(requester);
   if (asking_.empty()) look();
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::CheckHealth& question) {
+void AdminActor::handle(std::uint64_t requester, admin::CheckHealth& question) {
   std::string why = !question.live ? why_not_ready(node_) : node_.is_alive() ? "" : kPartIsSilent;
-  if (why.empty()) return answer(asker, admin::Done{"ok"});
+  if (why.empty()) return answer(requester, admin::Done{"ok"});
   why.pop_back();
-  answer(asker, admin::Refused{std::move(why)});
+  answer(requester, admin::Refused{std::move(why)});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::ReloadFiles&) {
-  if (node_.state().is_leaving) return answer(asker, admin::Refused{"this node is stopping"});
-  const auto tell = [self = address(), asker](const ReloadBoard::Outcome& outcome) {
-    Commanded done{asker, admin::Refused{"the old configuration is kept: " + outcome.error}};
+void AdminActor::handle(std::uint64_t requester, admin::ReloadFiles&) {
+  if (node_.state().is_leaving) return answer(requester, admin::Refused{"this node is stopping"});
+  const auto tell = [self = address(), requester](const ReloadStatus::Outcome& outcome) {
+    Commanded done{requester, admin::Refused{"the old configuration is kept: " + outcome.error}};
     if (outcome.error.empty()) {
       std::string& text = done.answer.emplace<admin::Done>().text = "reloaded";
       for (const std::string& key : outcome.needs_restart) text += "; needs a restart: " + key;
@@ -211,26 +213,27 @@ void AdminActor::handle(std::uint64_t asker, admin::ReloadFiles&) {
     caf::anon_send(caf::actor_cast<caf::actor>(self), std::move(done));
   };
   if (!node_.reloads.ask(tell))
-    answer(asker, admin::Refused{"too many reloads are waiting; try again later"});
+    answer(requester, admin::Refused{"too many reloads are waiting; try again later"});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::RaiseLevel& command) {
-  if (node_.cluster) return send(node_.cluster, OperatorCommand{asker, command});
+void AdminActor::handle(std::uint64_t requester, admin::RaiseLevel& command) {
+  if (node_.cluster) return send(node_.cluster, OperatorCommand{requester, command});
   const auto verdict =
       cluster::judge_level(command.to, node_.level, {{node_.options.node.name, kRelease.level}});
-  if (!verdict) return answer(asker, admin::Refused{verdict.error().message});
-  if (!verdict->raises) return answer(asker, admin::Done{verdict->answer});
-  send(node_.stores[static_cast<std::size_t>(StoreKind::dist)], OperatorCommand{asker, command});
+  if (!verdict) return answer(requester, admin::Refused{verdict.error().message});
+  if (!verdict->raises) return answer(requester, admin::Done{verdict->answer});
+  send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+       OperatorCommand{requester, command});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::OpenClient&) {
-  answer(asker, admin::Refused{"this needs a tenant, and a program on the node's own machine"});
+void AdminActor::handle(std::uint64_t requester, admin::OpenClient&) {
+  answer(requester, admin::Refused{"this needs a tenant, and a program on the node's own machine"});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::Publish& command) {
+void AdminActor::handle(std::uint64_t requester, admin::Publish& command) {
   const auto qos = static_cast<codec::QoS>(command.qos);
   std::uint64_t any = 0;
   const auto retained = command.retain ? node_.retained.newer(any) : nullptr;
@@ -239,48 +242,48 @@ void AdminActor::handle(std::uint64_t asker, admin::Publish& command) {
   const mqtt::TimeMs expiry_ms = old != nullptr ? (*old)->info().expiry_ms : 0;
   const bool replaces = old != nullptr && (expiry_ms == 0 || expiry_ms > node_.clock.now_ms());
   run_internal_client(
-      asker, command.tenant,
+      requester, command.tenant,
       client::OperatorTask::Publish{command.topic, command.payload, qos, command.retain, replaces});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::EndSession& command) {
-  run_internal_client(asker, command.name.tenant,
+void AdminActor::handle(std::uint64_t requester, admin::EndSession& command) {
+  run_internal_client(requester, command.name.tenant,
                       client::OperatorTask::EndSession{command.name.id});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::SetLimit& command) {
+void AdminActor::handle(std::uint64_t requester, admin::SetLimit& command) {
   if (const Status checked = check_limit(command, node_); !checked) {
-    return answer(asker, admin::Refused{checked.error().message});
+    return answer(requester, admin::Refused{checked.error().message});
   }
   const std::string name = tenant::record_name(command.tenant, command.name);
   const std::string now =
       command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
-  commit(asker, {{records::key_of(records::Kind::limit, name), command.value}},
+  commit(requester, {{records::key_of(records::Kind::limit, name), command.value}},
          admin::Done{command.name + " of the tenant " + command.tenant + " is " + now});
 }
 
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::TestSink& command) {
-  if (askers_.contains(sink_test_))
-    return answer(asker, admin::Refused{"another test of a sink is under way"});
-  sink_test_ = asker;
+void AdminActor::handle(std::uint64_t requester, admin::TestSink& command) {
+  if (requesters_.contains(sink_test_))
+    return answer(requester, admin::Refused{"another test of a sink is under way"});
+  sink_test_ = requester;
   if (!sink_tester_) sink_tester_.emplace().start();
-  sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), asker, name = command.name,
+  sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester, name = command.name,
                         options = node_.tenant_rules.newest()->options] {
     const Result<std::string> words = test_sink(*options, name);
-    caf::anon_send(self, words ? Commanded{asker, admin::Done{*words}}
-                               : Commanded{asker, admin::Refused{words.error().message}});
+    caf::anon_send(self, words ? Commanded{requester, admin::Done{*words}}
+                               : Commanded{requester, admin::Refused{words.error().message}});
   });
 }
 
 /// Opens the gateway on a separate thread, because that takes tens of milliseconds.
 template <>
-void AdminActor::handle(std::uint64_t asker, admin::OpenConsole&) {
+void AdminActor::handle(std::uint64_t requester, admin::OpenConsole&) {
   if (!ticker_) return;  // close() has been called
-  if (console_open_ && !console_->ended()) return answer(asker, *console_open_);
-  console_askers_.push_back(asker);
+  if (console_open_ && !console_->ended()) return answer(requester, *console_open_);
+  console_requesters_.push_back(requester);
   if (console_ && !console_->ended()) return;
   console_open_.reset();
   console_.reset();
@@ -294,9 +297,9 @@ void AdminActor::handle(std::uint64_t asker, admin::OpenConsole&) {
 }
 
 /// Dispatches the question to the actors that its descriptor names.
-void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question) {
+void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> question) {
   using admin::Handler;
-  const auto refuse = [&](std::string why) { answer(asker, admin::Refused{std::move(why)}); };
+  const auto refuse = [&](std::string why) { answer(requester, admin::Refused{std::move(why)}); };
   if (!question) return refuse(question.error().message);
   const Handler& handler = admin::descriptor_of(*question).handler;
   const bool is_open = node_.state().has_stores();
@@ -309,56 +312,57 @@ void AdminActor::carry_out(std::uint64_t asker, Result<admin::Question> question
   if (const Status fits = admin::prepare(*question); !fits) return refuse(fits.error().message);
   switch (handler.way) {
     case Handler::admin:
-      return std::visit([&](auto& one) { handle(asker, one); }, *question);
+      return std::visit([&](auto& one) { handle(requester, one); }, *question);
     case Handler::cluster:
       if (!node_.cluster) return refuse("this node is in no cluster");
-      return send(node_.cluster, OperatorCommand{asker, std::move(*question)});
+      return send(node_.cluster, OperatorCommand{requester, std::move(*question)});
     case Handler::store: {
       const std::vector<caf::actor> stores = actors_for(*question);
       if (stores.empty()) return refuse("there is no store of that name");
-      return send(stores.front(), OperatorCommand{asker, std::move(*question)});
+      return send(stores.front(), OperatorCommand{requester, std::move(*question)});
     }
     case Handler::first_loop:
-      return send(node_.loop_actors.front(), OperatorCommand{asker, std::move(*question)});
+      return send(node_.loop_actors.front(), OperatorCommand{requester, std::move(*question)});
     case Handler::parts:
-      return gather(asker, *question);
+      return gather(requester, *question);
     case Handler::records:
-      return use_records(asker, std::move(*question));
+      return use_records(requester, std::move(*question));
     case Handler::stream:
       return refuse("only the HTTP API follows topics");
   }
 }
 
-void AdminActor::use_records(std::uint64_t asker, admin::Question question) {
+void AdminActor::use_records(std::uint64_t requester, admin::Question question) {
   if (admin::with_password(question) != nullptr) {
     if (!hasher_) hasher_.emplace().start();
-    return hasher_->submit([self = caf::actor_cast<caf::actor>(ctrl()), asker, question]() mutable {
+    return hasher_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester,
+                            question]() mutable {
       const Status hashed = admin::hash_password(*admin::with_password(question));
-      hashed ? caf::anon_send(self, OperatorCommand{asker, std::move(question)})
-             : caf::anon_send(self, Commanded{asker, admin::Refused{hashed.error().message}});
+      hashed ? caf::anon_send(self, OperatorCommand{requester, std::move(question)})
+             : caf::anon_send(self, Commanded{requester, admin::Refused{hashed.error().message}});
     });
   }
   const auto files = node_.tenant_rules.newest();
   const auth::DirectoryRef users = files->users->with(node_.records.newest());
   const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms()};
   if (auto listed = admin::list_accounts(question, accounts))
-    return answer(asker, std::move(*listed));
+    return answer(requester, std::move(*listed));
   records::Changes changes;
   admin::Answer done = admin::edit_accounts(question, accounts, changes);
-  commit(asker, std::move(changes), std::move(done));
+  commit(requester, std::move(changes), std::move(done));
 }
 
-void AdminActor::commit(std::uint64_t asker, records::Changes changes, admin::Answer done) {
-  if (changes.empty()) return answer(asker, std::move(done));
+void AdminActor::commit(std::uint64_t requester, records::Changes changes, admin::Answer done) {
+  if (changes.empty()) return answer(requester, std::move(done));
   send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-       RecordsWanted{std::move(changes), address(), {asker, std::move(done)}});
+       RecordsWanted{std::move(changes), address(), {requester, std::move(done)}});
 }
 
 void AdminActor::look() {
   asking_ = std::exchange(waiting_, {});
   ++round_;
   round_us_ = Clock::monotonic_us();
-  picture_ = {};
+  status_ = {};
   epochs_.clear();
   // The addresses of the other actors are not safe to read until the stores are open. Until then,
   // answer without asking those actors.
@@ -369,43 +373,43 @@ void AdminActor::look() {
     whom.push_back(node_.stores[static_cast<std::size_t>(kind)]);
   }
   awaited_ = whom.size();
-  for (const caf::actor& actor : whom) send(actor, LookWanted{round_});
+  for (const caf::actor& actor : whom) send(actor, StatusWanted{round_});
 }
 
 void AdminActor::complete() {
-  picture_.self = node_.epoch.node;
-  picture_.version = kRelease.version;
-  picture_.level = node_.level;
-  picture_.supported_level = kRelease.level;
-  picture_.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerS;
-  picture_.reload_error = node_.reloads.outcome().error;
-  if (picture_.nodes.empty()) {
-    picture_.nodes.push_back({picture_.self, node_.options.node.name, {}, true, 0, {}});
-    picture_.nodes.back().zone = node_.options.node.zone;
-    picture_.nodes.back().reload_failed = !picture_.reload_error.empty();
+  status_.self = node_.epoch.node;
+  status_.version = kRelease.version;
+  status_.level = node_.level;
+  status_.supported_level = kRelease.level;
+  status_.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerS;
+  status_.reload_error = node_.reloads.outcome().error;
+  if (status_.nodes.empty()) {
+    status_.nodes.push_back({status_.self, node_.options.node.name, {}, true, 0, {}});
+    status_.nodes.back().zone = node_.options.node.zone;
+    status_.nodes.back().reload_failed = !status_.reload_error.empty();
   }
   add_epochs(epochs_);
-  std::ranges::stable_sort(picture_.ranges, {}, &admin::RangeSeen::store);
-  picture_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
-  picture_.waits = waits();
-  picture_.bridge_troubles = node_.bridges.troubles();
+  std::ranges::stable_sort(status_.ranges, {}, &admin::RangeInfo::store);
+  status_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
+  status_.waits = waits();
+  status_.bridge_troubles = node_.bridges.troubles();
   awaited_ = 0;
   ++round_;  // so that late answers are ignored
-  for (const std::uint64_t asker : std::exchange(asking_, {})) answer(asker, picture_);
+  for (const std::uint64_t requester : std::exchange(asking_, {})) answer(requester, status_);
   if (!waiting_.empty()) look();
 }
 
-/// Records in picture_ when each node began to serve (its liveness epoch). Also adds any voters and
+/// Records in status_ when each node began to serve (its liveness epoch). Also adds any voters and
 /// learners that are missing from the list of nodes.
 void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
-  auto& nodes = picture_.nodes;
-  const auto find = [&nodes](NodeId node) -> admin::NodeSeen& {
-    admin::NodeSeen fresh;
+  auto& nodes = status_.nodes;
+  const auto find = [&nodes](NodeId node) -> admin::NodeInfo& {
+    admin::NodeInfo fresh;
     fresh.id = node;
-    const auto found = std::ranges::find(nodes, node, &admin::NodeSeen::id);
+    const auto found = std::ranges::find(nodes, node, &admin::NodeInfo::id);
     return found != nodes.end() ? *found : nodes.emplace_back(fresh);
   };
-  for (const admin::RangeSeen& range : picture_.ranges) {
+  for (const admin::RangeInfo& range : status_.ranges) {
     for (const NodeId node : range.voters) find(node);
     for (const NodeId node : range.learners) find(node);
   }
@@ -413,8 +417,8 @@ void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
     EpochNumber& number = find(epoch.node).epoch;
     number = std::max(number, epoch.number);
   }
-  if (node_.state().has_loops()) find(picture_.self).epoch = node_.epoch.number;
-  std::ranges::sort(nodes, {}, [](const admin::NodeSeen& node) {
+  if (node_.state().has_loops()) find(status_.self).epoch = node_.epoch.number;
+  std::ranges::sort(nodes, {}, [](const admin::NodeInfo& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });
 }
@@ -438,7 +442,7 @@ std::vector<std::string> AdminActor::waits() const {
         node_.state().is_leaving ? "this node is stopping" : "an operator is draining this node";
     what.push_back(why + "; connections that are left: " + std::to_string(connections));
   }
-  const auto leaderless = std::ranges::count(picture_.ranges, NodeId{}, &admin::RangeSeen::leader);
+  const auto leaderless = std::ranges::count(status_.ranges, NodeId{}, &admin::RangeInfo::leader);
   if (leaderless > 0) {
     what.push_back(
         "ranges without a leader: " + std::to_string(leaderless) +
@@ -449,10 +453,10 @@ std::vector<std::string> AdminActor::waits() const {
   return what;
 }
 
-/// Sends the answer to the asker. An unknown asker is ignored, because late answers may still
-/// arrive while this node stops.
-void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
-  auto found = askers_.extract(asker);
+/// Sends the answer to the requester. An unknown requester is ignored, because late answers may
+/// still arrive while this node stops.
+void AdminActor::answer(std::uint64_t requester, admin::Answer answer) {
+  auto found = requesters_.extract(requester);
   if (found.empty()) return;
   if (!found.mapped().audit.empty() && std::holds_alternative<admin::Refused>(answer)) {
     log_audit("refused or not confirmed: " + found.mapped().audit);
@@ -460,16 +464,16 @@ void AdminActor::answer(std::uint64_t asker, admin::Answer answer) {
   found.mapped().reply(std::move(answer));
 }
 
-void AdminActor::run_internal_client(std::uint64_t asker, const std::string& tenant,
+void AdminActor::run_internal_client(std::uint64_t requester, const std::string& tenant,
                                      client::OperatorTask::Request request) {
-  if (!may_be_tenant(tenant)) return answer(asker, admin::Refused{"invalid tenant name"});
+  if (!may_be_tenant(tenant)) return answer(requester, admin::Refused{"invalid tenant name"});
   if (const Status known = check_tenant_may_exist(tenant, node_); !known) {
-    return answer(asker, admin::Refused{known.error().message});
+    return answer(requester, admin::Refused{known.error().message});
   }
-  const auto done = [this, asker](const Result<std::string>& result) {
+  const auto done = [this, requester](const Result<std::string>& result) {
     enter();
-    result ? answer(asker, admin::Done{*result})
-           : answer(asker, admin::Refused{result.error().message});
+    result ? answer(requester, admin::Done{*result})
+           : answer(requester, admin::Refused{result.error().message});
   };
   internal_clients_.push_back(std::make_unique<OperatorClient>(loop().base(), node_.acceptor,
                                                                tenant, std::move(request), done));
@@ -477,7 +481,8 @@ void AdminActor::run_internal_client(std::uint64_t asker, const std::string& ten
 
 void AdminActor::console_opened(admin::Answer opened) {
   if (std::holds_alternative<admin::ConsoleOpen>(opened)) console_open_ = opened;
-  for (const std::uint64_t asker : std::exchange(console_askers_, {})) answer(asker, opened);
+  for (const std::uint64_t requester : std::exchange(console_requesters_, {}))
+    answer(requester, opened);
 }
 
 caf::actor spawn_admin(Loop& control, NodeState& node) {

@@ -1,9 +1,9 @@
 // Answers operators' questions. They arrive from `skald ctl`, `skald console`, the HTTP API and
 // other nodes, and are forwarded to the actors that have the data.
 //
-// There is one admin actor per node, pinned to the control loop. For a status request (Look), it
-// queries the cluster actor and each store, and reports any that do not reply within kPatienceUs.
-// Concurrent status requests share one answer (Picture).
+// There is one admin actor per node, pinned to the control loop. For a status request (ShowStatus),
+// it queries the cluster actor and each store, and reports any that do not reply within kTimeoutUs.
+// Concurrent status requests share one answer (ClusterStatus).
 //
 // Other answers are collected in small parts from loops, stores and nodes (gathering.h). The admin
 // actor's own contributions are in own_parts.h.
@@ -50,7 +50,7 @@ class AdminActor final : public Pinned {
 
  private:
   /// The socket, console or node that has asked a question, and waits for its answer.
-  struct Asker {
+  struct Requester {
     std::function<void(admin::Answer)> reply;
     std::uint64_t since_us = 0;
     bool is_peer = false;
@@ -59,30 +59,30 @@ class AdminActor final : public Pinned {
 
   void tick();
   void close();
-  bool lend(std::uint64_t asker, const Result<admin::Question>& question);
+  bool lend(std::uint64_t requester, const Result<admin::Question>& question);
   void asked(const Result<admin::Question>& question, const char* by,
              std::function<void(std::string)> answer);
-  void audit(std::uint64_t asker, const admin::Question& question, const std::string& by);
+  void audit(std::uint64_t requester, const admin::Question& question, const std::string& by);
   std::uint64_t add(std::function<void(admin::Answer)> reply, bool is_peer = false);
-  void carry_out(std::uint64_t asker, Result<admin::Question> question);
+  void carry_out(std::uint64_t requester, Result<admin::Question> question);
   /// Specialised for each question that the admin actor answers itself (admin::Handler::admin).
   template <class Question>
-  void handle(std::uint64_t asker, Question& question);
-  void use_records(std::uint64_t asker, admin::Question question);
-  void commit(std::uint64_t asker, records::Changes changes, admin::Answer done);
+  void handle(std::uint64_t requester, Question& question);
+  void use_records(std::uint64_t requester, admin::Question question);
+  void commit(std::uint64_t requester, records::Changes changes, admin::Answer done);
   void look();
   void complete();
   std::vector<std::string> waits() const;
   void add_epochs(const std::vector<LivenessEpoch>& epochs);
-  void answer(std::uint64_t asker, admin::Answer answer);
-  void run_internal_client(std::uint64_t asker, const std::string& tenant,
+  void answer(std::uint64_t requester, admin::Answer answer);
+  void run_internal_client(std::uint64_t requester, const std::string& tenant,
                            client::OperatorTask::Request request);
   void console_opened(admin::Answer answer);
 
   // Defined in admin_gathering.cc.
-  void gather(std::uint64_t asker, const admin::Question& question);
+  void gather(std::uint64_t requester, const admin::Question& question);
   std::vector<caf::actor> actors_for(const admin::Question& question);
-  bool is_peer(std::uint64_t asker) const;
+  bool is_peer(std::uint64_t requester) const;
   void carry_out_gatherings();
   void listen();
   void hear(const PeerFrames& frames);
@@ -93,30 +93,30 @@ class AdminActor final : public Pinned {
   int fd_;
   std::unique_ptr<admin::Socket> socket_;
   std::optional<Ticker> ticker_;
-  std::map<std::uint64_t, Asker> askers_;
+  std::map<std::uint64_t, Requester> requesters_;
   // Starts at the time, so that a peer's late answer to an earlier admin actor matches no question.
-  std::uint64_t last_asker_ = Clock::monotonic_us();
+  std::uint64_t last_requester_ = Clock::monotonic_us();
   // The number of the current round. In each round, we ask the cluster actor and the stores for
   // their status.
   std::uint64_t round_ = 0;
   std::uint64_t round_us_ = 0;         // when the round began
   std::size_t awaited_ = 0;            // answers still missing in this round
-  std::vector<std::uint64_t> asking_;  // askers that get this round's Picture
-  // Askers that arrived during the current round. They wait for the next round, because this one
-  // may not show the effect of a command that they have just run.
+  std::vector<std::uint64_t> asking_;  // requesters that get this round's ClusterStatus
+  // Requesters that arrived during the current round. They wait for the next round, because this
+  // one may not show the effect of a command that they have just run.
   std::vector<std::uint64_t> waiting_;
-  admin::Picture picture_;
+  admin::ClusterStatus status_;
   std::vector<LivenessEpoch> epochs_;
   std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
   // The gateway for `skald console`. It is opened on demand and closed when idle.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;
-  std::vector<std::uint64_t> console_askers_;
+  std::vector<std::uint64_t> console_requesters_;
   /// Hashes passwords that arrive by HTTP. Its queue is bounded, because the monitor forwards at
   /// most Monitor::kQuestionsMax requests at a time.
   std::optional<Background> hasher_;
   std::optional<Background> sink_tester_;
-  std::uint64_t sink_test_ = 0;  // the asker of the latest sink test
+  std::uint64_t sink_test_ = 0;  // the requester of the latest sink test
   // Open questions whose answers are being collected from several actors or nodes.
   admin::Gatherings gatherings_;
   OwnParts own_;

@@ -48,20 +48,20 @@ bool is_for(const admin::Question& question, StoreKind kind) {
 
 }  // namespace
 
-void AdminActor::gather(std::uint64_t asker, const admin::Question& question) {
+void AdminActor::gather(std::uint64_t requester, const admin::Question& question) {
   const Handler& handler = admin::descriptor_of(question).handler;
   std::set<NodeId> nodes;
   std::size_t actors = actors_for(question).size();
-  if (handler.nodes == Handler::all && !is_peer(asker)) nodes = connected_;
+  if (handler.nodes == Handler::all && !is_peer(requester)) nodes = connected_;
   if (const NodeId named = named_node(question); named && named != node_.epoch.node) {
     if (!connected_.contains(named)) {
-      return answer(asker, admin::Refused{"this node is not connected to that one"});
+      return answer(requester, admin::Refused{"this node is not connected to that one"});
     }
     nodes = {named};
     actors = 0;
   }
-  const std::string bytes = frame_of(Frame::question, asker, admin::encode(question));
-  gatherings_.begin(asker, question, actors, nodes, Clock::cluster_us());
+  const std::string bytes = frame_of(Frame::question, requester, admin::encode(question));
+  gatherings_.begin(requester, question, actors, nodes, Clock::cluster_us());
   for (const NodeId node : nodes) {
     const bool sent = node_.network->send(node, Channel::bulk, Port::admin, bytes);
     if (!sent) gatherings_.lost(node);
@@ -86,9 +86,9 @@ std::vector<caf::actor> AdminActor::actors_for(const admin::Question& question) 
   return actors;
 }
 
-bool AdminActor::is_peer(std::uint64_t asker) const {
-  const auto found = askers_.find(asker);
-  return found != askers_.end() && found->second.is_peer;
+bool AdminActor::is_peer(std::uint64_t requester) const {
+  const auto found = requesters_.find(requester);
+  return found != requesters_.end() && found->second.is_peer;
 }
 
 void AdminActor::carry_out_gatherings() {
@@ -136,19 +136,19 @@ void AdminActor::hear(const PeerFrames& frames) {
 
 void AdminActor::hear_question(NodeId from, std::uint64_t number, std::string_view bytes) {
   const auto open =
-      std::ranges::count_if(askers_, [](const auto& one) { return one.second.is_peer; });
+      std::ranges::count_if(requesters_, [](const auto& one) { return one.second.is_peer; });
   if (static_cast<std::size_t>(open) >= kFromPeersMax) return;
   Result<admin::Question> question = admin::decode_question(bytes);
   if (question && admin::descriptor_of(*question).handler.nodes == Handler::asked) {
     question = Error{"other nodes may not ask this"};
   }
-  const std::uint64_t asker = add(
+  const std::uint64_t requester = add(
       [this, from, number](admin::Answer part) {
         node_.network->send(from, Channel::bulk, Port::admin,
                             frame_of(Frame::answer, number, admin::encode(std::move(part))));
       },
       true);
-  carry_out(asker, std::move(question));
+  carry_out(requester, std::move(question));
 }
 
 }  // namespace skald::actors

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "actors/admin/tenant_limits.h"
-#include "actors/broker/loop_survey.h"
-#include "actors/loop/actor_card.h"
+#include "actors/broker/loop_queries.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
 #include "config/base/release.h"
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 
 namespace skald::actors {
 
@@ -23,14 +23,14 @@ constexpr std::uint64_t kLongUs = 1'000'000;
 
 /// Describes, for the operator, whether a message on the question's topic would reach the
 /// persistent session of `route`. Applies the same permission checks as real delivery.
-const char* way_into_queue(auth::Judge& judge, const dist::InboxRoute& route,
+const char* way_into_queue(auth::Authorizer& authorizer, const dist::InboxRoute& route,
                            const admin::ShowRoute& question) {
   auth::Decision right = auth::Decision::unknown;
-  if (judge.knows_absent_clients() && !judge.directory()->restricts()) {
+  if (authorizer.knows_absent_clients() && !authorizer.directory()->restricts()) {
     right = auth::Decision::allowed;
   } else if (route.value.has_user) {
-    right = judge.decide(auth::stored_identity(question.tenant, route.tail()),
-                         auth::Action::receive, route.key(), question.topic);
+    right = authorizer.decide(auth::stored_identity(question.tenant, route.tail()),
+                              auth::Action::receive, route.key(), question.topic);
   }
   if (right == auth::Decision::denied) return "not at all: no right to the topic";
   return right == auth::Decision::allowed ? "through its queue"
@@ -81,8 +81,8 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   const auto* trie = tries.routes.tries().find(question.tenant);
   if (trie == nullptr) return {std::move(found), {}};
   const std::uint64_t most = admin::rows_of(question.limit);
-  auth::Judge judge;
-  judge.set_directory(node_.tenant_rules.newest()->users->with(node_.records.newest()));
+  auth::Authorizer authorizer;
+  authorizer.set_directory(node_.tenant_rules.newest()->users->with(node_.records.newest()));
   const auto has_room = [&] {
     found.more |= found.receivers.size() == most;
     return !found.more;
@@ -93,7 +93,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
       found.receivers.push_back({std::string(one->key()),
                                  filter,
                                  {},
-                                 way_into_queue(judge, *one, question),
+                                 way_into_queue(authorizer, *one, question),
                                  {},
                                  static_cast<std::uint64_t>(one->value.qos),
                                  one->value.no_local});
@@ -105,9 +105,9 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
   admin::Actors found;
-  for (ActorCard::Seen& card : ActorCard::all()) {
-    found.actors.push_back({node_.epoch.node, std::move(card.kind), std::move(card.thread),
-                            card.waiting, card.handled, std::move(card.state)});
+  for (ActorStats::Info& actor : ActorStats::all()) {
+    found.actors.push_back({node_.epoch.node, std::move(actor.kind), std::move(actor.thread),
+                            actor.waiting, actor.handled, std::move(actor.state)});
   }
   for (std::size_t loop = 0; loop < node_.connections.size(); ++loop) {
     const std::string count = std::to_string(node_.connections[loop].load());
@@ -120,7 +120,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
   admin::Balancers found{{}, node_.balancers.all()};
-  for (admin::BalancerSeen& one : found.balancers) one.node = node_.epoch.node;
+  for (admin::BalancerInfo& one : found.balancers) one.node = node_.epoch.node;
   return {std::move(found), {}};
 }
 
@@ -128,14 +128,14 @@ template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
   admin::Waits found;
   const std::uint64_t now_us = Clock::monotonic_us();
-  for (const ActorCard::Seen& card : ActorCard::all()) {
-    const auto known = progress_.find(card.number);
+  for (const ActorStats::Info& actor : ActorStats::all()) {
+    const auto known = progress_.find(actor.number);
     if (known == progress_.end() || known->second.since_us == 0) continue;
     const std::uint64_t waits_us = now_us - known->second.since_us;
-    if (waits_us < kLongUs || card.handled != known->second.handled) continue;
-    found.waits.push_back({node_.epoch.node, "actor", card.kind + " on " + card.thread,
+    if (waits_us < kLongUs || actor.handled != known->second.handled) continue;
+    found.waits.push_back({node_.epoch.node, "actor", actor.kind + " on " + actor.thread,
                            waits_us / 1000,
-                           std::to_string(card.waiting) + " messages wait, and it handles none"});
+                           std::to_string(actor.waiting) + " messages wait, and it handles none"});
   }
   return {std::move(found), {}};
 }
@@ -178,7 +178,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
   admin::Sinks found{{}, node_.sinks.all()};
-  for (admin::SinkSeen& one : found.sinks) {
+  for (admin::SinkInfo& one : found.sinks) {
     if (one.state != "standby") one.node = node_.epoch.node;
   }
   return {std::move(found), {}};
@@ -221,11 +221,11 @@ admin::Part OwnParts::look(std::uint64_t number, const admin::Question& question
 
 void OwnParts::tick(std::uint64_t now_us) {
   std::map<std::uint64_t, Progress> now;
-  for (const ActorCard::Seen& card : ActorCard::all()) {
-    if (card.waiting == 0) continue;
-    const auto before = progress_.find(card.number);
-    const bool stands = before != progress_.end() && before->second.handled == card.handled;
-    now[card.number] = {card.handled, stands ? before->second.since_us : now_us};
+  for (const ActorStats::Info& actor : ActorStats::all()) {
+    if (actor.waiting == 0) continue;
+    const auto before = progress_.find(actor.number);
+    const bool stands = before != progress_.end() && before->second.handled == actor.handled;
+    now[actor.number] = {actor.handled, stands ? before->second.since_us : now_us};
   }
   progress_ = std::move(now);
 }

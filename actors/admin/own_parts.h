@@ -41,7 +41,7 @@ class OwnParts {
   NodeState& node_;
   // Unfinished walks over the retained messages, keyed by question number.
   std::map<std::uint64_t, retain::RetainWalk> walks_;
-  std::map<std::uint64_t, Progress> progress_;  // keyed by the number of the actor's ActorCard
+  std::map<std::uint64_t, Progress> progress_;  // keyed by the number of the actor's ActorStats
 };
 
 }  // namespace skald::actors

@@ -6,7 +6,7 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/manage.js', 'page/nodes.js', 'page/users.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 api_lib = static_library('skald_api',
-  files('arguments.cc', 'desk.cc', 'openapi.cc', 'page.cc', 'token_hash.cc'),
+  files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc'),
   page_files, include_directories: root, implicit_include_directories: false,
   dependencies: [config, admin, jansson, crypto])
 api = declare_dependency(link_with: api_lib, dependencies: [admin])

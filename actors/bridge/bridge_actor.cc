@@ -25,7 +25,7 @@ caf::behavior BridgeActor::make_behavior() {
   tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &BridgeActor::on_tick, this);
   SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &kTick) == 0);
   for (const Side side : {Side::local, Side::remote}) {
-    plugs_[side] = std::make_unique<Plug>(loop().base(), [this] {
+    streams_[side] = std::make_unique<ClientStream>(loop().base(), [this] {
       enter();
       settle();
     });
@@ -42,7 +42,7 @@ void BridgeActor::take(const BridgeWanted& wanted) {
     core_->stop();
     settle();
     node_.bridges.drop(core_->settings().options.name);
-    card().say({});
+    actor_stats().say({});
   }
   if (!wanted.settings) return core_.reset();
   core_ = std::make_unique<bridge::Bridge>(*wanted.settings, random_u64(), core_.get());
@@ -56,7 +56,7 @@ bool BridgeActor::runs_here() const { return node_.network == nullptr || node_.b
 void BridgeActor::end() {
   take({});
   if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
-  for (const Side side : {Side::local, Side::remote}) plugs_[side].reset();
+  for (const Side side : {Side::local, Side::remote}) streams_[side].reset();
 }
 
 void BridgeActor::on_tick(evutil_socket_t, short, void* self) noexcept {
@@ -87,10 +87,10 @@ void BridgeActor::settle() {
       more |= connect_or_close(side);
       more |= read(side);
     }
-    for (const Side side : {Side::remote, Side::local}) plugs_[side]->write(core_->output(side));
+    for (const Side side : {Side::remote, Side::local}) streams_[side]->write(core_->output(side));
   }
-  for (const Side side : {Side::remote, Side::local}) plugs_[side]->watch(core_->reads(side));
-  for (const bridge::Line& line : core_->take_lines()) {
+  for (const Side side : {Side::remote, Side::local}) streams_[side]->watch(core_->reads(side));
+  for (const bridge::LogLine& line : core_->take_lines()) {
     spdlog::log(line.warning ? spdlog::level::warn : spdlog::level::info, "{}", line.text);
   }
 }
@@ -98,42 +98,42 @@ void BridgeActor::settle() {
 /// Opens or closes the local or remote connection, as core_ requests. Returns true if the
 /// connection's state has changed.
 bool BridgeActor::connect_or_close(Side side) {
-  Plug& plug = *plugs_[side];
-  const Plug::State before = plug.state();
+  ClientStream& stream = *streams_[side];
+  const ClientStream::State before = stream.state();
   if (!core_->wants(side)) {
-    if (before == Plug::State::closed) return false;
-    plug.write(core_->output(side));
-    plug.close();
+    if (before == ClientStream::State::closed) return false;
+    stream.write(core_->output(side));
+    stream.close();
     in_[side].clear();
     return true;
   }
-  if (before == Plug::State::closed) {
+  if (before == ClientStream::State::closed) {
     in_[side].clear();
     if (side == Side::remote) {
-      plug.connect(core_->settings().options, core_->address());
+      stream.connect(core_->settings().options, core_->address());
     } else {
       const std::string& tenant = core_->settings().options.tenant;
-      plug.connect(acceptor_, auth::own_identity(auth::ClientKind::bridge, tenant));
+      stream.connect(acceptor_, auth::own_identity(auth::ClientKind::bridge, tenant));
     }
   }
-  plug.poll();
-  if (plug.state() == Plug::State::open) core_->connected(side, now_ms());
-  if (plug.state() == Plug::State::failed) {
-    core_->closed(side, plug.why(), now_ms());
-    plug.close();
+  stream.poll();
+  if (stream.state() == ClientStream::State::open) core_->connected(side, now_ms());
+  if (stream.state() == ClientStream::State::failed) {
+    core_->closed(side, stream.why(), now_ms());
+    stream.close();
   }
-  return plug.state() != before;
+  return stream.state() != before;
 }
 
 /// Reads from one connection and passes the bytes to core_. Returns true if core_ consumed any.
 bool BridgeActor::read(Side side) {
   if (!core_->reads(side)) return false;
-  Plug& plug = *plugs_[side];
+  ClientStream& stream = *streams_[side];
   std::string& in = in_[side];
-  plug.read(in);
+  stream.read(in);
   const std::size_t taken = core_->received(side, in, now_ms());
   in.erase(0, taken);
-  return taken > 0 || plug.state() == Plug::State::failed;
+  return taken > 0 || stream.state() == ClientStream::State::failed;
 }
 
 void BridgeActor::report() {
@@ -151,7 +151,8 @@ void BridgeActor::report() {
                      .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,
                      .received_stuck = core_->is_stuck(Side::remote) ? 1U : 0U,
                      .troubles = core_->troubles()});
-  card().say(core_->settings().options.name + (core_->is_up() ? ": connected" : ": not connected"));
+  actor_stats().say(core_->settings().options.name +
+                    (core_->is_up() ? ": connected" : ": not connected"));
 }
 
 }  // namespace skald::actors

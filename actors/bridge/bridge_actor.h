@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/client/plug.h"
+#include "actors/client/client_stream.h"
 #include "actors/loop/pinned.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
@@ -45,7 +45,7 @@ class BridgeActor final : public Pinned {
   NodeState& node_;
   const caf::actor acceptor_;
   std::unique_ptr<bridge::Bridge> core_;  // null while the bridge does not run
-  bridge::Both<std::unique_ptr<Plug>> plugs_;
+  bridge::Both<std::unique_ptr<ClientStream>> streams_;
   bridge::Both<std::string> in_;
   event* tick_event_ = nullptr;
 };

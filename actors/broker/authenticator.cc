@@ -31,7 +31,7 @@ auth::LoginScheduler::Options options_of(const config::Options& options) {
           .max_failures_address = options.auth.max_failures_address,
           .queue_max = options.auth.hash_queue,
           .remember_ms = std::uint64_t{options.auth.remember_logins_s} * 1000,
-          .patience_ms = broker::answer_time_ms(options.mqtt),
+          .timeout_ms = broker::answer_time_ms(options.mqtt),
           .questions_max = options.auth.http_requests};
 }
 
@@ -77,7 +77,7 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
     const auth::LoginAnswer answer =
         auth::read_login_answer(response.status, response.body, login.user_name, Clock::wall_ms());
     if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
-    caf::anon_send(authenticator, LoginTold{login, answer});
+    caf::anon_send(authenticator, LoginResponse{login, answer});
   };
   post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
                      std::move(done)});
@@ -85,12 +85,12 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
 
 void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestion& question) {
   using Kind = http::Client::Kind;
-  auto done = [&node, asker = node.loop_actors[broker::asking_loop(question.id)],
+  auto done = [&node, requester = node.loop_actors[broker::asking_loop(question.id)],
                token = broker::token_of(question.id),
                use = question.use](const http::Client::Response& response) {
     const auth::ServiceResult result = auth::read_rights_answer(response.status, response.body);
     if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
-    caf::anon_send(asker, RightsTold{token, use, result, response.lasts_ms});
+    caf::anon_send(requester, RightsResponse{token, use, result, response.lasts_ms});
   };
   post(self->state, {question.use.renewal ? Kind::renewal : Kind::packet,
                      self->state.options.http_rights_url, question.body, std::move(done)});
@@ -117,26 +117,26 @@ void go_on(Authenticator* self, NodeState& node) {
   node.auth_counters.remembered.store(state.scheduler->remembered(), std::memory_order_relaxed);
 }
 
-void take_answer(Authenticator* self, NodeState& node, const LoginTold& told) {
+void take_answer(Authenticator* self, NodeState& node, const LoginResponse& told) {
   const std::uint64_t id = told.login.id;
   if (self->state.scheduler->told(told.login, told.answer.result, node.clock.now_ms())) {
     if (told.answer.result == auth::ServiceResult::deny) ++node.auth_counters.failures;
     self->send(node.loop_actors[broker::asking_loop(id)],
-               Vouched{broker::token_of(id), told.answer});
+               LoginVerdict{broker::token_of(id), told.answer});
   }
   go_on(self, node);
 }
 
 void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
-  const caf::actor& asker = node.loop_actors[broker::asking_loop(wanted.id)];
+  const caf::actor& requester = node.loop_actors[broker::asking_loop(wanted.id)];
   std::atomic<std::uint64_t>& waiting = node.auth_counters.token_bytes;
   if (waiting.load(std::memory_order_relaxed) + wanted.token.size() > kTokenBytesMax) {
     ++node.auth_counters.refused_busy;
-    self->send(asker, Vouched{broker::token_of(wanted.id), kTokensBusy});
+    self->send(requester, LoginVerdict{broker::token_of(wanted.id), kTokensBusy});
     return;
   }
   waiting.fetch_add(wanted.token.size(), std::memory_order_relaxed);
-  self->send(self->state.token_checker, wanted, asker.address());
+  self->send(self->state.token_checker, wanted, requester.address());
 }
 
 void set_options(Authenticator* self, NodeState& node, const config::Options& options) {
@@ -193,7 +193,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
       },
       [self, node](const TokenCheck& wanted) { take_token(self, *node, wanted); },
       [self, node](const ServiceQuestion& question) { ask_about_rights(self, *node, question); },
-      [self, node](const LoginTold& told) { take_answer(self, *node, told); },
+      [self, node](const LoginResponse& told) { take_answer(self, *node, told); },
       [self, node](const ClientLeft& left) {
         if (left.ended) {
           self->state.scheduler->drop(left.id);

@@ -4,7 +4,7 @@
 // The authenticator runs on CAF's worker threads and does no slow work itself. Each hasher has its
 // own thread, because verifying a password takes tens of milliseconds and would delay other actors
 // on a worker. The token checker (token_checker.h) has its own thread, too. Loops never block on a
-// check. They get the result in a CredentialVerdict, Vouched or RightsTold message.
+// check. They get the result in a CredentialVerdict, LoginVerdict or RightsResponse message.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "actors/http/client.h"
-#include "actors/loop/actor_card.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/state/auth_counters.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
@@ -23,7 +23,7 @@
 namespace skald::actors {
 
 /// The state of the authenticator actor, which handles the messages Credentials, TokenCheck,
-/// ServiceQuestion, ClientLeft, HashDone, LoginTold and NewRules.
+/// ServiceQuestion, ClientLeft, HashDone, LoginResponse and NewRules.
 struct AuthenticatorState {
   static inline const char* name = "authenticator";
 
@@ -36,7 +36,7 @@ struct AuthenticatorState {
   std::string secret;
   std::unique_ptr<http::Client> http;  // made when it is first needed
 };
-using AuthenticatorActor = Carded<caf::stateful_actor<AuthenticatorState>>;
+using AuthenticatorActor = WithStats<caf::stateful_actor<AuthenticatorState>>;
 caf::behavior authenticator(AuthenticatorActor* self, NodeState* node);
 
 /// The actor that verifies the password in a Credentials message, and answers with HashDone. Keep

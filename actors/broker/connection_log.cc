@@ -235,18 +235,19 @@ void ConnectionLog::stuck(mqtt::TimeMs now_ms, const broker::Connection& connect
       });
 }
 
-void ConnectionLog::duel(mqtt::TimeMs now_ms, const broker::Connection& connection,
-                         std::string_view other) {
+void ConnectionLog::takeover_loop(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                                  std::string_view other) {
   const std::string& tenant = connection.identity()->tenant;
   const std::string& client_id = connection.session().client_id();
-  while (!duels_.empty() &&
-         (duels_.size() == kDuelsMax || now_ms > duels_.front().told_ms + kDuelSilenceMs)) {
-    duels_.pop_front();
+  while (!takeover_loops_.empty() &&
+         (takeover_loops_.size() == kTakeoverLoopsMax ||
+          now_ms > takeover_loops_.front().told_ms + kTakeoverLoopSilenceMs)) {
+    takeover_loops_.pop_front();
   }
-  for (const Duel& told : duels_) {
+  for (const TakeoverLoop& told : takeover_loops_) {
     if (told.tenant == tenant && told.client_id == client_id) return;
   }
-  duels_.push_back({now_ms, tenant, client_id});
+  takeover_loops_.push_back({now_ms, tenant, client_id});
   const std::string id = escaped(client_id);
   const broker::Peer& from = connection.peer();
   const std::string address = from.address + ":" + std::to_string(from.port);

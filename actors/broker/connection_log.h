@@ -39,26 +39,26 @@ class ConnectionLog final : public broker::Journal {
   void stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
              const mqtt::Publication& message, std::uint32_t ends, bool dropped) override;
   /// Warns that several devices share a client id, once in ten minutes for each id.
-  void duel(mqtt::TimeMs now_ms, const broker::Connection& connection,
-            std::string_view other) override;
+  void takeover_loop(mqtt::TimeMs now_ms, const broker::Connection& connection,
+                     std::string_view other) override;
   bool wants_details() const override { return is_logged(config::LogLevel::debug); }
 
   EventLog& events() { return events_; }
 
  private:
-  static constexpr std::size_t kDuelsMax = 1000;
-  static constexpr mqtt::TimeMs kDuelSilenceMs = 600'000;
+  static constexpr std::size_t kTakeoverLoopsMax = 1000;
+  static constexpr mqtt::TimeMs kTakeoverLoopSilenceMs = 600'000;
 
   /// A logged warning that several devices share a client id. It is remembered so that further
   /// takeovers do not repeat it.
-  struct Duel {
+  struct TakeoverLoop {
     mqtt::TimeMs told_ms = 0;
     std::string tenant;
     std::string client_id;
   };
 
   EventLog events_;
-  std::deque<Duel> duels_;  // recently logged warnings, oldest first
+  std::deque<TakeoverLoop> takeover_loops_;  // recently logged warnings, oldest first
 };
 
 }  // namespace skald::actors

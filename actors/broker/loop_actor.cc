@@ -12,7 +12,7 @@
 #include <variant>
 
 #include "actors/broker/connection_actor.h"
-#include "actors/broker/loop_survey.h"
+#include "actors/broker/loop_queries.h"
 #include "actors/net/listener.h"
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
@@ -62,57 +62,58 @@ caf::behavior LoopActor::make_behavior() {
     node_.network->listen(port_of_loop(static_cast<std::uint16_t>(channel)),
                           caf::actor_cast<caf::actor>(ctrl()));
   }
-  return {[this](const AcceptedSockets& accepted) { input([&] { accept(accepted); }); },
-          [this](const RangeReplies& replies) {
-            input([&] {
-              if (replies.store == StoreKind::retain) {
-                broker_.on_retain_replies(replies.replies);
-              } else {
-                broker_.on_inbox_replies(replies.replies);
-              }
-            });
-          },
-          [this](const InboxBatch& inbox_batch) {
-            input([&] { broker_.on_inbox_batch(inbox_batch); });
-          },
-          [this](const Evicted& evicted) { input([&] { broker_.on_gone(evicted); }); },
-          [this](const EpochsLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.epochs); }); },
-          [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
-          [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
-          [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
-          [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
-          [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
-          [this](const PeerChanged& change) {
-            if (change.connected) input([&] { broker_.on_connected(change.node); });
-          },
-          [this](const CreditReturn& returned) {
-            for (const dispatch::Credit& credit : returned.credits) broker_.on_credit(credit);
-          },
-          [this](const CredentialVerdict& verdict) { input([&] { broker_.on_verdict(verdict); }); },
-          [this](const Vouched& vouched) { input([&] { broker_.on_vouched(vouched); }); },
-          [this](const RightsTold& told) { input([&] { broker_.on_told(told); }); },
-          [this](const NewRules& rules) {
-            input([&] { broker_.on_rules(rules.users, *rules.options); });
-            return RulesTaken{};
-          },
-          [this](const ReportWanted& wanted) { return report(wanted); },
-          [this](const PartWanted& wanted) {
-            const auto done = [to = caf::actor_cast<caf::actor>(current_sender()),
-                               question = wanted.question, actor = wanted.actor](admin::Part part) {
-              caf::anon_send(to, PartSeen{question, actor, std::move(part)});
-            };
-            input([&] { LoopSurvey(broker_, node_, loop().index()).look(wanted, done); });
-          },
-          [this](const OperatorCommand& command) { input([&] { obey(command); }); },
-          [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
-          [this](FeedMore) { input([&] { broker_.feed(); }); },
-          [this](Stop) {
-            stop_asked_by_ = current_sender();
-            for (auto* line : {&tls_line_, &plain_line_}) {
-              line->clear([this](const Accepted& socket) { drop(socket); });
-            }
-            input([&] { broker_.stop(); });
-          }};
+  return {
+      [this](const AcceptedSockets& accepted) { input([&] { accept(accepted); }); },
+      [this](const RangeReplies& replies) {
+        input([&] {
+          if (replies.store == StoreKind::retain) {
+            broker_.on_retain_replies(replies.replies);
+          } else {
+            broker_.on_inbox_replies(replies.replies);
+          }
+        });
+      },
+      [this](const InboxBatch& inbox_batch) {
+        input([&] { broker_.on_inbox_batch(inbox_batch); });
+      },
+      [this](const Evicted& evicted) { input([&] { broker_.on_gone(evicted); }); },
+      [this](const EpochsLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.epochs); }); },
+      [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
+      [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
+      [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
+      [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
+      [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
+      [this](const PeerChanged& change) {
+        if (change.connected) input([&] { broker_.on_connected(change.node); });
+      },
+      [this](const CreditReturn& returned) {
+        for (const dispatch::Credit& credit : returned.credits) broker_.on_credit(credit);
+      },
+      [this](const CredentialVerdict& verdict) { input([&] { broker_.on_verdict(verdict); }); },
+      [this](const LoginVerdict& verdict) { input([&] { broker_.on_login_verdict(verdict); }); },
+      [this](const RightsResponse& told) { input([&] { broker_.on_told(told); }); },
+      [this](const NewRules& rules) {
+        input([&] { broker_.on_rules(rules.users, *rules.options); });
+        return RulesTaken{};
+      },
+      [this](const ReportWanted& wanted) { return report(wanted); },
+      [this](const PartWanted& wanted) {
+        const auto done = [to = caf::actor_cast<caf::actor>(current_sender()),
+                           question = wanted.question, actor = wanted.actor](admin::Part part) {
+          caf::anon_send(to, PartInfo{question, actor, std::move(part)});
+        };
+        input([&] { LoopQueries(broker_, node_, loop().index()).look(wanted, done); });
+      },
+      [this](const OperatorCommand& command) { input([&] { obey(command); }); },
+      [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
+      [this](FeedMore) { input([&] { broker_.feed(); }); },
+      [this](Stop) {
+        stop_asked_by_ = current_sender();
+        for (auto* line : {&tls_line_, &plain_line_}) {
+          line->clear([this](const Accepted& socket) { drop(socket); });
+        }
+        input([&] { broker_.stop(); });
+      }};
 }
 
 void LoopActor::on_exit() {
@@ -346,9 +347,9 @@ void LoopActor::serve(const Accepted& socket) {
 
 void LoopActor::obey(const OperatorCommand& command) {
   const auto from = caf::actor_cast<caf::actor>(current_sender());
-  LoopSurvey(broker_, node_, loop().index())
-      .obey(command.command, [from, asker = command.asker](admin::Answer answer) {
-        caf::anon_send(from, Commanded{asker, std::move(answer)});
+  LoopQueries(broker_, node_, loop().index())
+      .obey(command.command, [from, requester = command.requester](admin::Answer answer) {
+        caf::anon_send(from, Commanded{requester, std::move(answer)});
       });
 }
 

@@ -93,8 +93,8 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   NodeState& node_;
   ConnectionLog log_;
   broker::Broker broker_;
-  broker::HandshakeLine<Accepted> tls_line_{broker::kTlsHandshakesPerRound};
-  broker::HandshakeLine<Accepted> plain_line_{broker::kPlainHandshakesPerRound};
+  broker::HandshakeQueue<Accepted> tls_line_{broker::kTlsHandshakesPerRound};
+  broker::HandshakeQueue<Accepted> plain_line_{broker::kPlainHandshakesPerRound};
 
   std::optional<Ticker> ticker_;
   std::optional<Alarm> alarm_;

@@ -6,7 +6,7 @@
 #include <caf/stateful_actor.hpp>
 #include <memory>
 
-#include "actors/loop/actor_card.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
@@ -21,7 +21,7 @@ struct RouteKeeperState {
 
   std::unique_ptr<broker::RouteKeeper> core;
 };
-using RouteKeeperActor = Carded<caf::stateful_actor<RouteKeeperState>>;
+using RouteKeeperActor = WithStats<caf::stateful_actor<RouteKeeperState>>;
 caf::behavior route_keeper(RouteKeeperActor* self, NodeState* node);
 
 }  // namespace skald::actors

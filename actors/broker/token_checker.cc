@@ -50,7 +50,7 @@ void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fet
 }
 
 void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
-                 const caf::actor_addr& asker) {
+                 const caf::actor_addr& requester) {
   AuthCounters& counters = node.auth_counters;
   const std::uint64_t now_ms = node.clock.now_ms();
   auth::LoginAnswer answer = kTokensBusy;
@@ -64,8 +64,8 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
   counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
   // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
   // epoch's loops use the same request numbers for other clients.
-  if (const auto loop = caf::actor_cast<caf::actor>(asker)) {
-    self->send(loop, Vouched{broker::token_of(wanted.id), std::move(answer)});
+  if (const auto loop = caf::actor_cast<caf::actor>(requester)) {
+    self->send(loop, LoginVerdict{broker::token_of(wanted.id), std::move(answer)});
   }
   fetch_keys_if_due(self, node);
 }
@@ -74,8 +74,8 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
 
 caf::behavior token_checker(TokenCheckerActor* self, NodeState* node) {
   set_issuer(self, *node, node->options.auth);
-  return {[self, node](const TokenCheck& wanted, const caf::actor_addr& asker) {
-            check_token(self, *node, wanted, asker);
+  return {[self, node](const TokenCheck& wanted, const caf::actor_addr& requester) {
+            check_token(self, *node, wanted, requester);
           },
           [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
           [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },

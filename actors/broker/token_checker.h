@@ -19,7 +19,8 @@ namespace skald::actors {
 inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
 
 /// The state of the token checker actor. The actor handles TokenCheck, KeysFetched, NewRules and
-/// Tick. Each TokenCheck comes with the address of the loop actor that gets the result (Vouched).
+/// Tick. Each TokenCheck comes with the address of the loop actor that gets the result
+/// (LoginVerdict).
 struct TokenCheckerState {
   static inline const char* name = "token checker";
 

@@ -11,24 +11,24 @@ OperatorClient::OperatorClient(event_base* base, const caf::actor& acceptor,
                                Done done)
     : task_(std::move(request), Clock::monotonic_us() / 1000),
       done_(std::move(done)),
-      plug_(base, [this] { settle(); }) {
-  plug_.connect(acceptor, auth::own_identity(auth::ClientKind::operator_, tenant));
-  plug_.write(task_.output());
-  plug_.watch(true);
+      stream_(base, [this] { settle(); }) {
+  stream_.connect(acceptor, auth::own_identity(auth::ClientKind::operator_, tenant));
+  stream_.write(task_.output());
+  stream_.watch(true);
 }
 
 bool OperatorClient::tick() {
   const bool goes_on = task_.tick(Clock::monotonic_us() / 1000);
   settle();
-  return goes_on && plug_.state() == Plug::State::open;
+  return goes_on && stream_.state() == ClientStream::State::open;
 }
 
 void OperatorClient::settle() {
-  plug_.read(in_);
+  stream_.read(in_);
   task_.received(in_, Clock::monotonic_us() / 1000);
-  if (plug_.state() == Plug::State::failed) task_.closed(plug_.why());
-  plug_.write(task_.output());
-  plug_.watch(true);
+  if (stream_.state() == ClientStream::State::failed) task_.closed(stream_.why());
+  stream_.write(task_.output());
+  stream_.watch(true);
   if (task_.result() && done_) std::exchange(done_, nullptr)(*task_.result());
 }
 

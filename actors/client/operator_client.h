@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "actors/client/plug.h"
+#include "actors/client/client_stream.h"
 #include "mqtt/client/operator_task.h"
 
 namespace skald::actors {
@@ -27,7 +27,7 @@ class OperatorClient {
 
   client::OperatorTask task_;
   Done done_;
-  Plug plug_;
+  ClientStream stream_;
   std::string in_;
 };
 

@@ -16,11 +16,11 @@ BalancerActor::BalancerActor(caf::actor_config& config, NodeState& node, StoreKi
       store_(store),
       full_name_(std::string(store_name(store)) + "." + balancer.name),
       balancer_(std::move(balancer)),
-      pace_(balancer_.patience_us) {}
+      pace_(balancer_.timeout_us) {}
 
 caf::behavior BalancerActor::make_behavior() {
-  card().say(full_name_);
-  return {[this](const BalancersLook& seen) { look(*seen.view); },
+  actor_stats().say(full_name_);
+  return {[this](const BalancersLook& info) { look(*info.view); },
           [this](const RangeManaged& managed) { answered(managed); }};
 }
 
@@ -31,9 +31,10 @@ void BalancerActor::look(const balancers::View& view) {
     node_.balancers.decided(full_name_, node_.clock.now_ms(),
                             "range " + hex_id(command.range.value) + " " + asked);
     const bool is_for_leader = !std::holds_alternative<balancers::MembershipRequest>(command.body);
-    card().say(full_name_ + ", last command: " +
-               (is_for_leader ? range::describe(request_of(command)) : "check of membership") +
-               " to range " + hex_id(command.range.value));
+    actor_stats().say(
+        full_name_ + ", last command: " +
+        (is_for_leader ? range::describe(request_of(command)) : "check of membership") +
+        " to range " + hex_id(command.range.value));
     send(node_.stores[static_cast<std::size_t>(store_)], ManageRange{std::move(command)});
   }
 }

@@ -44,7 +44,7 @@ class BootstrapActor final : public Pinned {
 
   const char* name() const override { return "balancer"; }
   caf::behavior make_behavior() override {
-    card().say("range_bootstrap");
+    actor_stats().say("range_bootstrap");
     return {[](const BootstrapLook& look) {
       return BootstrapPlanned{balancers::range_bootstrap(look.view)};
     }};

@@ -51,13 +51,13 @@ std::mutex& turn_of(Balance balance) {
 }
 
 /// A View converted to the library's C structs, which hold pointers into the View.
-class Picture {
+class ClusterStatus {
  public:
-  Picture(const View& view, const std::string& kind) {
-    for (const balancers::StoreSeen& seen : view.stores) {
-      const auto name = view.names.find(seen.store);
-      stores_.push_back({seen.store.value, name == view.names.end() ? "" : name->second.c_str(),
-                         seen.silent_us == 0 ? 1 : 0});
+  ClusterStatus(const View& view, const std::string& kind) {
+    for (const balancers::StoreInfo& info : view.stores) {
+      const auto name = view.names.find(info.store);
+      stores_.push_back({info.store.value, name == view.names.end() ? "" : name->second.c_str(),
+                         info.silent_us == 0 ? 1 : 0});
     }
     members_.reserve(view.ranges().size());
     for (const auto& [id, range] : view.ranges()) {
@@ -90,7 +90,7 @@ Result<Command> command_of(const skald_command& from, const View& view) {
   std::vector<StoreId> stores;
   for (std::size_t i = 0; i < from.store_count; ++i) {
     stores.push_back(StoreId{from.stores[i]});
-    const auto known = std::ranges::find(view.stores, stores.back(), &balancers::StoreSeen::store);
+    const auto known = std::ranges::find(view.stores, stores.back(), &balancers::StoreInfo::store);
     if (known == view.stores.end()) return Error{"it names a store that does not exist"};
   }
   const RangeId id = range->first;
@@ -113,11 +113,11 @@ Result<Command> command_of(const skald_command& from, const View& view) {
 /// Calls the library once. The result is empty if the library has no command, and an Error if it
 /// fails or asks for something impossible.
 Wanted ask(Balance balance, const View& view, const std::string& kind) {
-  const Picture picture(view, kind);
+  const ClusterStatus status(view, kind);
   skald_command command{};
   try {
     const std::lock_guard turn(turn_of(balance));
-    const int failure = balance(picture.get(), &command);
+    const int failure = balance(status.get(), &command);
     if (failure != 0) return Error{"it failed with " + std::to_string(failure)};
   } catch (const std::exception& exception) {
     return Error{std::string("it threw: ") + exception.what()};
@@ -147,7 +147,7 @@ Wanted ask_or_collect(Library& library, const View& view) {
   }
   const auto wait = begins ? kWaitForCall : std::chrono::milliseconds{0};
   if (library.call.wait_for(wait) == std::future_status::ready) return library.call.get();
-  if (++library.looks >= kBalancerPatienceLooks) return Error{"it does not answer"};
+  if (++library.looks >= kBalancerTimeoutLooks) return Error{"it does not answer"};
   return std::optional<Command>{};
 }
 

@@ -24,7 +24,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, cluster::
       node_(node),
       main_(std::move(main)),
       cluster_(std::move(start), node.options, *this),
-      tenant_news_(node.usage) {}
+      usage_exchange_(node.usage) {}
 
 caf::behavior ClusterActor::make_behavior() {
   ticker_.emplace(loop().base(), timing::kClusterTickMs * Clock::time_scale(), [this] {
@@ -74,11 +74,11 @@ caf::behavior ClusterActor::make_behavior() {
             carry_out();
           },
           [this](const NodeServes& serves) { cluster_.serve(serves.epoch.number.value != 0); },
-          [this](LookWanted wanted) { return look(wanted); },
+          [this](StatusWanted wanted) { return look(wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](HandOver) {
             cluster_.leave();
-            tenant_news_.leave(cluster_.gossip(), node_.clock.now_ms());
+            usage_exchange_.leave(cluster_.gossip(), node_.clock.now_ms());
             carry_out();
             return HandedOver{};
           },
@@ -105,8 +105,8 @@ void ClusterActor::close() {
 
 void ClusterActor::tick() {
   collect();
-  tenant_news_.tell(cluster_.gossip(), node_.clock.now_ms());
-  const ReloadBoard::Outcome reload = node_.reloads.outcome();
+  usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
+  const ReloadStatus::Outcome reload = node_.reloads.outcome();
   cluster_.set_files(reload.digest, !reload.error.empty());
   if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
@@ -154,19 +154,19 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
 
 // -- operators ------------------------------------------------------------------------------------
 
-ClusterSeen ClusterActor::look(LookWanted wanted) {
+ClusterInfo ClusterActor::look(StatusWanted wanted) {
   cluster_.controls().follow();
-  ClusterSeen seen{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
+  ClusterInfo info{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
   for (const cluster::Controls::Number& one : cluster_.controls().numbers()) {
-    seen.balancer_settings.push_back(
+    info.balancer_settings.push_back(
         {one.balancer, one.name, one.value, one.configured, one.is_tuned});
   }
-  for (const cluster::NodeSeen& one : cluster_.nodes()) {
-    seen.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
+  for (const cluster::NodeInfo& one : cluster_.nodes()) {
+    info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
                           one.drains, one.zone, one.reload_failed, one.has_other_files});
   }
-  return seen;
+  return info;
 }
 
 Result<std::string> ClusterActor::run(const admin::Question& command) {
@@ -189,8 +189,9 @@ void ClusterActor::command(const OperatorCommand& wanted) {
     const auto admin = caf::actor_cast<caf::actor>(current_sender());
     const Result<cluster::LevelVerdict> verdict = cluster_.check_level(raise->to);
     if (!verdict)
-      return send(admin, Commanded{wanted.asker, admin::Refused{verdict.error().message}});
-    if (!verdict->raises) return send(admin, Commanded{wanted.asker, admin::Done{verdict->answer}});
+      return send(admin, Commanded{wanted.requester, admin::Refused{verdict.error().message}});
+    if (!verdict->raises)
+      return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
     return caf::send_as(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
   }
   cluster_.controls().follow();
@@ -200,18 +201,18 @@ void ClusterActor::command(const OperatorCommand& wanted) {
         node_.stores[static_cast<std::size_t>(StoreKind::dist)],
         RecordsWanted{{{records::key_of(records::Kind::setting, change->first), change->second}},
                       current_sender()->address(),
-                      {wanted.asker, admin::Done{*result}}});
+                      {wanted.requester, admin::Done{*result}}});
   }
-  carry_out(
-      [result, asker = wanted.asker, who = current_sender()->address()](const Status& stored) {
-        Commanded done{asker, {}};
-        if (result && stored) {
-          done.answer.emplace<admin::Done>().text = *result;
-        } else {
-          done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
-        }
-        caf::anon_send(caf::actor_cast<caf::actor>(who), std::move(done));
-      });
+  carry_out([result, requester = wanted.requester,
+             who = current_sender()->address()](const Status& stored) {
+    Commanded done{requester, {}};
+    if (result && stored) {
+      done.answer.emplace<admin::Done>().text = *result;
+    } else {
+      done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
+    }
+    caf::anon_send(caf::actor_cast<caf::actor>(who), std::move(done));
+  });
 }
 
 // -- carrying out the output of Cluster (its Ready) -----------------------------------------------
@@ -235,7 +236,7 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   for (const landscape::KnownNode& gone : ready.gone) network.forget(gone.node, gone.endpoint);
   if (ready.bootstrap) send(bootstrap_, BootstrapLook{std::move(*ready.bootstrap)});
   for (auto& [store, landscape] : ready.landscapes) {
-    send(node_.stores[static_cast<std::size_t>(store)], StoresSeen{std::move(landscape)});
+    send(node_.stores[static_cast<std::size_t>(store)], StoresInfo{std::move(landscape)});
   }
   for (const auto& [store, view] : ready.views) show(store, view);
   if (ready.voters) {
@@ -244,12 +245,12 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.margin) {
     node_.margin = *ready.margin;
     node_.nodes_with_other_files = static_cast<std::uint32_t>(
-        std::ranges::count(cluster_.nodes(), true, &cluster::NodeSeen::has_other_files));
+        std::ranges::count(cluster_.nodes(), true, &cluster::NodeInfo::has_other_files));
   }
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed)
-    tenant_news_.learn(gossip.registry(), cluster_.peers().members_heard());
+    usage_exchange_.learn(gossip.registry(), cluster_.peers().members_heard());
   if (!ready.news.empty()) return send(main_, ClusterNews{std::move(ready.news), std::move(then)});
   if (then) then({});
 }

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/cluster/tenant_news.h"
+#include "actors/cluster/usage_exchange.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/state/messages.h"
@@ -61,7 +61,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   void collect();
   void hear(const PeerFrames& frames);
   Status hear(const PeerFrames& frames, const std::string& bytes);
-  ClusterSeen look(LookWanted wanted);
+  ClusterInfo look(StatusWanted wanted);
   Result<std::string> run(const admin::Question& command);
   void command(const OperatorCommand& wanted);
   /// Carries out the pending output of cluster_. If that produces ClusterNews, `then` is called
@@ -73,7 +73,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   NodeState& node_;
   caf::actor main_;
   cluster::Cluster cluster_;
-  TenantNews tenant_news_;
+  UsageExchange usage_exchange_;
   std::optional<Ticker> ticker_;
   caf::actor bootstrap_;
   std::vector<Balancer> balancers_;

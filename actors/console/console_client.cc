@@ -17,8 +17,8 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::chrono::seconds kConnectPatience{5};
-constexpr std::chrono::seconds kAnswerPatience{30};
+constexpr std::chrono::seconds kConnectTimeout{5};
+constexpr std::chrono::seconds kAnswerTimeout{30};
 
 /// The console's actor system. Destroying it blocks while a connection attempt hangs. The
 /// connecting thread therefore shares ownership, so that the caller can give up without blocking.
@@ -41,13 +41,13 @@ class Client final : public ConsoleClient {
     // Use send(), because a request() to a dead process would wait for its whole timeout.
     self_->send(gateway_, ++last_, admin::encode(question));
     std::optional<std::string> answer;
-    const auto until = std::chrono::steady_clock::now() + kAnswerPatience;
+    const auto until = std::chrono::steady_clock::now() + kAnswerTimeout;
     while (!answer && !lost_ && std::chrono::steady_clock::now() < until) {
       self_->receive(
           [&](std::uint64_t id, std::string& bytes) {
             if (id == last_) answer = std::move(bytes);  // ignore late answers
           },
-          [&](const caf::down_msg&) { lost_ = true; }, caf::after(kAnswerPatience) >> [] {});
+          [&](const caf::down_msg&) { lost_ = true; }, caf::after(kAnswerTimeout) >> [] {});
     }
     if (answer) return admin::decode_answer(*answer, question);
     return Error{lost_ ? "the node has closed the console, or has ended"
@@ -81,7 +81,7 @@ Result<std::unique_ptr<ConsoleClient>> ConsoleClient::connect(const admin::Conso
         found ? Result<caf::actor>(*found)
               : Error{"the node refuses the console: " + system->system->render(found.error())});
   }).detach();
-  if (gateway.wait_for(kConnectPatience) != std::future_status::ready) {
+  if (gateway.wait_for(kConnectTimeout) != std::future_status::ready) {
     return Error{"the node does not answer on the port of the console"};
   }
   Result<caf::actor> reached = gateway.get();

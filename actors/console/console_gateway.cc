@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "actors/console/console_certificate.h"
-#include "actors/console/console_door.h"
+#include "actors/console/console_listener.h"
 #include "actors/console/console_system.h"
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/socket.h"
@@ -146,9 +146,9 @@ Status ConsoleGateway::serve() {
     asked_(std::move(question), std::move(answer));
   };
   const auto back = std::make_shared<Way>();
-  ConsoleDoor door(system, counters_);
+  ConsoleListener listener(system, counters_);
   back->gateway = system.spawn<Gateway>(asked, back, [this] { close(); });
-  const Result<std::uint16_t> port = door.open(back->gateway);
+  const Result<std::uint16_t> port = listener.open(back->gateway);
   if (port) {
     spdlog::info("console: open on 127.0.0.1:{}", *port);
     opened_(admin::ConsoleOpen{*port, certificate_});

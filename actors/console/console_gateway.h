@@ -11,9 +11,9 @@
 // every kIdleS seconds and closes if no question has arrived since the last check. Its threads run
 // at a lower priority.
 //
-// The gateway allows at most ConsoleDoor::kGuestsMax connections and kQuestionsMax open questions,
-// each of up to admin::Socket::kQuestionMax bytes. Pending output is bounded too, because a console
-// gets only answers to its questions, one page at a time.
+// The gateway allows at most ConsoleListener::kConnectionsMax connections and kQuestionsMax open
+// questions, each of up to admin::Socket::kQuestionMax bytes. Pending output is bounded too,
+// because a console gets only answers to its questions, one page at a time.
 #pragma once
 
 #include <atomic>

@@ -88,7 +88,7 @@ struct Server::Connection {
   /// input could lose the response.
   static void on_written(bufferevent* events, void* self) noexcept {
     auto* connection = static_cast<Connection*>(self);
-    if (connection->stream_ended) evtimer_add(connection->deadline, &kAnswerPatience);
+    if (connection->stream_ended) evtimer_add(connection->deadline, &kAnswerTimeout);
     if (!connection->answered || std::exchange(connection->closing, true)) return;
     say_goodbye(events);
     shutdown(bufferevent_getfd(events), SHUT_WR);
@@ -173,7 +173,7 @@ void Server::add(int fd, net::Peer peer) {
   connection.deadline = evtimer_new(base_, &Connection::on_deadline, &connection);
   SKALD_ASSERT(connection.first_byte != nullptr && connection.deadline != nullptr);
   event_add(connection.first_byte, nullptr);
-  evtimer_add(connection.deadline, &kPatience);
+  evtimer_add(connection.deadline, &kTimeout);
 }
 
 void Server::begin(Connection& connection) {
@@ -238,7 +238,7 @@ void Server::requested(Connection& connection) {
   request.body = std::move(message.body());
   request.from = connection.peer.address;
   connection.is_head = request.method == "HEAD";
-  evtimer_add(connection.deadline, &kAnswerPatience);
+  evtimer_add(connection.deadline, &kAnswerTimeout);
   const bool in_clear = bufferevent_openssl_get_ssl(connection.events) == nullptr;
   if (in_clear && socket_.listener->has_tls() && !connection.peer.loopback) {
     ++counters_.refused;
@@ -292,7 +292,7 @@ void Server::send(Connection& connection, const Response& response) {
   const std::string& text = *response.text;
   send_head(connection, response, "Content-Length: " + std::to_string(text.size()) + "\r\n");
   connection.answered = true;
-  evtimer_add(connection.deadline, &kPatience);
+  evtimer_add(connection.deadline, &kTimeout);
   if (connection.is_head || text.empty()) return;
   const auto free = [](const void*, std::size_t, void* kept) {
     delete static_cast<std::shared_ptr<const std::string>*>(kept);

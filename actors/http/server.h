@@ -12,8 +12,8 @@
 // * kConnectionsMax connections. A further one evicts the oldest connection of the address that has
 //   the most. Connections with a valid token are evicted last, so a flood does not lock operators
 //   out.
-// * Timeouts: kPatience for the TLS handshake and the request, kAnswerPatience for the node to
-//   produce the response, and kPatience for the peer to read it.
+// * Timeouts: kTimeout for the TLS handshake and the request, kAnswerTimeout for the node to
+//   produce the response, and kTimeout for the peer to read it.
 // * kAcceptsAtOnce accepts per round, which leaves time for other work.
 #pragma once
 
@@ -38,8 +38,8 @@ class Server {
   static constexpr std::size_t kHeadMax = 8192;
   static constexpr std::size_t kBodyMax = 128 << 10;
   static constexpr int kAcceptsAtOnce = 8;
-  static constexpr timeval kPatience{10, 0};
-  static constexpr timeval kAnswerPatience{15, 0};
+  static constexpr timeval kTimeout{10, 0};
+  static constexpr timeval kAnswerTimeout{15, 0};
   static constexpr std::size_t kStreamMax = 256 << 10;  // limit on the unsent bytes of a stream
 
   /// Called with each request. If it returns no response, the owner calls answer() later.
@@ -63,7 +63,7 @@ class Server {
   /// Sends the response to request `number`. Does nothing if the peer has disconnected.
   void answer(std::uint64_t number, const Response& response);
   /// Begins a streaming response. The body of `response` is sent first, and stream() sends more.
-  /// `ended` is called once, when the peer disconnects or has read nothing for kAnswerPatience.
+  /// `ended` is called once, when the peer disconnects or has read nothing for kAnswerTimeout.
   void begin_stream(std::uint64_t number, const Response& response, std::function<void()> ended);
   /// Sends the next piece. Drops it and returns false if the peer has gone, or more than kStreamMax
   /// bytes are still unsent.

@@ -7,24 +7,24 @@
 #include <caf/event_based_actor.hpp>
 #include <utility>
 
-#include "actors/loop/actor_card.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/loop/loop.h"
 
 namespace skald::actors {
 
-class Pinned : public Carded<caf::event_based_actor> {
+class Pinned : public WithStats<caf::event_based_actor> {
  public:
   /// Requires: `config.host` is the loop (spawn_pinned sets it).
   explicit Pinned(caf::actor_config& config)
-      : Carded(config, static_cast<Loop*>(config.host)->name()),
+      : WithStats(config, static_cast<Loop*>(config.host)->name()),
         loop_(static_cast<Loop*>(config.host)) {}
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
-    Carded::enqueue(std::move(element), loop_);
+    WithStats::enqueue(std::move(element), loop_);
   }
   void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message content,
                caf::execution_unit*) override {
-    Carded::enqueue(std::move(sender), id, std::move(content), loop_);
+    WithStats::enqueue(std::move(sender), id, std::move(content), loop_);
   }
 
   Loop& loop() { return *loop_; }

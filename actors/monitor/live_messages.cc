@@ -41,10 +41,10 @@ void LiveMessages::tell(std::uint64_t number, const std::string& head, const std
   if (!server_.stream(number, head + "data: " + data + "\n\n")) ++streams_.at(number).left_out;
 }
 
-void LiveMessages::end_revoked(const api::Desk& desk) {
+void LiveMessages::end_revoked(const api::ApiHandler& handler) {
   std::vector<std::uint64_t> revoked;
   for (const auto& [number, stream] : streams_) {
-    if (!desk.grants(stream.token_hash, config::Role::watch)) revoked.push_back(number);
+    if (!handler.grants(stream.token_hash, config::Role::watch)) revoked.push_back(number);
   }
   for (const std::uint64_t number : revoked) server_.end_stream(number);
 }

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/api/desk.h"
+#include "actors/api/api_handler.h"
 #include "actors/client/operator_client.h"
 #include "actors/http/server.h"
 
@@ -28,7 +28,7 @@ class LiveMessages {
   void begin(std::uint64_t number, const caf::actor& acceptor, const admin::FollowTopic& question,
              const config::ApiToken& token);
   /// Ends the streams whose token has been revoked or no longer grants the role `watch`.
-  void end_revoked(const api::Desk& desk);
+  void end_revoked(const api::ApiHandler& handler);
   /// Sends each reader a keep-alive every 10 s, and closes the streams whose MQTT client has ended.
   /// Call it once a second.
   void tick();

@@ -174,33 +174,33 @@ void add_fields(auto record, Labels labels, const char* label, Families& out) {
 }
 
 void add_queues(const QueuesReport& queues, Families& out) {
-  using admin::QueueSeen;
-  const auto labels = [](const QueueSeen& one) {
+  using admin::QueueInfo;
+  const auto labels = [](const QueueInfo& one) {
     return Labels{{"tenant", one.tenant}, {"queue", one.name}};
   };
-  const auto gauge = [&](const char* name, const char* help, std::uint64_t QueueSeen::*field) {
+  const auto gauge = [&](const char* name, const char* help, std::uint64_t QueueInfo::*field) {
     out.begin(name, help, false);
-    for (const QueueSeen& one : queues.listed) out.value(labels(one), one.*field);
+    for (const QueueInfo& one : queues.listed) out.value(labels(one), one.*field);
   };
   gauge("skald_queue_waiting",
         "messages that wait in a declared queue or shared group that this node leads",
-        &QueueSeen::waiting);
-  gauge("skald_queue_claimed", "messages of the queue that consumers hold", &QueueSeen::claimed);
+        &QueueInfo::waiting);
+  gauge("skald_queue_claimed", "messages of the queue that consumers hold", &QueueInfo::claimed);
   gauge("skald_queue_bytes", "bytes of the queue's waiting and claimed messages",
-        &QueueSeen::bytes);
+        &QueueInfo::bytes);
   gauge("skald_queue_limit_bytes",
         "size at which the queue is full; 0 for a group before its first message",
-        &QueueSeen::max_bytes);
+        &QueueInfo::max_bytes);
   gauge("skald_queue_oldest_age_seconds", "age of the queue's oldest message, waiting or claimed",
-        &QueueSeen::oldest_age_s);
-  gauge("skald_queue_consumers", "connected consumers of the queue", &QueueSeen::consumers);
+        &QueueInfo::oldest_age_s);
+  gauge("skald_queue_consumers", "connected consumers of the queue", &QueueInfo::consumers);
   out.begin("skald_queue_handled_total",
             "messages since the queue was made: appended, settled, returned, refused, repeated, "
             "dead_letters",
             true);
-  for (const QueueSeen& one : queues.listed) add_fields(one.counts, labels(one), "kind", out);
+  for (const QueueInfo& one : queues.listed) add_fields(one.counts, labels(one), "kind", out);
   out.begin("skald_queue_dropped_total", "messages that the queue has dropped", true);
-  for (const QueueSeen& one : queues.listed) add_fields(one.dropped, labels(one), "reason", out);
+  for (const QueueInfo& one : queues.listed) add_fields(one.dropped, labels(one), "reason", out);
   out.gauge("skald_queues_not_listed",
             "queues and groups led by this node that have no metrics of their own",
             queues.not_listed);
@@ -484,24 +484,24 @@ void add_process(const NodeFacts& facts, Families& out) {
 }
 
 void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out) {
-  using admin::SinkSeen;
+  using admin::SinkInfo;
   out.begin("skald_sink_up", "1 while the sink runs on this node, and its last try has not failed",
             false);
-  for (const SinkSeen& one : facts.sinks)
+  for (const SinkInfo& one : facts.sinks)
     out.value({{"sink", one.name}}, one.state == "running" ? 1 : 0);
-  const auto count = [&](const char* name, const char* help, std::uint64_t SinkSeen::*field) {
+  const auto count = [&](const char* name, const char* help, std::uint64_t SinkInfo::*field) {
     out.begin(name, help, true);
-    for (const SinkSeen& one : facts.sinks) out.value({{"sink", one.name}}, one.*field);
+    for (const SinkInfo& one : facts.sinks) out.value({{"sink", one.name}}, one.*field);
   };
   count("skald_sink_delivered_total", "messages that the target has confirmed",
-        &SinkSeen::delivered);
+        &SinkInfo::delivered);
   count("skald_sink_dead_letters_total", "messages that the target has rejected permanently",
-        &SinkSeen::dead_letters);
+        &SinkInfo::dead_letters);
   count("skald_sink_failures_total", "failed delivery attempts, which are retried",
-        &SinkSeen::failures);
+        &SinkInfo::failures);
   const auto lag = [&](const char* name, const char* help, bool in_seconds) {
     out.begin(name, help, false);
-    for (const admin::QueueSeen& one : queues.listed) {
+    for (const admin::QueueInfo& one : queues.listed) {
       if (!one.name.starts_with(config::kSinkQueue)) continue;
       out.value({{"tenant", one.tenant}, {"sink", one.name.substr(config::kSinkQueue.size())}},
                 in_seconds ? one.oldest_age_s : one.waiting + one.claimed);

@@ -76,7 +76,7 @@ struct NodeFacts {
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // further node failures that the cluster can survive
   std::map<std::string, BridgeStats> bridges;
-  std::vector<admin::SinkSeen> sinks;
+  std::vector<admin::SinkInfo> sinks;
   // The voter counts of the ranges that this node leads; null without a cluster.
   std::shared_ptr<const std::vector<cluster::RangeVoters>> voters;
   std::uint64_t filters = 0;

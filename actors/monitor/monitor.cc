@@ -63,7 +63,7 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
       started_us_(Clock::monotonic_us()),
       started_s_(static_cast<double>(node.clock.now_ms()) / 1e3),
       socket_(std::move(http)),
-      desk_(node.options.admin.tokens),
+      api_handler_(node.options.admin.tokens),
       loops_(node.connections.size()),
       stores_(std::size(kStoreKinds)),
       failing_(std::size(kStoreKinds)) {}

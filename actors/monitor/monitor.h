@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/api/desk.h"
+#include "actors/api/api_handler.h"
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
@@ -79,7 +79,7 @@ class Monitor final : public Pinned {
   std::optional<net::ListeningSocket> socket_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<LiveMessages> live_;
-  api::Desk desk_;
+  api::ApiHandler api_handler_;
   std::map<std::uint64_t, OpenQuestion> questions_;  // open API questions
   std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;

@@ -26,7 +26,7 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
 /// begun or the question was passed to the admin actor.
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
   follow_stored_tokens();
-  api::Desk::Reply reply = desk_.take(request);
+  api::ApiHandler::Reply reply = api_handler_.take(request);
   if (reply.token) http_->trust(number);
   if (reply.response) return reply.response;
   if (questions_.size() >= kQuestionsMax) {
@@ -63,13 +63,13 @@ void Monitor::follow_stored_tokens() {
   // first. In the opposite order, we could read stale records, then obtain the lease, and wrongly
   // trust them.
   const bool is_current = node_.state().has_loops() && node_.has_lease();
-  desk_.set_records(*node_.records.newest(), is_current);
-  if (live_) live_->end_revoked(desk_);
+  api_handler_.set_records(*node_.records.newest(), is_current);
+  if (live_) live_->end_revoked(api_handler_);
 }
 
 void Monitor::set_tokens(const std::vector<std::string>& tokens) {
-  desk_.set_tokens(tokens);
-  if (live_) live_->end_revoked(desk_);
+  api_handler_.set_tokens(tokens);
+  if (live_) live_->end_revoked(api_handler_);
 }
 
 }  // namespace skald::actors

@@ -22,7 +22,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/monitor/monitor.h"
 #include "actors/node/certificates_in_force.h"
-#include "actors/node/node_lines.h"
+#include "actors/node/config_warnings.h"
 #include "actors/node/rules_in_force.h"
 #include "actors/process/allocator.h"
 #include "actors/process/background.h"
@@ -128,8 +128,8 @@ class Node {
 
   /// True if an operator has asked for a reload, or a file has changed.
   bool wants_reload() {
-    reload_askers_ = state_.reloads.take_askers();
-    if (!reload_askers_.empty()) return true;
+    reload_requesters_ = state_.reloads.take_requesters();
+    if (!reload_requesters_.empty()) return true;
     if (!state_.options.node.watch_files) return false;
     const std::string file = watched_.changed(Clock::monotonic_us());
     if (!file.empty()) spdlog::info("{} has changed", config::escaped(file));
@@ -137,12 +137,13 @@ class Node {
   }
 
   void reload(const Reload& read) {
-    Result<ReloadBoard::Outcome> outcome = take_files(read);
+    Result<ReloadStatus::Outcome> outcome = take_files(read);
     if (!outcome) log_errors("reload: the old configuration is kept: ", outcome.error().message);
     state_.reloads.set(outcome ? *outcome
-                               : ReloadBoard::Outcome{
+                               : ReloadStatus::Outcome{
                                      state_.reloads.outcome().digest, outcome.error().message, {}});
-    for (const auto& asker : std::exchange(reload_askers_, {})) asker(state_.reloads.outcome());
+    for (const auto& requester : std::exchange(reload_requesters_, {}))
+      requester(state_.reloads.outcome());
   }
 
   /// Starts disconnecting the clients before a stop. has_left() returns true when that is done.
@@ -230,7 +231,7 @@ class Node {
  private:
   /// Applies the reloaded settings, except those that need a restart. On an error, nothing changes.
   /// Returns once the settings are in effect on the whole node.
-  Result<ReloadBoard::Outcome> take_files(const Reload& read) {
+  Result<ReloadStatus::Outcome> take_files(const Reload& read) {
     watched_.note();
     auto config = read();
     if (!config) return config.error();
@@ -243,7 +244,7 @@ class Node {
       return renewed.error();
     log_warnings(config->warnings);
     log_waiting_for_restart(state_.options, config->options);
-    ReloadBoard::Outcome outcome{
+    ReloadStatus::Outcome outcome{
         digest_of_files(*config), {}, config::waiting_for_restart(state_.options, config->options)};
     const NewRules rules{std::move(*users),
                          std::make_shared<const config::Options>(std::move(config->options))};
@@ -611,7 +612,7 @@ class Node {
   bool is_stopping_ = false;
   bool are_clients_gone_ = false;
   std::uint64_t rules_version_ = 0;
-  std::vector<ReloadBoard::Asker> reload_askers_;
+  std::vector<ReloadStatus::Requester> reload_requesters_;
   CertificatesInForce certificates_{state_};
   DiskWatch disk_watch_;
   QueueWatch queue_watch_;

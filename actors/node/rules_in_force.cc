@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "actors/node/node_lines.h"
+#include "actors/node/config_warnings.h"
 #include "mqtt/records/state.h"
 
 namespace skald::actors {

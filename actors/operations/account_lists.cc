@@ -52,7 +52,7 @@ Users list_users(NamePage question, const Accounts& accounts) {
   for (std::string* name : {&question.prefix, &question.after}) {
     if (!name->empty()) *name = auth::spelled_out(*name);
   }
-  PageOfNames<UserSeen> page(question);
+  PageOfNames<UserInfo> page(question);
   for (const auth::Account& one : accounts.users.accounts()) {
     page.add({one.identity->tenant + "/" + one.identity->user, "file", "password"});
   }
@@ -61,7 +61,7 @@ Users list_users(NamePage question, const Accounts& accounts) {
     const char* const login = !user.hash.empty()    ? "password"
                               : user.digest.empty() ? "none"
                                                     : "secret";
-    return UserSeen{std::move(name),
+    return UserInfo{std::move(name),
                     "stored",
                     login,
                     user.disabled,
@@ -72,17 +72,17 @@ Users list_users(NamePage question, const Accounts& accounts) {
 }
 
 Roles list_roles(const NamePage& question, const Accounts& accounts) {
-  PageOfNames<RoleSeen> page(question);
+  PageOfNames<RoleInfo> page(question);
   page.add_stored(accounts, records::Kind::role, [](std::string name, std::string_view rules) {
-    return RoleSeen{std::move(name), std::string(rules)};
+    return RoleInfo{std::move(name), std::string(rules)};
   });
   return page.take<Roles>();
 }
 
 Tenants list_tenants(const NamePage& question, const Accounts& accounts) {
-  PageOfNames<TenantSeen> page(question);
+  PageOfNames<TenantInfo> page(question);
   page.add_stored(accounts, records::Kind::tenant, [](std::string name, std::string_view state) {
-    return TenantSeen{std::move(name), "stored", state != auth::kTenantEnabled};
+    return TenantInfo{std::move(name), "stored", state != auth::kTenantEnabled};
   });
   page.add({std::string(auth::kDefaultTenant), "file"});
   for (const config::TenantOptions& one : accounts.files.tenants) page.add({one.name, "file"});

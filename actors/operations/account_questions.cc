@@ -46,50 +46,50 @@ Parameters ban_parameters(Unban& q) {
           {"tenant", &q.tenant, "--tenant", "tenant of the client or user; \"default\" if absent"}};
 }
 
-std::string users_text(const Users& answer, const Picture& picture) {
+std::string users_text(const Users& answer, const ClusterStatus& status) {
   Rows rows = {{"USER", "SOURCE", "LOGIN", "STATE", "ROLES", "CLIENT ID"}};
-  for (const UserSeen& one : answer.users) {
+  for (const UserInfo& one : answer.users) {
     rows.push_back({config::escaped(one.name), one.source, one.login,
                     one.disabled ? "disabled" : "enabled", or_dash(one.roles),
                     or_dash(one.client_id)});
   }
-  return table(rows) + below({}, picture, answer.more);
+  return table(rows) + below({}, status, answer.more);
 }
 
-std::string roles_text(const Roles& answer, const Picture& picture) {
+std::string roles_text(const Roles& answer, const ClusterStatus& status) {
   Rows rows = {{"ROLE", "RULE"}};
-  for (const RoleSeen& one : answer.roles) {
+  for (const RoleInfo& one : answer.roles) {
     for (const std::string_view rule : auth::pieces_of(one.rules, '\n')) {
       rows.push_back({config::escaped(one.name), config::escaped(rule)});
     }
   }
-  return table(rows) + below({}, picture, answer.more);
+  return table(rows) + below({}, status, answer.more);
 }
 
-std::string tenants_text(const Tenants& answer, const Picture& picture) {
+std::string tenants_text(const Tenants& answer, const ClusterStatus& status) {
   Rows rows = {{"TENANT", "SOURCE", "STATE"}};
-  for (const TenantSeen& one : answer.tenants) {
+  for (const TenantInfo& one : answer.tenants) {
     rows.push_back({one.name, one.source, one.disabled ? "disabled" : "enabled"});
   }
-  return table(rows) + below({}, picture, answer.more);
+  return table(rows) + below({}, status, answer.more);
 }
 
-std::string tokens_text(const Tokens& answer, const Picture&) {
+std::string tokens_text(const Tokens& answer, const ClusterStatus&) {
   Rows rows = {{"TOKEN", "SOURCE", "ROLE"}};
-  for (const TokenSeen& one : answer.tokens) rows.push_back({one.name, one.source, one.role});
+  for (const TokenInfo& one : answer.tokens) rows.push_back({one.name, one.source, one.role});
   return table(rows);
 }
 
-std::string bans_text(const Bans& answer, const Picture&) {
+std::string bans_text(const Bans& answer, const ClusterStatus&) {
   Rows rows = {{"KIND", "TENANT", "NAME", "UNTIL (UTC)", "REASON"}};
-  for (const BanSeen& one : answer.bans) {
+  for (const BanInfo& one : answer.bans) {
     rows.push_back({one.kind, or_dash(one.tenant), config::escaped(one.name),
                     one.until_ms == 0 ? "for ever" : time_text(one.until_ms), or_dash(one.reason)});
   }
   return table(rows) + (answer.next.empty() ? "" : "There are more: --after " + answer.next + "\n");
 }
 
-std::string saved_text(const Saved& answer, const Picture&) {
+std::string saved_text(const Saved& answer, const ClusterStatus&) {
   std::string text = answer.text + "\n";
   for (const SecretMade& one : answer.secrets) {
     text += "Its secret, which is shown only now: " + one.secret + "\n";
@@ -228,9 +228,9 @@ const std::vector<Descriptor> kAccountQuestions = {
       const bool fits = (q.kind == "user" || q.kind == "tenant") && !q.name.empty();
       return fits ? Status() : Error{"say user or tenant, and its name"}; },
     .merge = [](Kicked& to, Kicked& from, const Kick&) { to.closed += from.closed; },
-    .view = [](const Kicked& answer, const Picture& picture) {
+    .view = [](const Kicked& answer, const ClusterStatus& status) {
       return "connections closed: " + std::to_string(answer.closed) + "\n" +
-             below(answer.scope, picture, false); }},
+             below(answer.scope, status, false); }},
 };
 // clang-format on
 

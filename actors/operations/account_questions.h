@@ -71,7 +71,7 @@ struct Ban : Unban {
   std::string reason;
 };
 
-struct UserSeen {
+struct UserInfo {
   std::string name;    ///< "tenant/user"
   std::string source;  ///< "file" or "stored"
   std::string login;   ///< "password", "secret" or "none"
@@ -81,46 +81,46 @@ struct UserSeen {
   SKALD_RECORD(name, source, login, disabled, roles, client_id)
 };
 struct Users {
-  std::vector<UserSeen> users;
+  std::vector<UserInfo> users;
   bool more = false;
   SKALD_RECORD(users, more)
 };
 
-struct RoleSeen {
+struct RoleInfo {
   std::string name;
   std::string rules;  ///< one rule per line
   SKALD_RECORD(name, rules)
 };
 struct Roles {
-  std::vector<RoleSeen> roles;
+  std::vector<RoleInfo> roles;
   bool more = false;
   SKALD_RECORD(roles, more)
 };
 
-struct TenantSeen {
+struct TenantInfo {
   std::string name;
   std::string source;  ///< "file" or "stored"
   bool disabled = false;
   SKALD_RECORD(name, source, disabled)
 };
 struct Tenants {
-  std::vector<TenantSeen> tenants;
+  std::vector<TenantInfo> tenants;
   bool more = false;
   SKALD_RECORD(tenants, more)
 };
 
-struct TokenSeen {
+struct TokenInfo {
   std::string name;
   std::string source;  ///< "file" or "stored"
   std::string role;    ///< the role's name, or "disabled"
   SKALD_RECORD(name, source, role)
 };
 struct Tokens {
-  std::vector<TokenSeen> tokens;
+  std::vector<TokenInfo> tokens;
   SKALD_RECORD(tokens)
 };
 
-struct BanSeen {
+struct BanInfo {
   std::string kind;
   std::string tenant;
   std::string name;
@@ -129,7 +129,7 @@ struct BanSeen {
   SKALD_RECORD(kind, tenant, name, until_ms, reason)
 };
 struct Bans {
-  std::vector<BanSeen> bans;
+  std::vector<BanInfo> bans;
   std::string next;  ///< pass as `after` to get the next page; empty on the last page
   SKALD_RECORD(bans, next)
 };

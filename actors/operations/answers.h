@@ -48,7 +48,7 @@ struct Scope {
   SKALD_RECORD(asked, silent)
 };
 
-struct NodeSeen {
+struct NodeInfo {
   NodeId id;
   std::string name;     ///< empty if the asked node has not heard from this node since starting
   std::string address;  ///< the address that other nodes dial; empty if unknown
@@ -65,7 +65,7 @@ struct NodeSeen {
 };
 
 /// A range, and this node's copy of it.
-struct RangeSeen {
+struct RangeInfo {
   std::string store;  ///< "dist", "inbox" or "retain"
   RangeId id;
   std::uint64_t conf_ver = 0;
@@ -88,7 +88,7 @@ struct RangeSeen {
 };
 
 /// A numeric balancer setting that operators can change with `skald ctl tune`.
-struct SettingSeen {
+struct SettingInfo {
   std::string balancer;  ///< the balancer's name, such as "inbox.range_split"
   std::string name;
   std::uint64_t value = 0;
@@ -97,14 +97,14 @@ struct SettingSeen {
   SKALD_RECORD(balancer, name, value, configured, changed)
 };
 
-struct Picture {
+struct ClusterStatus {
   NodeId self;
   std::string version;
   std::uint64_t uptime_s = 0;
   ClusterId cluster;               ///< the cluster's id; 0: no cluster, or not decided yet
   std::vector<std::string> waits;  ///< why this node does not serve clients; empty if it serves
-  std::vector<NodeSeen> nodes;     ///< all known nodes, including this one
-  std::vector<RangeSeen> ranges;
+  std::vector<NodeInfo> nodes;     ///< all known nodes, including this one
+  std::vector<RangeInfo> ranges;
   /// The balancers that are switched off on this node, such as "inbox.range_leader".
   std::vector<std::string> balancers_off;
   /// The current problems of this node's bridges, such as "cloud: down: ...".
@@ -113,13 +113,13 @@ struct Picture {
   std::string reload_error{};  ///< why the last reload of this node has failed
   std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
   std::uint64_t supported_level = 1;  ///< the highest level that this release supports
-  std::vector<SettingSeen> balancer_settings{};
+  std::vector<SettingInfo> balancer_settings{};
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings)
 };
 
 /// A client and its session.
-struct ClientSeen {
+struct ClientInfo {
   ClientName name;
   std::string user;        ///< empty: anonymous
   bool connected = false;  ///< if false, the fields from `node` to `state` are empty
@@ -146,12 +146,12 @@ struct ClientSeen {
 };
 struct Clients {
   Scope scope;
-  std::vector<ClientSeen> clients;
+  std::vector<ClientInfo> clients;
   bool more = false;
   SKALD_RECORD(scope, clients, more)
 };
 
-struct SubscriptionSeen {
+struct SubscriptionInfo {
   std::string filter;  ///< the topic filter, including any prefix such as $share/GROUP/
   std::uint64_t qos = 0;
   std::uint64_t id = 0;  ///< subscription identifier; 0: none
@@ -161,8 +161,8 @@ struct SubscriptionSeen {
 };
 struct ClientDetail {
   Scope scope;
-  std::vector<ClientSeen> client;  ///< one element, or empty if there is no such client
-  std::vector<SubscriptionSeen> subscriptions;
+  std::vector<ClientInfo> client;  ///< one element, or empty if there is no such client
+  std::vector<SubscriptionInfo> subscriptions;
   bool more = false;  ///< there are more subscriptions
   SKALD_RECORD(scope, client, subscriptions, more)
 };
@@ -209,7 +209,7 @@ struct QueueCounts {
   SKALD_RECORD(appended, settled, returned, refused, repeated, dead_letters)
 };
 /// A declared queue, or the queue of a shared group.
-struct QueueSeen {
+struct QueueInfo {
   std::string tenant;
   std::string name;  ///< for a group: `$share/GROUP/FILTER` or `$oshare/GROUP/FILTER`
   std::string filter;
@@ -235,12 +235,12 @@ struct QueueSeen {
 };
 struct Queues {
   Scope scope;
-  std::vector<QueueSeen> queues;
+  std::vector<QueueInfo> queues;
   bool more = false;
   SKALD_RECORD(scope, queues, more)
 };
 
-struct ConsumerSeen {
+struct ConsumerInfo {
   std::string client;  ///< client id; empty for the internal consumer that moves dead letters
   std::string state;   ///< a description such as "connected" or "away"
   NodeId node{};       ///< the node that has the connection
@@ -251,14 +251,14 @@ struct ConsumerSeen {
 };
 struct QueueDetail {
   Scope scope;
-  std::vector<QueueSeen> queue;         ///< one element, or empty if there is no such queue
-  std::vector<ConsumerSeen> consumers;  ///< at most kRowsMax, those with the most claims first
+  std::vector<QueueInfo> queue;         ///< one element, or empty if there is no such queue
+  std::vector<ConsumerInfo> consumers;  ///< at most kRowsMax, those with the most claims first
   std::vector<QueuedMessage> messages;  ///< waiting messages, in delivery order
   bool more = false;                    ///< there are more messages
   SKALD_RECORD(scope, queue, consumers, messages, more)
 };
 
-struct ReceiverSeen {
+struct ReceiverInfo {
   std::string client;  ///< client id; empty if the receiver is the group's queue
   std::string filter;  ///< the matching filter
   std::string group;   ///< the shared group, if any; one member gets the message
@@ -274,7 +274,7 @@ struct ReceiverSeen {
 };
 struct Route {
   Scope scope;
-  std::vector<ReceiverSeen> receivers;  ///< sorted by group, client and filter
+  std::vector<ReceiverInfo> receivers;  ///< sorted by group, client and filter
   bool more = false;
   SKALD_RECORD(scope, receivers, more)
 };
@@ -296,7 +296,7 @@ struct Retained {
   SKALD_RECORD(asked, messages, more)
 };
 
-struct ActorSeen {
+struct ActorInfo {
   NodeId node;
   std::string kind;
   std::string thread;
@@ -307,12 +307,12 @@ struct ActorSeen {
 };
 struct Actors {
   Scope scope;
-  std::vector<ActorSeen> actors;
+  std::vector<ActorInfo> actors;
   bool more = false;
   SKALD_RECORD(scope, actors, more)
 };
 
-struct BalancerSeen {
+struct BalancerInfo {
   std::string name;  ///< the balancer's name, such as "inbox.range_leader"
   NodeId node;       ///< the node that made the decision
   bool on = true;
@@ -323,11 +323,11 @@ struct BalancerSeen {
 };
 struct Balancers {
   Scope scope;
-  std::vector<BalancerSeen> balancers;
+  std::vector<BalancerInfo> balancers;
   SKALD_RECORD(scope, balancers)
 };
 
-struct WaitSeen {
+struct WaitInfo {
   NodeId node;
   std::string what;  ///< "client", "request" or "actor"
   std::string name;
@@ -337,7 +337,7 @@ struct WaitSeen {
 };
 struct Waits {
   Scope scope;
-  std::vector<WaitSeen> waits;  ///< the longest first
+  std::vector<WaitInfo> waits;  ///< the longest first
   bool more = false;
   SKALD_RECORD(scope, waits, more)
 };
@@ -371,7 +371,7 @@ struct Stats {
 };
 
 /// A socket on which a node listens for clients or operators.
-struct ListenerSeen {
+struct ListenerInfo {
   NodeId node;
   std::string address;   ///< "127.0.0.1:1883", or the path of a unix socket
   std::string protocol;  ///< "mqtt", "websocket" (MQTT over WebSocket), or "http" for operators
@@ -382,12 +382,12 @@ struct ListenerSeen {
 };
 struct Listeners {
   Scope scope;
-  std::vector<ListenerSeen> listeners;
+  std::vector<ListenerInfo> listeners;
   SKALD_RECORD(scope, listeners)
 };
 
 /// The state of a bridge on one node. The counters start at 0 when the bridge starts there.
-struct BridgeSeen {
+struct BridgeInfo {
   std::string name;
   NodeId node;
   bool up = false;
@@ -400,12 +400,12 @@ struct BridgeSeen {
 };
 struct Bridges {
   Scope scope;
-  std::vector<BridgeSeen> bridges;
+  std::vector<BridgeInfo> bridges;
   SKALD_RECORD(scope, bridges)
 };
 
 /// The state of a sink. The counters start at 0 when the sink starts on its node.
-struct SinkSeen {
+struct SinkInfo {
   std::string name{};
   std::string tenant{};
   std::string type{};
@@ -424,18 +424,18 @@ struct SinkSeen {
 };
 struct Sinks {
   Scope scope;
-  std::vector<SinkSeen> sinks;
+  std::vector<SinkInfo> sinks;
   SKALD_RECORD(scope, sinks)
 };
 
-struct VersionSeen {
+struct VersionInfo {
   NodeId node;
   std::string version;  ///< Skald's version
   SKALD_RECORD(node, version)
 };
 struct Versions {
   Scope scope;
-  std::vector<VersionSeen> nodes;
+  std::vector<VersionInfo> nodes;
   SKALD_RECORD(scope, nodes)
 };
 
@@ -479,7 +479,7 @@ struct RangeCopy {
 };
 
 /// A node's copy of a range.
-struct CopySeen {
+struct CopyInfo {
   NodeId node;
   std::string store;
   RangeId range;
@@ -491,7 +491,7 @@ struct CopySeen {
 };
 struct Copies {
   Scope scope;
-  std::vector<CopySeen> copies;
+  std::vector<CopyInfo> copies;
   SKALD_RECORD(scope, copies)
 };
 
@@ -521,7 +521,7 @@ struct Trace {
 };
 
 /// One limit of a tenant. An on/off setting has the values 0 and 1.
-struct LimitSeen {
+struct LimitInfo {
   std::string tenant;
   std::string name;
   std::uint64_t value = 0;
@@ -536,7 +536,7 @@ struct LimitSeen {
 };
 struct Limits {
   NodeId asked;
-  std::vector<LimitSeen> limits;
+  std::vector<LimitInfo> limits;
   bool more = false;
   SKALD_RECORD(asked, limits, more)
 };
@@ -557,9 +557,9 @@ struct Done {
   SKALD_RECORD(text)
 };
 
-using Answer = std::variant<Refused, Picture, Done, Clients, ClientDetail, Queue, Route, Retained,
-                            Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy, Copies, Trace,
-                            Limits, Listeners, Queues, QueueDetail, Users, Roles, Tenants, Tokens,
-                            Bans, Saved, Kicked, Bridges, Versions, Sinks, Moved>;
+using Answer = std::variant<Refused, ClusterStatus, Done, Clients, ClientDetail, Queue, Route,
+                            Retained, Actors, Balancers, Waits, ConsoleOpen, Stats, RangeCopy,
+                            Copies, Trace, Limits, Listeners, Queues, QueueDetail, Users, Roles,
+                            Tenants, Tokens, Bans, Saved, Kicked, Bridges, Versions, Sinks, Moved>;
 
 }  // namespace skald::admin

@@ -16,7 +16,7 @@ namespace skald::admin {
 
 namespace {
 
-constexpr std::uint64_t kNever = 0xFFFFFFFF;  // the ClientSeen::expires_s that means "never"
+constexpr std::uint64_t kNever = 0xFFFFFFFF;  // the ClientInfo::expires_s that means "never"
 constexpr std::size_t kPayloadColumn = 48;
 
 Parameter id_parameter(std::string& id) {
@@ -34,7 +34,7 @@ Status check_filter(const std::string& filter) {
 
 /// Merges two rows about the same client. One comes from the loop that has its connection, and the
 /// other from the inbox store that has its session.
-void add(ClientSeen& to, ClientSeen& from) {
+void add(ClientInfo& to, ClientInfo& from) {
   if (std::pair(from.connected, !from.version.empty()) >
       std::pair(to.connected, !to.version.empty()))
     std::swap(to, from);
@@ -47,18 +47,18 @@ void add(ClientSeen& to, ClientSeen& from) {
   to.queued_bytes = std::max(to.queued_bytes, from.queued_bytes);
 }
 
-bool join_clients(std::vector<ClientSeen>& to, std::vector<ClientSeen>& from, std::uint64_t limit,
+bool join_clients(std::vector<ClientInfo>& to, std::vector<ClientInfo>& from, std::uint64_t limit,
                   bool by_queue = false) {
-  join(to, from, &ClientSeen::name);
-  std::vector<ClientSeen> whole;
-  for (ClientSeen& one : to) {
+  join(to, from, &ClientInfo::name);
+  std::vector<ClientInfo> whole;
+  for (ClientInfo& one : to) {
     if (!whole.empty() && whole.back().name == one.name) {
       add(whole.back(), one);
     } else {
       whole.push_back(std::move(one));
     }
   }
-  if (by_queue) std::ranges::stable_sort(whole, std::greater(), &ClientSeen::queued);
+  if (by_queue) std::ranges::stable_sort(whole, std::greater(), &ClientInfo::queued);
   const bool more = whole.size() > limit;
   if (more) whole.resize(limit);
   to = std::move(whole);
@@ -70,12 +70,12 @@ std::string full_name(const ClientName& name) {
                                              : config::escaped(name.tenant + "/" + name.id);
 }
 
-std::string state_of(const ClientSeen& client) {
+std::string state_of(const ClientInfo& client) {
   if (!client.connected) return "away";
   return client.state.empty() ? "connected" : config::escaped(client.state);
 }
 
-std::string expiry_of(const ClientSeen& client) {
+std::string expiry_of(const ClientInfo& client) {
   if (!client.persistent) return "with its connection";
   if (client.expires_s == kNever) return "never";
   return duration_text(client.expires_s) + " after its connection";
@@ -88,26 +88,26 @@ std::string shown(const std::string& payload, std::uint64_t bytes) {
   return is_cut ? text + "..." : text;
 }
 
-std::string clients_text(const Clients& answer, const Picture& picture) {
+std::string clients_text(const Clients& answer, const ClusterStatus& status) {
   Rows rows = {{"CLIENT", "USER", "NODE", "ADDRESS", "MQTT", "SUBSCRIPTIONS", "QUEUED", "STATE"}};
-  for (const ClientSeen& one : answer.clients) {
-    rows.push_back({full_name(one.name), or_dash(one.user), name_of(picture, one.node),
+  for (const ClientInfo& one : answer.clients) {
+    rows.push_back({full_name(one.name), or_dash(one.user), name_of(status, one.node),
                     or_dash(one.address), or_dash(one.version), std::to_string(one.subscriptions),
                     std::to_string(one.queued), state_of(one)});
   }
-  return table(rows) + below_sessions(answer.scope, picture, answer.more);
+  return table(rows) + below_sessions(answer.scope, status, answer.more);
 }
 
-std::string client_text(const ClientDetail& answer, const Picture& picture) {
+std::string client_text(const ClientDetail& answer, const ClusterStatus& status) {
   if (answer.client.empty())
-    return "There is no such client.\n" + below_sessions(answer.scope, picture, false);
-  const ClientSeen& one = answer.client.front();
+    return "There is no such client.\n" + below_sessions(answer.scope, status, false);
+  const ClientInfo& one = answer.client.front();
   Rows facts = {
       {"client", full_name(one.name)}, {"user", or_dash(one.user)}, {"state", state_of(one)}};
   if (one.since_ms != 0) facts.push_back({"since", time_text(one.since_ms) + " UTC"});
   if (!one.last_reason.empty()) facts.push_back({"last end", config::escaped(one.last_reason)});
   if (one.connected) {
-    facts.push_back({"node", name_of(picture, one.node)});
+    facts.push_back({"node", name_of(status, one.node)});
     facts.push_back({"address", config::escaped(one.address)});
     if (one.listener != 0) facts.push_back({"listener", "port " + std::to_string(one.listener)});
     facts.push_back({"speaks", "MQTT " + one.version + ", keep-alive " +
@@ -122,7 +122,7 @@ std::string client_text(const ClientDetail& answer, const Picture& picture) {
   std::string text = table(facts);
   if (!answer.subscriptions.empty()) {
     Rows rows = {{"FILTER", "QOS", "ID", "OPTIONS"}};
-    for (const SubscriptionSeen& filter : answer.subscriptions) {
+    for (const SubscriptionInfo& filter : answer.subscriptions) {
       std::string options = filter.no_local ? "no local" : "";
       if (filter.retain_as_published) options += options.empty() ? "retain" : ", retain";
       rows.push_back({config::escaped(filter.filter), std::to_string(filter.qos),
@@ -130,7 +130,7 @@ std::string client_text(const ClientDetail& answer, const Picture& picture) {
     }
     text += "\n" + table(rows);
   }
-  return text + below(answer.scope, picture, answer.more);
+  return text + below(answer.scope, status, answer.more);
 }
 
 template <class Row>
@@ -143,43 +143,43 @@ void add_message(const Row& one, std::vector<std::string>& row) {
   row.push_back(shown(one.payload, one.bytes));
 }
 
-std::string queue_text(const Queue& answer, const Picture& picture) {
+std::string queue_text(const Queue& answer, const ClusterStatus& status) {
   if (!answer.found)
-    return "There is no such client.\n" + below_sessions(answer.scope, picture, false);
-  return messages_table(answer.messages) + below(answer.scope, picture, answer.more);
+    return "There is no such client.\n" + below_sessions(answer.scope, status, false);
+  return messages_table(answer.messages) + below(answer.scope, status, answer.more);
 }
 
-std::string retained_text(const Retained& answer, const Picture& picture) {
+std::string retained_text(const Retained& answer, const ClusterStatus& status) {
   Rows rows = {{"TOPIC", "QOS", "SIZE", "RECEIVED (UTC)", "EXPIRES", "PAYLOAD"}};
   for (const RetainedMessage& one : answer.messages) add_message(one, rows.emplace_back());
-  return table(rows) + below({}, picture, answer.more);
+  return table(rows) + below({}, status, answer.more);
 }
 
-std::string route_text(const Route& answer, const Picture& picture) {
+std::string route_text(const Route& answer, const ClusterStatus& status) {
   if (answer.receivers.empty()) {
-    return "Nobody has subscribed to this topic.\n" + below(answer.scope, picture, false);
+    return "Nobody has subscribed to this topic.\n" + below(answer.scope, status, false);
   }
   Rows rows = {{"CLIENT", "FILTER", "GROUP", "QOS", "GETS IT", "NODE"}};
   bool has_groups = false;
-  for (const ReceiverSeen& one : answer.receivers) {
+  for (const ReceiverInfo& one : answer.receivers) {
     has_groups |= !one.group.empty();
     const std::string but = one.no_local ? ", not its own messages" : "";
     rows.push_back({or_dash(one.client), config::escaped(one.filter), or_dash(one.group),
-                    std::to_string(one.qos), one.way + but, name_of(picture, one.node)});
+                    std::to_string(one.qos), one.way + but, name_of(status, one.node)});
   }
   return table(rows) + (has_groups ? "One member of each group gets a message.\n" : "") +
-         below(answer.scope, picture, answer.more);
+         below(answer.scope, status, answer.more);
 }
 
 }  // namespace
 
-std::string below_sessions(const Scope& scope, const Picture& picture, bool more) {
-  const bool all_led = std::ranges::none_of(picture.ranges, [](const RangeSeen& range) {
+std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool more) {
+  const bool all_led = std::ranges::none_of(status.ranges, [](const RangeInfo& range) {
     return range.store == "inbox" && range.leader == NodeId{};
   });
   const char* const missing =
       "Some ranges have no leader (see status), so their sessions are missing here.\n";
-  return below(scope, picture, more) + (all_led ? "" : missing);
+  return below(scope, status, more) + (all_led ? "" : missing);
 }
 
 std::string messages_table(const std::vector<QueuedMessage>& messages) {
@@ -234,7 +234,7 @@ const std::vector<Descriptor> kClientQuestions = {
       limit_parameter(q.limit)}; },
     .merge = [](ClientDetail& to, ClientDetail& from, const ShowClient& q) {
       join_clients(to.client, from.client, 1);
-      to.more |= join(to.subscriptions, from.subscriptions, &SubscriptionSeen::filter,
+      to.more |= join(to.subscriptions, from.subscriptions, &SubscriptionInfo::filter,
                       rows_of(q.limit)); },
     .view = client_text},
 
@@ -261,7 +261,7 @@ const std::vector<Descriptor> kClientQuestions = {
       const bool fits = topic::check_name(q.topic) == topic::Refusal::none;
       return fits ? Status() : Error{"invalid topic name"}; },
     .merge = [](Route& to, Route& from, const ShowRoute& q) {
-      const auto key = [](const ReceiverSeen& r) { return std::tie(r.group, r.client, r.filter); };
+      const auto key = [](const ReceiverInfo& r) { return std::tie(r.group, r.client, r.filter); };
       to.more |= join(to.receivers, from.receivers, key, rows_of(q.limit)); },
     .view = route_text},
 

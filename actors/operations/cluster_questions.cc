@@ -37,26 +37,26 @@ Parameter balancer_parameter(std::string& name) {
   return {"balancer", &name, "name", "name of the balancer, such as inbox.range_split", kRequired};
 }
 
-std::string balancers_text(const Balancers& answer, const Picture& picture) {
+std::string balancers_text(const Balancers& answer, const ClusterStatus& status) {
   if (answer.balancers.empty()) return "There are no balancers: this node is in no cluster.\n";
   Rows rows = {{"BALANCER", "NODE", "ON", "DECIDED (UTC)", "LAST DECISION", "OUTCOME"}};
-  for (const BalancerSeen& one : answer.balancers) {
-    rows.push_back({one.name, name_of(picture, one.node), one.on ? "yes" : "no",
+  for (const BalancerInfo& one : answer.balancers) {
+    rows.push_back({one.name, name_of(status, one.node), one.on ? "yes" : "no",
                     one.decided_ms == 0 ? "-" : time_text(one.decided_ms), or_dash(one.decision),
                     or_dash(one.outcome)});
   }
-  return table(rows) + below(answer.scope, picture, false);
+  return table(rows) + below(answer.scope, status, false);
 }
 
 }  // namespace
 
 // clang-format off
 const std::vector<Descriptor> kClusterQuestions = {
-  DescriptorOf<Look, Picture>{
+  DescriptorOf<ShowStatus, ClusterStatus>{
     .name = "status", .help = "whether the node serves its clients, and what it waits for",
     .details = "The answer has the nodes and ranges of the cluster, as this node knows them.",
     .role = config::Role::read, .handler = {.needs = Handler::nothing},
-    .view = [](const Picture& picture, const Picture&) { return status_text(picture); }},
+    .view = [](const ClusterStatus& status, const ClusterStatus&) { return status_text(status); }},
 
   DescriptorOf<RemoveNode>{
     .name = "remove", .help = "permanently remove a node, running or not, from the cluster",
@@ -104,7 +104,7 @@ const std::vector<Descriptor> kClusterQuestions = {
     .name = "balancers", .help = "the balancers of all nodes, and the last decision of each",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
     .merge = [](Balancers& to, Balancers& from, const ListBalancers&) {
-      const auto key = [](const BalancerSeen& one) { return std::tie(one.name, one.node); };
+      const auto key = [](const BalancerInfo& one) { return std::tie(one.name, one.node); };
       join(to.balancers, from.balancers, key); },
     .view = balancers_text},
 
@@ -161,7 +161,7 @@ const std::vector<Descriptor> kClusterQuestions = {
     .name = "copies",
     .handler = {Handler::parts, Handler::stores, Handler::all, Handler::open_stores},
     .merge = [](Copies& to, Copies& from, const ListCopies&) {
-      const auto key = [](const CopySeen& one) { return std::tie(one.range, one.node); };
+      const auto key = [](const CopyInfo& one) { return std::tie(one.range, one.node); };
       join(to.copies, from.copies, key); }},
 
   DescriptorOf<CopyRange, RangeCopy>{

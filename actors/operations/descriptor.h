@@ -51,7 +51,7 @@ struct Handler {
     admin,       ///< AdminActor::handle()
     cluster,     ///< the cluster actor, which gets an OperatorCommand
     store,       ///< the store that the question names, which gets an OperatorCommand
-    first_loop,  ///< the first loop, in LoopSurvey::obey()
+    first_loop,  ///< the first loop, in LoopQueries::obey()
     parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
     records,     ///< the functions of accounts.h; the dist store commits their changes
     stream,      ///< the monitor, for as long as an HTTP client listens
@@ -60,8 +60,8 @@ struct Handler {
   /// three stores is asked.
   enum Actor : unsigned {
     own = 1,    ///< OwnParts::part()
-    loops = 2,  ///< LoopSurvey::part()
-    inbox = 4,  ///< part() in actors/store/store_survey.cc
+    loops = 2,  ///< LoopQueries::part()
+    inbox = 4,  ///< part() in actors/store/store_queries.cc
     stores = 8  ///< as `inbox`, but for all three stores
   };
   /// The nodes that answer: the asked node, the node named in the question's `node` field, or all
@@ -97,9 +97,9 @@ struct DescriptorOf {
   /// question is refused with the text in `unanswered`.
   std::function<void(A& whole, A& part, const Q&)> merge{};
   const char* unanswered = "the node has not answered";
-  /// Formats the answer as text for people, taking node names from the Picture. Not needed if the
-  /// answer type is Done.
-  std::function<std::string(const A&, const Picture&)> view{};
+  /// Formats the answer as text for people, taking node names from the ClusterStatus. Not needed if
+  /// the answer type is Done.
+  std::function<std::string(const A&, const ClusterStatus&)> view{};
   Q question{};  ///< a question with default parameters
   A answer{};    ///< an empty answer
 };
@@ -119,9 +119,9 @@ struct Descriptor : DescriptorOf<Question, Answer> {
                      .answer = A{}} {
     parameters = [typed = of.parameters](Question& any) { return typed(std::get<Q>(any)); };
     check = [typed = of.check](Question& any) { return typed(std::get<Q>(any)); };
-    view = [typed = of.view](const Answer& any, const Picture& picture) {
+    view = [typed = of.view](const Answer& any, const ClusterStatus& status) {
       const auto* done = std::get_if<Done>(&any);
-      return done != nullptr ? done->text + "\n" : typed(std::get<A>(any), picture);
+      return done != nullptr ? done->text + "\n" : typed(std::get<A>(any), status);
     };
     if (!of.merge) return;
     merge = [typed = of.merge](Answer& whole, Answer& part, const Question& any) {

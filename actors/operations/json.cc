@@ -64,8 +64,8 @@ std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }
 std::string json_of(Answer answer) {
   return std::visit([](auto& one) { return print(make_json(one)); }, answer);
 }
-std::string json_of(std::vector<NodeSeen> nodes) { return print(make_json(nodes)); }
-std::string json_of(std::vector<RangeSeen> ranges) { return print(make_json(ranges)); }
+std::string json_of(std::vector<NodeInfo> nodes) { return print(make_json(nodes)); }
+std::string json_of(std::vector<RangeInfo> ranges) { return print(make_json(ranges)); }
 std::string json_line_of(RetainedMessage message) {
   return print(make_json(message), JSON_COMPACT);
 }

@@ -11,8 +11,8 @@ namespace skald::admin {
 /// Returns indented JSON that ends with a line break. Ids are written as strings of 16 hexadecimal
 /// digits, as in the log. An id of 0 becomes null.
 std::string json_of(Answer answer);
-std::string json_of(std::vector<NodeSeen> nodes);
-std::string json_of(std::vector<RangeSeen> ranges);
+std::string json_of(std::vector<NodeInfo> nodes);
+std::string json_of(std::vector<RangeInfo> ranges);
 /// Returns JSON on a single line, without a line break at the end.
 std::string json_line_of(RetainedMessage message);
 std::string json_line_of(TraceLine line);

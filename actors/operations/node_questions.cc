@@ -12,54 +12,54 @@ namespace {
 
 constexpr Handler kThisProcess{Handler::parts, Handler::own, Handler::asked, Handler::nothing};
 
-std::string actors_text(const Actors& answer, const Picture& picture) {
+std::string actors_text(const Actors& answer, const ClusterStatus& status) {
   Rows rows = {{"NODE", "THREAD", "ACTOR", "WAITING", "HANDLED", "STATE"}};
-  for (const ActorSeen& one : answer.actors) {
-    rows.push_back({name_of(picture, one.node), one.thread, one.kind, std::to_string(one.waiting),
+  for (const ActorInfo& one : answer.actors) {
+    rows.push_back({name_of(status, one.node), one.thread, one.kind, std::to_string(one.waiting),
                     std::to_string(one.handled), or_dash(one.state)});
   }
-  return table(rows) + below(answer.scope, picture, answer.more);
+  return table(rows) + below(answer.scope, status, answer.more);
 }
 
-std::string stats_text(const Stats& answer, const Picture& picture) {
+std::string stats_text(const Stats& answer, const ClusterStatus& status) {
   Rows rows = {{"NODE", "CLIENTS", "SESSIONS", "QUEUED", "RETAINED", "RECEIVED", "SENT", "DROPPED",
                 "MEMORY", "UP"}};
   for (const NodeStats& one : answer.nodes) {
-    rows.push_back({name_of(picture, one.node), std::to_string(one.clients),
+    rows.push_back({name_of(status, one.node), std::to_string(one.clients),
                     std::to_string(one.sessions), std::to_string(one.queued),
                     std::to_string(one.retained), std::to_string(one.received),
                     std::to_string(one.sent), std::to_string(one.dropped),
                     size_text(one.memory_bytes), duration_text(one.uptime_s)});
   }
-  return table(rows) + below(answer.scope, picture, false);
+  return table(rows) + below(answer.scope, status, false);
 }
 
-std::string listeners_text(const Listeners& answer, const Picture& picture) {
+std::string listeners_text(const Listeners& answer, const ClusterStatus& status) {
   Rows rows = {{"NODE", "ADDRESS", "PROTOCOL", "TLS", "CERTIFICATE ENDS (UTC)", "PROXY"}};
-  for (const ListenerSeen& one : answer.listeners) {
-    rows.push_back({name_of(picture, one.node), or_dash(one.address), or_dash(one.protocol),
+  for (const ListenerInfo& one : answer.listeners) {
+    rows.push_back({name_of(status, one.node), or_dash(one.address), or_dash(one.protocol),
                     one.tls ? "yes" : "no", one.tls ? time_text(one.certificate_ends_ms) : "-",
                     one.proxy ? "yes" : "no"});
   }
-  return table(rows) + below(answer.scope, picture, false);
+  return table(rows) + below(answer.scope, status, false);
 }
 
-std::string waits_text(const Waits& answer, const Picture& picture) {
+std::string waits_text(const Waits& answer, const ClusterStatus& status) {
   if (answer.waits.empty()) {
-    return "Nothing waits for longer than a second.\n" + below(answer.scope, picture, false);
+    return "Nothing waits for longer than a second.\n" + below(answer.scope, status, false);
   }
   Rows rows = {{"NODE", "WHAT", "NAME", "SINCE", "REASON"}};
-  for (const WaitSeen& one : answer.waits) {
-    rows.push_back({name_of(picture, one.node), one.what, config::escaped(one.name),
+  for (const WaitInfo& one : answer.waits) {
+    rows.push_back({name_of(status, one.node), one.what, config::escaped(one.name),
                     duration_text(one.waits_ms / 1000), config::escaped(one.reason)});
   }
-  return table(rows) + below(answer.scope, picture, answer.more);
+  return table(rows) + below(answer.scope, status, answer.more);
 }
 
-std::string limits_text(const Limits& answer, const Picture&) {
+std::string limits_text(const Limits& answer, const ClusterStatus&) {
   if (answer.limits.empty()) return "No tenant has limits of its own.\n";
   Rows rows = {{"TENANT", "LIMIT", "VALUE", "USED", "CHANGED"}};
-  for (const LimitSeen& one : answer.limits) {
+  for (const LimitInfo& one : answer.limits) {
     rows.push_back({one.tenant, one.name, std::to_string(one.value),
                     one.counted ? std::to_string(one.used) : "-",
                     one.changed ? "from " + std::to_string(one.configured) : "-"});
@@ -67,23 +67,23 @@ std::string limits_text(const Limits& answer, const Picture&) {
   return table(rows) + (answer.more ? "There are more: name a tenant.\n" : "");
 }
 
-std::string bridges_text(const Bridges& answer, const Picture& picture) {
+std::string bridges_text(const Bridges& answer, const ClusterStatus& status) {
   Rows rows = {{"BRIDGE", "NODE", "UP", "CONNECTS", "SENT", "RECEIVED", "DROPPED", "TROUBLE"}};
-  for (const BridgeSeen& one : answer.bridges) {
-    rows.push_back({one.name, name_of(picture, one.node), one.up ? "yes" : "no",
+  for (const BridgeInfo& one : answer.bridges) {
+    rows.push_back({one.name, name_of(status, one.node), one.up ? "yes" : "no",
                     std::to_string(one.connects), std::to_string(one.sent),
                     std::to_string(one.received), std::to_string(one.dropped),
                     or_dash(one.troubles.empty() ? "" : one.troubles.front())});
   }
-  return table(rows) + below(answer.scope, picture, false);
+  return table(rows) + below(answer.scope, status, false);
 }
 
-std::string sinks_text(const Sinks& answer, const Picture& picture) {
-  if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, picture, false);
+std::string sinks_text(const Sinks& answer, const ClusterStatus& status) {
+  if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, status, false);
   Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD"}};
   std::string notes;
-  for (const SinkSeen& one : answer.sinks) {
-    rows.push_back({one.name, or_dash(one.type), one.node ? name_of(picture, one.node) : "-",
+  for (const SinkInfo& one : answer.sinks) {
+    rows.push_back({one.name, or_dash(one.type), one.node ? name_of(status, one.node) : "-",
                     one.state, std::to_string(one.lag_messages), duration_text(one.lag_s),
                     std::to_string(one.delivered), std::to_string(one.dead_letters)});
     if (one.state == "removed") {
@@ -98,30 +98,30 @@ std::string sinks_text(const Sinks& answer, const Picture& picture) {
                " UTC: " + config::escaped(one.last_error) + "\n";
     }
   }
-  return table(rows) + notes + below(answer.scope, picture, false);
+  return table(rows) + notes + below(answer.scope, status, false);
 }
 
 /// Merges the nodes' answers into one row per sink. The state comes from the node that runs the
 /// sink, and the lag from the node that leads the range with the sink's queue.
 void merge_sinks(Sinks& to, Sinks& from, const ListSinks&) {
-  join(to.sinks, from.sinks, [](const SinkSeen& one) {
+  join(to.sinks, from.sinks, [](const SinkInfo& one) {
     return std::tuple(one.name, one.tenant, !one.node, one.type.empty());
   });
-  for (SinkSeen& one : std::exchange(to.sinks, {})) {
+  for (SinkInfo& one : std::exchange(to.sinks, {})) {
     if (to.sinks.empty() || to.sinks.back().name != one.name ||
         to.sinks.back().tenant != one.tenant)
       to.sinks.push_back(one);
-    SinkSeen& row = to.sinks.back();
+    SinkInfo& row = to.sinks.back();
     row.lag_messages = std::max(row.lag_messages, one.lag_messages);
     row.lag_s = std::max(row.lag_s, one.lag_s);
   }
 }
 
-std::string versions_text(const Versions& answer, const Picture& picture) {
+std::string versions_text(const Versions& answer, const ClusterStatus& status) {
   Rows rows = {{"NODE", "VERSION"}};
-  for (const VersionSeen& one : answer.nodes)
-    rows.push_back({name_of(picture, one.node), one.version});
-  return table(rows) + below(answer.scope, picture, false);
+  for (const VersionInfo& one : answer.nodes)
+    rows.push_back({name_of(status, one.node), one.version});
+  return table(rows) + below(answer.scope, status, false);
 }
 
 }  // namespace
@@ -134,7 +134,7 @@ const std::vector<Descriptor> kNodeQuestions = {
     .parameters = [](ListActors& q) -> Parameters { return {
       {"node", &q.node, "[node]", "the node to inspect; defaults to this node"}}; },
     .merge = [](Actors& to, Actors& from, const ListActors&) {
-      const auto key = [](const ActorSeen& a) { return std::tie(a.node, a.thread, a.kind); };
+      const auto key = [](const ActorInfo& a) { return std::tie(a.node, a.thread, a.kind); };
       join(to.actors, from.actors, key); },
     .view = actors_text},
 
@@ -146,7 +146,7 @@ const std::vector<Descriptor> kNodeQuestions = {
       {"after", &q.after, "--after", "state of the previous page's last actor"},
       limit_parameter(q.limit)}; },
     .merge = [](Actors& to, Actors& from, const ListSessions& q) {
-      to.more |= join(to.actors, from.actors, &ActorSeen::state, rows_of(q.limit)); },
+      to.more |= join(to.actors, from.actors, &ActorInfo::state, rows_of(q.limit)); },
     .view = actors_text},
 
   DescriptorOf<ListStats, Stats>{
@@ -162,7 +162,7 @@ const std::vector<Descriptor> kNodeQuestions = {
     .name = "listeners", .help = "the addresses on which each node listens, and their protocols",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
     .merge = [](Listeners& to, Listeners& from, const ListListeners&) {
-      join(to.listeners, from.listeners, &ListenerSeen::node); },
+      join(to.listeners, from.listeners, &ListenerInfo::node); },
     .view = listeners_text},
 
   DescriptorOf<ListWaits, Waits>{
@@ -171,7 +171,7 @@ const std::vector<Descriptor> kNodeQuestions = {
     .handler = {Handler::parts, Handler::loops | Handler::stores | Handler::own, Handler::all},
     .parameters = [](ListWaits& q) -> Parameters { return {limit_parameter(q.limit)}; },
     .merge = [](Waits& to, Waits& from, const ListWaits& q) {
-      const auto longest_first = [](const WaitSeen& one) { return ~one.waits_ms; };
+      const auto longest_first = [](const WaitInfo& one) { return ~one.waits_ms; };
       to.more |= join(to.waits, from.waits, longest_first, rows_of(q.limit)); },
     .view = waits_text},
 
@@ -179,7 +179,7 @@ const std::vector<Descriptor> kNodeQuestions = {
     .name = "bridges", .help = "the bridges of all nodes to other brokers",
     .role = config::Role::read, .handler = {Handler::parts, Handler::own, Handler::all},
     .merge = [](Bridges& to, Bridges& from, const ListBridges&) {
-      const auto key = [](const BridgeSeen& one) { return std::tie(one.name, one.node); };
+      const auto key = [](const BridgeInfo& one) { return std::tie(one.name, one.node); };
       join(to.bridges, from.bridges, key); },
     .view = bridges_text},
 
@@ -204,7 +204,7 @@ const std::vector<Descriptor> kNodeQuestions = {
     .role = config::Role::read,
     .handler = {Handler::parts, Handler::own, Handler::all, Handler::open_stores},
     .merge = [](Versions& to, Versions& from, const ListVersions&) {
-      join(to.nodes, from.nodes, &VersionSeen::node); },
+      join(to.nodes, from.nodes, &VersionInfo::node); },
     .view = versions_text},
 
   DescriptorOf<ListLimits, Limits>{

@@ -134,7 +134,7 @@ struct UndeclareQueue {
 
 // -- about nodes, ranges and balancers: cluster_questions.cc --------------------------------------
 
-struct Look {};
+struct ShowStatus {};
 struct RemoveNode {
   NodeId node;
 };
@@ -203,7 +203,7 @@ struct CopyRange {
   NodeId node;
   std::string store;
   RangeId range;
-  std::uint64_t copy = 0;       ///< an id that the asker chooses for each backup
+  std::uint64_t copy = 0;       ///< an id that the requester chooses for each backup
   std::string from;             ///< RangeCopy::next of the page before
   std::uint64_t max_bytes = 0;  ///< size limit of the page; 0: only open the snapshot
   bool closes = false;
@@ -217,7 +217,7 @@ struct ListActors {
 };
 struct ListSessions {
   NodeId node;
-  std::string after;  ///< ActorSeen::state of the previous page's last row
+  std::string after;  ///< ActorInfo::state of the previous page's last row
   std::uint64_t limit = kRowsUsual;
 };
 struct ListStats {
@@ -263,7 +263,7 @@ struct Kick {
 struct OpenConsole {};
 
 using Question = std::variant<
-    Look, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers, SwitchBalancer,
+    ShowStatus, RemoveNode, DrainNode, TransferLeader, SplitRange, ListBalancers, SwitchBalancer,
     TuneBalancer, RecoverRange, SkipEntry, ListCopies, CopyRange, ListClients, ShowClient,
     ShowQueue, ShowRoute, ListRetained, FollowTopic, ReadTrace, Disconnect, EndSession, Publish,
     OpenClient, ListActors, ListStats, ListWaits, ListLimits, SetLimit, SetLogLevel, SetFailPoints,

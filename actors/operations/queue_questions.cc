@@ -34,12 +34,12 @@ Status check_declaration(const DeclareQueue& declare) {
   return {};
 }
 
-std::string queue_title(const QueueSeen& one) {
+std::string queue_title(const QueueInfo& one) {
   return config::escaped(one.tenant == auth::kDefaultTenant ? one.name
                                                             : one.tenant + "/" + one.name);
 }
 
-std::string oldest_text(const QueueSeen& one) {
+std::string oldest_text(const QueueInfo& one) {
   return one.waiting + one.claimed == 0 ? "-" : duration_text(one.oldest_age_s);
 }
 
@@ -53,26 +53,26 @@ std::string counts_text(auto counts) {
   return or_dash(text);
 }
 
-std::string queues_text(const Queues& answer, const Picture& picture) {
+std::string queues_text(const Queues& answer, const ClusterStatus& status) {
   Rows rows = {{"QUEUE", "FILTER", "WAITING", "CLAIMED", "SIZE", "OLDEST", "CONSUMERS", "IN", "OUT",
                 "DROPPED"}};
-  for (const QueueSeen& one : answer.queues) {
+  for (const QueueInfo& one : answer.queues) {
     rows.push_back({queue_title(one), config::escaped(one.filter), std::to_string(one.waiting),
                     std::to_string(one.claimed), size_text(one.bytes), oldest_text(one),
                     std::to_string(one.consumers), std::to_string(one.counts.appended),
                     std::to_string(one.counts.settled), counts_text(one.dropped)});
   }
-  return table(rows) + below_sessions(answer.scope, picture, answer.more);
+  return table(rows) + below_sessions(answer.scope, status, answer.more);
 }
 
-std::string peek_text(const QueueDetail& answer, const Picture& picture) {
+std::string peek_text(const QueueDetail& answer, const ClusterStatus& status) {
   if (answer.queue.empty())
-    return "There is no such queue.\n" + below_sessions(answer.scope, picture, false);
-  const QueueSeen& one = answer.queue.front();
+    return "There is no such queue.\n" + below_sessions(answer.scope, status, false);
+  const QueueInfo& one = answer.queue.front();
   Rows facts = {
       {one.declared ? "queue" : "group", queue_title(one) + (one.ordered ? ", ordered" : "")},
       {"filter", config::escaped(one.filter)},
-      {"led by", name_of(picture, one.node)},
+      {"led by", name_of(status, one.node)},
       {"messages", std::to_string(one.waiting) + " waiting, " + std::to_string(one.claimed) +
                        " claimed, " + size_text(one.bytes)},
       {"oldest", oldest_text(one)},
@@ -88,21 +88,21 @@ std::string peek_text(const QueueDetail& answer, const Picture& picture) {
   }
   std::string text = table(facts);
   Rows rows = {{"CONSUMER", "NODE", "CLAIMS", "CREDIT", "STATE"}};
-  for (const ConsumerSeen& consumer : answer.consumers) {
-    rows.push_back({or_dash(consumer.client), name_of(picture, consumer.node),
+  for (const ConsumerInfo& consumer : answer.consumers) {
+    rows.push_back({or_dash(consumer.client), name_of(status, consumer.node),
                     std::to_string(consumer.claims), std::to_string(consumer.credit),
                     consumer.state});
   }
   if (!answer.consumers.empty()) text.append("\n").append(table(rows));
   if (!answer.messages.empty()) text.append("\n").append(messages_table(answer.messages));
-  return text + below(answer.scope, picture, false);
+  return text + below(answer.scope, status, false);
 }
 
 /// Merges and deduplicates the rows: during a leader change, two nodes may report the same queue.
 void merge_queues(Queues& to, Queues& from, const ListQueues& question) {
-  const auto key = [](const QueueSeen& one) { return std::tie(one.tenant, one.name); };
+  const auto key = [](const QueueInfo& one) { return std::tie(one.tenant, one.name); };
   to.more |= join(to.queues, from.queues, key, rows_of(question.limit));
-  const auto same = [&key](const QueueSeen& a, const QueueSeen& b) { return key(a) == key(b); };
+  const auto same = [&key](const QueueInfo& a, const QueueInfo& b) { return key(a) == key(b); };
   to.queues.erase(std::unique(to.queues.begin(), to.queues.end(), same), to.queues.end());
 }
 
@@ -123,10 +123,10 @@ config::QueueOptions options_of(const DeclareQueue& declare) {
 }
 
 std::string rates_text(const Queues& before, const Queues& now, double seconds,
-                       const Picture& picture) {
+                       const ClusterStatus& status) {
   Rows rows = {{"QUEUE", "WAITING", "IN/S", "OUT/S", "RETURNED/S", "REFUSED/S"}};
-  for (const QueueSeen& one : now.queues) {
-    const auto old = std::ranges::find_if(before.queues, [&one](const QueueSeen& other) {
+  for (const QueueInfo& one : now.queues) {
+    const auto old = std::ranges::find_if(before.queues, [&one](const QueueInfo& other) {
       return other.tenant == one.tenant && other.name == one.name;
     });
     if (old == before.queues.end()) continue;
@@ -139,7 +139,7 @@ std::string rates_text(const Queues& before, const Queues& now, double seconds,
                     rate(&QueueCounts::settled), rate(&QueueCounts::returned),
                     rate(&QueueCounts::refused)});
   }
-  return table(rows) + below_sessions(now.scope, picture, now.more);
+  return table(rows) + below_sessions(now.scope, status, now.more);
 }
 
 // clang-format off

@@ -11,6 +11,6 @@ namespace skald::admin {
 config::QueueOptions options_of(const DeclareQueue& declare);
 /// Formats a table of message rates per second, for the queues that are in both answers.
 std::string rates_text(const Queues& before, const Queues& now, double seconds,
-                       const Picture& picture);
+                       const ClusterStatus& status);
 
 }  // namespace skald::admin

@@ -8,22 +8,22 @@
 
 namespace skald::admin {
 
-std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeSeen>& lost,
-                                          const std::vector<CopySeen>& copies) {
+std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeInfo>& lost,
+                                          const std::vector<CopyInfo>& copies) {
   // Compare generations first, then term and index. Each recovery starts a new generation. So if
   // the range was recovered before, copies that took part in that recovery win over those that
   // missed it.
-  const auto progress = [](const CopySeen& copy) {
+  const auto progress = [](const CopyInfo& copy) {
     const range::Epoch epoch{copy.conf_ver, 0};
     return std::tuple(epoch.generation(), copy.term, copy.last, ~copy.node.value);
   };
   std::vector<RecoverRange> chosen;
-  for (const RangeSeen& range : lost) {
-    std::vector<CopySeen> here;
+  for (const RangeInfo& range : lost) {
+    std::vector<CopyInfo> here;
     std::ranges::copy_if(copies, std::back_inserter(here),
-                         [&](const CopySeen& copy) { return copy.range == range.id; });
-    if (here.empty() || std::ranges::any_of(here, &CopySeen::led)) continue;
-    const CopySeen& most = *std::ranges::max_element(here, {}, progress);
+                         [&](const CopyInfo& copy) { return copy.range == range.id; });
+    if (here.empty() || std::ranges::any_of(here, &CopyInfo::led)) continue;
+    const CopyInfo& most = *std::ranges::max_element(here, {}, progress);
     chosen.push_back({range.store, range.id, most.node});
   }
   return chosen;

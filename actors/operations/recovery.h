@@ -10,7 +10,7 @@ namespace skald::admin {
 /// Picks the most up-to-date copy of each `lost` range by Raft's election rule (5.4.1); the lowest
 /// node id breaks ties. So the result does not depend on which node is asked, or how often. Skips a
 /// range if any of its copies has a leader.
-std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeSeen>& lost,
-                                          const std::vector<CopySeen>& copies);
+std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeInfo>& lost,
+                                          const std::vector<CopyInfo>& copies);
 
 }  // namespace skald::admin

@@ -129,7 +129,7 @@ void Socket::add(int fd) {
   connection.events = bufferevent_socket_new(base_, fd, BEV_OPT_CLOSE_ON_FREE);
   connection.deadline = evtimer_new(base_, &Connection::on_deadline, &connection);
   SKALD_ASSERT(connection.events != nullptr && connection.deadline != nullptr);
-  evtimer_add(connection.deadline, &kPatience);
+  evtimer_add(connection.deadline, &kTimeout);
   bufferevent_setcb(connection.events, &Connection::on_read, &Connection::on_written,
                     &Connection::on_end, &connection);
   bufferevent_setwatermark(connection.events, EV_READ, 0, kLengthBytes + kQuestionMax);
@@ -152,19 +152,19 @@ void Socket::read(Connection& connection) {
   asked_(connection.number, std::string(in.rest()));
 }
 
-void Socket::answer(std::uint64_t asker, const std::string& bytes) {
-  const auto found = connections_.find(asker);
+void Socket::answer(std::uint64_t requester, const std::string& bytes) {
+  const auto found = connections_.find(requester);
   if (found == connections_.end()) return;
   found->second.answered = true;
   const std::string frame = framed(bytes);
   bufferevent_write(found->second.events, frame.data(), frame.size());
 }
 
-int Socket::hand_over(std::uint64_t asker, const std::string& bytes) {
-  const auto found = connections_.find(asker);
+int Socket::hand_over(std::uint64_t requester, const std::string& bytes) {
+  const auto found = connections_.find(requester);
   if (found == connections_.end()) return -1;
   const int fd = fcntl(bufferevent_getfd(found->second.events), F_DUPFD_CLOEXEC, 0);
-  close(asker);
+  close(requester);
   // A single send() is enough. This is the first output on the connection, so the socket's buffer
   // has room.
   const std::string frame = framed(bytes);
@@ -176,8 +176,8 @@ int Socket::hand_over(std::uint64_t asker, const std::string& bytes) {
   return -1;
 }
 
-void Socket::close(std::uint64_t asker) {
-  const auto found = connections_.find(asker);
+void Socket::close(std::uint64_t requester) {
+  const auto found = connections_.find(requester);
   event_free(found->second.deadline);
   bufferevent_free(found->second.events);
   connections_.erase(found);

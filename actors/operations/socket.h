@@ -8,7 +8,7 @@
 // the node:
 // * A question has at most kQuestionMax bytes.
 // * Beyond kConnectionsMax connections the oldest is closed, so there is always room for a new one.
-// * A connection times out kPatience after it was accepted.
+// * A connection times out kTimeout after it was accepted.
 #pragma once
 
 #include <event2/event.h>
@@ -40,10 +40,10 @@ class Socket {
  public:
   static constexpr std::size_t kConnectionsMax = 16;
   static constexpr std::size_t kQuestionMax = 128 << 10;
-  static constexpr timeval kPatience{60, 0};
+  static constexpr timeval kTimeout{60, 0};
 
   /// Called with each question. The owner replies by calling answer(), now or later.
-  using Asked = std::function<void(std::uint64_t asker, const std::string& question)>;
+  using Asked = std::function<void(std::uint64_t requester, const std::string& question)>;
 
   /// Opens the listening socket. Requires: no other process uses the directory.
   static Result<int> listen_in(const std::string& data_dir);
@@ -56,11 +56,11 @@ class Socket {
 
   /// Resumes accepting after file descriptors have run out. Call it once a second.
   void tick();
-  /// Sends the answer. Does nothing if the asker has disconnected.
-  void answer(std::uint64_t asker, const std::string& bytes);
+  /// Sends the answer. Does nothing if the requester has disconnected.
+  void answer(std::uint64_t requester, const std::string& bytes);
   /// Sends the answer, and returns the connection's descriptor for the caller to own. Returns -1 if
-  /// the asker has gone or descriptors have run out.
-  int hand_over(std::uint64_t asker, const std::string& bytes);
+  /// the requester has gone or descriptors have run out.
+  int hand_over(std::uint64_t requester, const std::string& bytes);
   std::size_t connections() const { return connections_.size(); }
 
  private:
@@ -69,7 +69,7 @@ class Socket {
   static void on_accept(evutil_socket_t fd, short what, void* self) noexcept;
   void add(int fd);
   void read(Connection& connection);
-  void close(std::uint64_t asker);
+  void close(std::uint64_t requester);
 
   event_base* const base_;
   const int fd_;

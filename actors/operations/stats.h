@@ -52,7 +52,7 @@ struct QueuesReport {
 
   /// Up to kListedMax queues from the ranges that this node leads. Declared queues are preferred,
   /// then the largest groups. The number is limited because queue names become metric labels.
-  std::vector<admin::QueueSeen> listed;
+  std::vector<admin::QueueInfo> listed;
   std::uint64_t not_listed = 0;
   // Usage by tenant, summed over all replicas of this store.
   std::map<std::string, queue::Usage, std::less<>> tenants;

@@ -9,7 +9,7 @@
 
 namespace skald::admin {
 
-std::string TraceView::add(const std::vector<TraceLine>& lines, const Picture& picture) {
+std::string TraceView::add(const std::vector<TraceLine>& lines, const ClusterStatus& status) {
   if (lines.empty()) return {};
   std::vector<Row> rows;
   if (!std::exchange(begun_, true)) {
@@ -18,7 +18,7 @@ std::string TraceView::add(const std::vector<TraceLine>& lines, const Picture& p
   }
   for (const TraceLine& line : lines) {
     const bool has_message = !line.topic.empty();
-    rows.push_back({moment_text(line.at_ms), name_of(picture, line.node), or_dash(line.client),
+    rows.push_back({moment_text(line.at_ms), name_of(status, line.node), or_dash(line.client),
                     line.event + (line.packet.empty() ? "" : " " + line.packet),
                     line.packet_id == 0 ? "-" : std::to_string(line.packet_id), or_dash(line.topic),
                     has_message ? std::to_string(line.qos) : "-",

@@ -14,7 +14,7 @@ namespace skald::admin {
 class TraceView {
  public:
   /// Formats the next lines of the trace. The first output begins with the column titles.
-  std::string add(const std::vector<TraceLine>& lines, const Picture& picture);
+  std::string add(const std::vector<TraceLine>& lines, const ClusterStatus& status);
 
  private:
   static constexpr std::size_t kColumns = 9;

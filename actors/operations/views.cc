@@ -13,29 +13,29 @@ namespace {
 
 constexpr std::size_t kIdDigits = 4;  // minimum length of an abbreviated id
 
-bool is_reached(const Picture& picture, const NodeSeen& node) {
-  return node.connected || node.id == picture.self;
+bool is_reached(const ClusterStatus& status, const NodeInfo& node) {
+  return node.connected || node.id == status.self;
 }
 
 /// True if this node has a copy of the range, but cannot reach a majority of its voters.
-bool lacks_quorum(const Picture& picture, const RangeSeen& range) {
-  const auto alive = std::ranges::count_if(picture.nodes, [&](const NodeSeen& node) {
-    return is_reached(picture, node) && std::ranges::count(range.voters, node.id) > 0;
+bool lacks_quorum(const ClusterStatus& status, const RangeInfo& range) {
+  const auto alive = std::ranges::count_if(status.nodes, [&](const NodeInfo& node) {
+    return is_reached(status, node) && std::ranges::count(range.voters, node.id) > 0;
   });
   return range.here && 2 * static_cast<std::size_t>(alive) <= range.voters.size();
 }
 
-std::string state_of(const Picture& picture, const NodeSeen& node) {
+std::string state_of(const ClusterStatus& status, const NodeInfo& node) {
   if (node.leaves) return "being removed";
   const char* const draining = node.drains ? ", draining" : "";
-  if (node.id == picture.self) return std::string("this node") + draining;
+  if (node.id == status.self) return std::string("this node") + draining;
   if (node.connected) return std::string("connected") + draining;
   return node.name.empty() ? "not heard yet" : "silent for " + duration_text(node.silent_ms / 1000);
 }
 
-std::string names_of(const Picture& picture, const std::vector<NodeId>& nodes) {
+std::string names_of(const ClusterStatus& status, const std::vector<NodeId>& nodes) {
   std::vector<std::string> names;
-  for (const NodeId node : nodes) names.push_back(name_of(picture, node));
+  for (const NodeId node : nodes) names.push_back(name_of(status, node));
   std::ranges::sort(names);
   std::string all;
   for (const std::string& name : names) all += (all.empty() ? "" : ", ") + name;
@@ -46,22 +46,21 @@ bool is_number(const std::string& text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
 
-std::string may_fail_text(const Picture& picture, bool all_are_led) {
-  if (picture.may_fail > 0) {
-    return std::to_string(picture.may_fail) +
-           (picture.may_fail == 1 ? " more node" : " more nodes");
+std::string may_fail_text(const ClusterStatus& status, bool all_are_led) {
+  if (status.may_fail > 0) {
+    return std::to_string(status.may_fail) + (status.may_fail == 1 ? " more node" : " more nodes");
   }
   if (!all_are_led) return "no node: ranges are without a leader already";
   return "no node: start or add one, or `remove` those that are gone for good";
 }
 
-std::string level_text(const Picture& picture) {
-  std::string text = std::to_string(picture.level);
+std::string level_text(const ClusterStatus& status) {
+  std::string text = std::to_string(status.level);
   const auto below = std::ranges::count_if(
-      picture.ranges, [&](const RangeSeen& range) { return range.level < picture.level; });
+      status.ranges, [&](const RangeInfo& range) { return range.level < status.level; });
   if (below > 0) text += "; ranges that have yet to follow: " + std::to_string(below);
-  if (picture.supported_level <= picture.level) return text;
-  return text + "; this release supports " + std::to_string(picture.supported_level) +
+  if (status.supported_level <= status.level) return text;
+  return text + "; this release supports " + std::to_string(status.supported_level) +
          " (see `level`)";
 }
 
@@ -91,25 +90,25 @@ std::string table(const Rows& rows) {
   return text;
 }
 
-std::string below(const Scope& scope, const Picture& picture, bool more) {
+std::string below(const Scope& scope, const ClusterStatus& status, bool more) {
   std::string text;
   if (more) text += "There are more: see --after and --limit.\n";
   for (const NodeId node : scope.silent) {
-    text += "Node " + name_of(picture, node) + " has not answered, so its part is missing here.\n";
+    text += "Node " + name_of(status, node) + " has not answered, so its part is missing here.\n";
   }
   return text;
 }
 
-Result<NodeId> find_node(const Picture& picture, std::string_view word) {
+Result<NodeId> find_node(const ClusterStatus& status, std::string_view word) {
   std::vector<NodeId> found;
   std::string all;
-  for (const NodeSeen& node : picture.nodes) {
+  for (const NodeInfo& node : status.nodes) {
     const bool by_id = word.size() >= kIdDigits && hex_id(node.id.value).starts_with(word);
-    const bool by_name = node.name == word || name_of(picture, node.id) == word;
+    const bool by_name = node.name == word || name_of(status, node.id) == word;
     const bool is_meant = !word.empty() && (by_name || node.address == word || by_id);
     if (is_meant) found.push_back(node.id);
-    all += "\n  " + name_of(picture, node.id) + " " + hex_id(node.id.value) + ", " +
-           state_of(picture, node);
+    all += "\n  " + name_of(status, node.id) + " " + hex_id(node.id.value) + ", " +
+           state_of(status, node);
   }
   if (found.size() == 1) return found.front();
   const std::string what = "\"" + config::escaped(word) + "\"";
@@ -117,13 +116,13 @@ Result<NodeId> find_node(const Picture& picture, std::string_view word) {
   return Error{"several nodes are called " + what + "; say which one by its id:" + all};
 }
 
-Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
+Result<RangeInfo> find_range(const ClusterStatus& status, std::string_view word) {
   if (word.size() < kIdDigits) {
     return Error{"name a range by at least " + std::to_string(kIdDigits) +
                  " digits of its id; `skald ctl ranges` lists them"};
   }
-  std::vector<RangeSeen> found;
-  for (const RangeSeen& range : picture.ranges) {
+  std::vector<RangeInfo> found;
+  for (const RangeInfo& range : status.ranges) {
     if (hex_id(range.id.value).starts_with(word)) found.push_back(range);
   }
   if (found.size() == 1) return found.front();
@@ -131,118 +130,116 @@ Result<RangeSeen> find_range(const Picture& picture, std::string_view word) {
                config::escaped(word) + "; `skald ctl ranges` lists them"};
 }
 
-std::vector<RangeSeen> ranges_without_quorum(const Picture& picture) {
-  std::vector<RangeSeen> lost;
-  for (const RangeSeen& range : picture.ranges) {
-    if (!range.leader && lacks_quorum(picture, range)) lost.push_back(range);
+std::vector<RangeInfo> ranges_without_quorum(const ClusterStatus& status) {
+  std::vector<RangeInfo> lost;
+  for (const RangeInfo& range : status.ranges) {
+    if (!range.leader && lacks_quorum(status, range)) lost.push_back(range);
   }
   return lost;
 }
 
-bool is_losing_quorum(const Picture& picture) {
+bool is_losing_quorum(const ClusterStatus& status) {
   // Time after which every replica has noticed that a node is lost. It is well beyond an election
   // timeout.
   constexpr std::uint64_t kNoticedMs = 3000;
-  const bool is_lately = std::ranges::any_of(picture.nodes, [&](const NodeSeen& node) {
-    return !is_reached(picture, node) && !node.name.empty() && node.silent_ms < kNoticedMs;
+  const bool is_lately = std::ranges::any_of(status.nodes, [&](const NodeInfo& node) {
+    return !is_reached(status, node) && !node.name.empty() && node.silent_ms < kNoticedMs;
   });
-  return is_lately && std::ranges::any_of(picture.ranges, [&](const RangeSeen& range) {
-           return range.leader && lacks_quorum(picture, range);
+  return is_lately && std::ranges::any_of(status.ranges, [&](const RangeInfo& range) {
+           return range.leader && lacks_quorum(status, range);
          });
 }
 
-std::string name_of(const Picture& picture, NodeId node) {
+std::string name_of(const ClusterStatus& status, NodeId node) {
   if (!node) return "-";
-  const auto found = std::ranges::find(picture.nodes, node, &NodeSeen::id);
-  const bool named = found != picture.nodes.end() && !found->name.empty();
+  const auto found = std::ranges::find(status.nodes, node, &NodeInfo::id);
+  const bool named = found != status.nodes.end() && !found->name.empty();
   if (!named) return hex_id(node.value);
   std::string name = config::escaped(found->name);
   // Disambiguate by id, because a replacement node often has its predecessor's name.
-  if (std::ranges::count(picture.nodes, found->name, &NodeSeen::name) > 1) {
+  if (std::ranges::count(status.nodes, found->name, &NodeInfo::name) > 1) {
     name.append("/").append(hex_id(node.value), 0, kIdDigits);
   }
   return name;
 }
 
-std::string status_text(const Picture& picture) {
-  const auto connected = std::ranges::count_if(picture.nodes, [&](const NodeSeen& node) {
-    return node.connected || node.id == picture.self;
-  });
+std::string status_text(const ClusterStatus& status) {
+  const auto connected = std::ranges::count_if(
+      status.nodes, [&](const NodeInfo& node) { return node.connected || node.id == status.self; });
   const auto led = std::ranges::count_if(
-      picture.ranges, [](const RangeSeen& range) { return static_cast<bool>(range.leader); });
-  const auto led_here = std::ranges::count(picture.ranges, picture.self, &RangeSeen::leader);
+      status.ranges, [](const RangeInfo& range) { return static_cast<bool>(range.leader); });
+  const auto led_here = std::ranges::count(status.ranges, status.self, &RangeInfo::leader);
   std::string text;
   const auto line = [&text](const char* title, const std::string& value) {
     char head[16];
     std::snprintf(head, sizeof head, "%-10s", title);
     text += head + value + "\n";
   };
-  line("node", name_of(picture, picture.self) + " (" + hex_id(picture.self.value) + "), Skald " +
-                   picture.version + ", up " + duration_text(picture.uptime_s));
-  line("cluster", picture.cluster ? hex_id(picture.cluster.value) : "none");
-  line("nodes", std::to_string(picture.nodes.size()) + ", " + std::to_string(connected) +
+  line("node", name_of(status, status.self) + " (" + hex_id(status.self.value) + "), Skald " +
+                   status.version + ", up " + duration_text(status.uptime_s));
+  line("cluster", status.cluster ? hex_id(status.cluster.value) : "none");
+  line("nodes", std::to_string(status.nodes.size()) + ", " + std::to_string(connected) +
                     " of them connected");
-  line("ranges", std::to_string(picture.ranges.size()) + ", " + std::to_string(led) +
+  line("ranges", std::to_string(status.ranges.size()) + ", " + std::to_string(led) +
                      " with a leader, " + std::to_string(led_here) + " led here");
-  if (picture.cluster) {
-    line("may fail", may_fail_text(picture, led == std::ssize(picture.ranges)));
+  if (status.cluster) {
+    line("may fail", may_fail_text(status, led == std::ssize(status.ranges)));
   }
-  if (!picture.ranges.empty()) line("level", level_text(picture));
-  line("clients", picture.waits.empty() ? "served" : "not served, or not fully:");
-  for (const std::string& what : picture.waits) line("", config::escaped(what));
-  for (const std::string& name : picture.balancers_off) {
+  if (!status.ranges.empty()) line("level", level_text(status));
+  line("clients", status.waits.empty() ? "served" : "not served, or not fully:");
+  for (const std::string& what : status.waits) line("", config::escaped(what));
+  for (const std::string& name : status.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");
   }
-  for (const SettingSeen& one : picture.balancer_settings) {
+  for (const SettingInfo& one : status.balancer_settings) {
     if (!one.changed) continue;
     line("balancer", config::escaped(one.balancer + " has " + one.name) + " = " +
                          std::to_string(one.value) +
                          " (configured: " + std::to_string(one.configured) + ")");
   }
-  if (!picture.reload_error.empty()) {
-    const std::string first = picture.reload_error.substr(0, picture.reload_error.find('\n'));
+  if (!status.reload_error.empty()) {
+    const std::string first = status.reload_error.substr(0, status.reload_error.find('\n'));
     line("reload", "has failed, the old configuration is kept: " + config::escaped(first));
   }
   std::vector<NodeId> failed, differing;
-  for (const NodeSeen& node : picture.nodes) {
-    if (node.reload_failed && node.id != picture.self) failed.push_back(node.id);
+  for (const NodeInfo& node : status.nodes) {
+    if (node.reload_failed && node.id != status.self) failed.push_back(node.id);
     if (node.other_files) differing.push_back(node.id);
   }
-  if (!failed.empty()) line("reload", "has failed on " + names_of(picture, failed));
+  if (!failed.empty()) line("reload", "has failed on " + names_of(status, failed));
   if (!differing.empty())
-    line("files", "settings or users differ on " + names_of(picture, differing));
-  for (const std::string& what : picture.bridge_troubles) line("bridge", config::escaped(what));
+    line("files", "settings or users differ on " + names_of(status, differing));
+  for (const std::string& what : status.bridge_troubles) line("bridge", config::escaped(what));
   return text;
 }
 
-std::string nodes_text(const Picture& picture) {
+std::string nodes_text(const ClusterStatus& status) {
   Rows rows = {{"NODE", "ID", "ADDRESS", "STATE", "SERVES SINCE (UTC)"}};
   const bool has_zones =
-      std::ranges::any_of(picture.nodes, [](const NodeSeen& node) { return !node.zone.empty(); });
+      std::ranges::any_of(status.nodes, [](const NodeInfo& node) { return !node.zone.empty(); });
   if (has_zones) rows.back().emplace_back("ZONE");
-  for (const NodeSeen& node : picture.nodes) {
-    const bool serves = node.epoch && is_reached(picture, node);
-    rows.push_back({name_of(picture, node.id), hex_id(node.id.value),
+  for (const NodeInfo& node : status.nodes) {
+    const bool serves = node.epoch && is_reached(status, node);
+    rows.push_back({name_of(status, node.id), hex_id(node.id.value),
                     node.address.empty() ? "-" : config::escaped(node.address),
-                    state_of(picture, node), serves ? time_text(node.epoch.value) : "-"});
+                    state_of(status, node), serves ? time_text(node.epoch.value) : "-"});
     if (has_zones) rows.back().push_back(or_dash(node.zone));
   }
   return table(rows);
 }
 
-std::string ranges_text(const Picture& picture) {
+std::string ranges_text(const ClusterStatus& status) {
   Rows rows = {
       {"STORE", "RANGE", "EPOCH", "LEADER", "VOTERS", "LEARNERS", "APPLIED", "BEHIND", "SIZE"}};
   std::string halted;
-  for (const RangeSeen& range : picture.ranges) {
+  for (const RangeInfo& range : status.ranges) {
     const std::string epoch =
         std::to_string(range.conf_ver) + "." + std::to_string(range.boundary_ver);
     const std::uint64_t behind = range.last - std::min(range.last, range.applied);
     rows.push_back(
-        {config::escaped(range.store), hex_id(range.id.value), epoch,
-         name_of(picture, range.leader),
-         names_of(picture, range.voters) + (range.changing ? " (changing)" : ""),
-         names_of(picture, range.learners), range.here ? std::to_string(range.applied) : "-",
+        {config::escaped(range.store), hex_id(range.id.value), epoch, name_of(status, range.leader),
+         names_of(status, range.voters) + (range.changing ? " (changing)" : ""),
+         names_of(status, range.learners), range.here ? std::to_string(range.applied) : "-",
          range.here ? std::to_string(behind) : "-", range.here ? size_text(range.bytes) : "-"});
     if (!range.halted.empty()) {
       halted += "range " + hex_id(range.id.value) +

@@ -1,4 +1,4 @@
-// Formats the cluster's status (Picture) as aligned tables, with names instead of ids. Pure
+// Formats the cluster's status (ClusterStatus) as aligned tables, with names instead of ids. Pure
 // functions.
 #pragma once
 
@@ -13,9 +13,9 @@ namespace skald::admin {
 
 using Rows = std::vector<std::vector<std::string>>;
 
-std::string status_text(const Picture& picture);
-std::string nodes_text(const Picture& picture);
-std::string ranges_text(const Picture& picture);
+std::string status_text(const ClusterStatus& status);
+std::string nodes_text(const ClusterStatus& status);
+std::string ranges_text(const ClusterStatus& status);
 
 /// Escapes untrusted text for a table cell; "-" if it is empty.
 std::string or_dash(const std::string& text);
@@ -23,26 +23,26 @@ std::string or_dash(const std::string& text);
 /// titles.
 std::string table(const Rows& rows);
 /// Returns a table's footer, which tells the operator if rows are missing.
-std::string below(const Scope& scope, const Picture& picture, bool more);
+std::string below(const Scope& scope, const ClusterStatus& status, bool more);
 // Like below(), but also warns that sessions are missing if an inbox range has no leader. Defined
 // in client_questions.cc.
-std::string below_sessions(const Scope& scope, const Picture& picture, bool more);
+std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool more);
 std::string messages_table(const std::vector<QueuedMessage>& messages);
 
 /// Finds a node by its name, its address, or a prefix of its id.
-Result<NodeId> find_node(const Picture& picture, std::string_view word);
+Result<NodeId> find_node(const ClusterStatus& status, std::string_view word);
 
 /// Finds a range by a prefix of its id.
-Result<RangeSeen> find_range(const Picture& picture, std::string_view word);
+Result<RangeInfo> find_range(const ClusterStatus& status, std::string_view word);
 
 /// Returns the leaderless ranges that have a copy on this node and too few reachable voters to
 /// elect a leader.
-std::vector<RangeSeen> ranges_without_quorum(const Picture& picture);
+std::vector<RangeInfo> ranges_without_quorum(const ClusterStatus& status);
 /// True if a range has just lost its quorum, but still reports a leader. ranges_without_quorum()
 /// does not list such a range yet.
-bool is_losing_quorum(const Picture& picture);
+bool is_losing_quorum(const ClusterStatus& status);
 
 /// The node's name, or its id if that is all that is known.
-std::string name_of(const Picture& picture, NodeId node);
+std::string name_of(const ClusterStatus& status, NodeId node);
 
 }  // namespace skald::admin

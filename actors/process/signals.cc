@@ -26,9 +26,9 @@ void hold_signals() {
   std::signal(SIGPIPE, SIG_IGN);
 }
 
-int next_signal(std::chrono::milliseconds patience) {
+int next_signal(std::chrono::milliseconds timeout) {
   const sigset_t signals = held();
-  const auto ms = patience.count();
+  const auto ms = timeout.count();
   const timespec wait{ms / 1000, ms % 1000 * 1'000'000};
   const int signal = sigtimedwait(&signals, nullptr, &wait);
   return signal > 0 ? signal : 0;

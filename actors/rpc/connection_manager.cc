@@ -28,24 +28,24 @@ constexpr std::size_t kMaxSaid = 1000;
 /// because Cap'n Proto may run a call after the manager has ended.
 class ConnectionManager::HandshakeServer final : public schema::Handshake::Server {
  public:
-  HandshakeServer(ConnectionManager& board, std::uint64_t guest)
-      : board_(board), handle_(board.ctrl()), guest_(guest) {}
+  HandshakeServer(ConnectionManager& manager, std::uint64_t inbound_id)
+      : manager_(manager), handle_(manager.ctrl()), inbound_id_(inbound_id) {}
 
   kj::Promise<void> hello(HelloContext context) override {
     const gossip::Hello theirs = read_hello(context.getParams().getHello());
-    const auto found = board_.guests_.find(guest_);
-    if (found == board_.guests_.end()) return KJ_EXCEPTION(FAILED, "too late");
+    const auto found = manager_.inbound_.find(inbound_id_);
+    if (found == manager_.inbound_.end()) return KJ_EXCEPTION(FAILED, "too late");
     CallResult result;
-    found->second.peer = board_.meet(theirs, *found->second.connection, result);
-    const gossip::Hello ours = board_.ours();
+    found->second.peer = manager_.meet(theirs, *found->second.connection, result);
+    const gossip::Hello ours = manager_.ours();
     write_hello(ours, context.getResults().initHello());
     if (found->second.peer != nullptr) return kj::READY_NOW;
     // The other node's operator will read the refusal, so word it from that node's point of view.
     const std::string reason = judge_hello(theirs, ours).reason;
     context.getResults().setRefused(reason.empty() ? result.reason : reason);
-    context.getResults().setRemoved(board_.removed_.contains(theirs.node));
+    context.getResults().setRemoved(manager_.removed_.contains(theirs.node));
     if (result.outcome == Outcome::refused &&
-        board_.is_news(std::to_string(theirs.node.value), result.reason)) {
+        manager_.is_news(std::to_string(theirs.node.value), result.reason)) {
       spdlog::error("cluster: a connection from {} is refused: {}",
                     found->second.connection->remote(), result.reason);
     }
@@ -53,8 +53,8 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
   }
 
   kj::Promise<void> open(OpenContext context) override {
-    const auto found = board_.guests_.find(guest_);
-    if (found == board_.guests_.end() || found->second.peer == nullptr) {
+    const auto found = manager_.inbound_.find(inbound_id_);
+    if (found == manager_.inbound_.end() || found->second.peer == nullptr) {
       return KJ_EXCEPTION(FAILED, "a link without a hello");
     }
     Peer& peer = *found->second.peer;
@@ -69,20 +69,20 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
     }
     context.getResults().setLink(peer.serve(channel, pair));
     peer.adopt(channel, pair, kj::mv(found->second.connection), params.getLink());
-    board_.hello_changed_ = true;  // announce the newly connected member
-    board_.guests_.erase(found);
+    manager_.hello_changed_ = true;  // announce the newly connected member
+    manager_.inbound_.erase(found);
     return kj::READY_NOW;
   }
 
  private:
-  ConnectionManager& board_;
+  ConnectionManager& manager_;
   const caf::strong_actor_ptr handle_;
-  const std::uint64_t guest_;
+  const std::uint64_t inbound_id_;
 };
 
 ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
                                      SharedCounters& counters, gossip::Hello hello,
-                                     std::shared_ptr<Lines> lines,
+                                     std::shared_ptr<SendQueues> send_queues,
                                      kj::Own<kj::ConnectionReceiver> receiver,
                                      std::shared_ptr<SSL_CTX> tls, std::uint64_t seed)
     : KjPinned(config),
@@ -90,11 +90,11 @@ ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
       counters_(counters),
       hello_(std::move(hello)),
       tls_(std::move(tls)),
-      lines_(std::move(lines)),
+      send_queues_(std::move(send_queues)),
       receiver_(kj::mv(receiver)),
       random_(seed),
       book_(random_.fork()),
-      relays_(lines_) {
+      relays_(send_queues_) {
   hello_.process = random_.next();
   hello_.counters = counters_.get();
   tasks_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
@@ -102,7 +102,7 @@ ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
 
 caf::behavior ConnectionManager::make_behavior() {
   loop().on_tick([this] { tick(); });
-  lines_->listen(Port::relay, caf::actor_cast<caf::actor>(ctrl()));
+  send_queues_->listen(Port::relay, caf::actor_cast<caf::actor>(ctrl()));
   accept();
   return {[this](const DialWanted& wanted) {
             if (wanted.all) {
@@ -135,7 +135,7 @@ void ConnectionManager::on_exit() {
   loop().on_tick(nullptr);
   tasks_ = nullptr;  // cancel the promises before destroying the objects that they use
   calls_.clear();
-  guests_.clear();
+  inbound_.clear();
   receiver_ = nullptr;
   peers_.clear();
 }
@@ -207,15 +207,16 @@ Peer* ConnectionManager::peer_of(const gossip::Hello& theirs) {
     found->second.peer->set_hello(theirs);
     return found->second.peer;
   }
-  std::shared_ptr<Line> line = lines_->make(theirs.node);
-  if (line == nullptr) return nullptr;
+  std::shared_ptr<SendQueue> send_queue = send_queues_->make(theirs.node);
+  if (send_queue == nullptr) return nullptr;
   const Peer::Reports reports{
       .told = [this](Peer& peer) { judge(peer, peer.hello()); },
       .relayed = [this](Peer& peer, NodeId from) { follow_relay(from, peer.hello().node); },
       .pass_on = std::bind_front(&Relays::pass_on, &relays_)};
-  caf::actor handle = spawn_kj_pinned<Peer>(loop(), hello_.node, lines_, line, theirs, reports);
+  caf::actor handle =
+      spawn_kj_pinned<Peer>(loop(), hello_.node, send_queues_, send_queue, theirs, reports);
   auto* const peer = static_cast<Peer*>(caf::actor_cast<caf::abstract_actor*>(handle));
-  line->set_peer(handle);
+  send_queue->set_peer(handle);
   peers_[theirs.node] = {peer, std::move(handle)};
   return peer;
 }
@@ -241,15 +242,15 @@ void ConnectionManager::forget(NodeId node, const config::Endpoint& address) {
   if (known == peers_.end()) return;
   Peer& peer = *known->second.peer;
   peer.lose(peer.pairing().pair(), "an operator has removed it");
-  if (const auto line = lines_->find(node)) line->set_peer(nullptr);
-  lines_->forget(node);
+  if (const auto send_queue = send_queues_->find(node)) send_queue->set_peer(nullptr);
+  send_queues_->forget(node);
 }
 
 /// Switches to the new TLS context and rechecks the established connections. Connections still in
 /// their handshake are dropped, because they use the old context.
 void ConnectionManager::renew_tls(std::shared_ptr<SSL_CTX> context) {
   tls_ = std::move(context);
-  guests_.clear();
+  inbound_.clear();
   give_up_calls(~std::uint64_t{0}, "this node has reloaded its certificates");
   for (auto& [node, known] : peers_) known.peer->check_certificates(tls_.get());
 }
@@ -317,32 +318,33 @@ void ConnectionManager::accept() {
 }
 
 void ConnectionManager::admit(Stream stream) {
-  if (guests_.size() >= kMaxGuests) return;
-  const std::uint64_t number = ++last_guest_;
-  Guest& guest = guests_[number];
-  guest.since_us = loop().awake_us();
+  if (inbound_.size() >= kMaxGuests) return;
+  const std::uint64_t number = ++last_inbound_id_;
+  Inbound& inbound_id = inbound_[number];
+  inbound_id.since_us = loop().awake_us();
   if (tls_ == nullptr) {
     admitted(number, kj::mv(stream));
     return;
   }
   const std::string remote = stream.remote;
-  guest.handshake = with_tls(kj::mv(stream), tls_.get(), TlsSide::accepting)
-                        .then([this, number](Stream secured) { admitted(number, kj::mv(secured)); },
-                              [this, remote](kj::Exception&& exception) {
-                                const std::string host = remote.substr(0, remote.rfind(':'));
-                                const std::string reason = brief(exception);
-                                if (!is_news(host, reason)) return;
-                                spdlog::error(
-                                    "cluster: a connection from {} is refused: it needs TLS with a "
-                                    "certificate of this cluster's authority: {}",
-                                    remote, reason);
-                              })
-                        .eagerlyEvaluate(nullptr);
+  inbound_id.handshake =
+      with_tls(kj::mv(stream), tls_.get(), TlsSide::accepting)
+          .then([this, number](Stream secured) { admitted(number, kj::mv(secured)); },
+                [this, remote](kj::Exception&& exception) {
+                  const std::string host = remote.substr(0, remote.rfind(':'));
+                  const std::string reason = brief(exception);
+                  if (!is_news(host, reason)) return;
+                  spdlog::error(
+                      "cluster: a connection from {} is refused: it needs TLS with a "
+                      "certificate of this cluster's authority: {}",
+                      remote, reason);
+                })
+          .eagerlyEvaluate(nullptr);
 }
 
-void ConnectionManager::admitted(std::uint64_t guest, Stream stream) {
-  guests_.at(guest).connection =
-      kj::heap<Connection>(kj::mv(stream), kj::heap<HandshakeServer>(*this, guest));
+void ConnectionManager::admitted(std::uint64_t inbound_id, Stream stream) {
+  inbound_.at(inbound_id).connection =
+      kj::heap<Connection>(kj::mv(stream), kj::heap<HandshakeServer>(*this, inbound_id));
 }
 
 /// Resolves `domain`, and adds each resulting address as a node to dial.
@@ -369,8 +371,8 @@ void ConnectionManager::resolve(const config::Endpoint& domain) {
 
 void ConnectionManager::tick() {
   const std::uint64_t now_us = loop().awake_us();
-  for (auto one = guests_.begin(); one != guests_.end();) {
-    one = now_us - one->second.since_us > timing::kConnectUs ? guests_.erase(one) : std::next(one);
+  for (auto one = inbound_.begin(); one != inbound_.end();) {
+    one = now_us - one->second.since_us > timing::kConnectUs ? inbound_.erase(one) : std::next(one);
   }
   for (auto& [node, known] : peers_) known.peer->tick();
   const auto is_idle = [](const auto& one) { return one.second.peer->is_idle(); };
@@ -400,7 +402,7 @@ void ConnectionManager::tick() {
 
 void ConnectionManager::look_for_relays() {
   Relays::Silence nodes;
-  for (const auto& [node, line] : lines_->all()) nodes[node] = std::nullopt;
+  for (const auto& [node, send_queue] : send_queues_->all()) nodes[node] = std::nullopt;
   for (const auto& [node, known] : peers_) {
     if (judge_hello(hello_, known.peer->hello()).kind == gossip::Verdict::Kind::refuse) {
       nodes.erase(node);
@@ -449,11 +451,11 @@ void ConnectionManager::note(const config::Endpoint& called, const CallResult& r
   // Stop dialling a node that an operator has removed. We may have relearned its address from a
   // peer that did not know of the removal.
   if (removed_.contains(result.node)) return book_.forget(result.node, called);
-  if (result.outcome == Outcome::itself) lines_->add_own(address);
-  if (result.is_removed) lines_->set_removed();
-  if (result.outcome == Outcome::refused) lines_->set_refusal(result.reason);
+  if (result.outcome == Outcome::itself) send_queues_->add_own(address);
+  if (result.is_removed) send_queues_->set_removed();
+  if (result.outcome == Outcome::refused) send_queues_->set_refusal(result.reason);
   if (result.outcome == Outcome::met) {
-    lines_->set_refusal({});
+    send_queues_->set_refusal({});
     hello_changed_ = true;  // announce the newly connected member
     is_news(address, "");
   } else if (result.outcome != Outcome::itself && is_news(address, result.reason)) {
@@ -468,7 +470,7 @@ void ConnectionManager::note(const config::Endpoint& called, const CallResult& r
 void ConnectionManager::hang_up() {
   hang_up_us_ = loop().awake_us() + timing::kFarewellUs;
   calls_.clear();
-  guests_.clear();
+  inbound_.clear();
   tasks_ = nullptr;  // cancel the tasks first, because they use the receiver
   receiver_ = nullptr;
   for (auto& [node, known] : peers_) known.peer->part();
@@ -483,7 +485,7 @@ void ConnectionManager::end_peers() {
   });
   for (auto& [node, known] : peers_) {
     monitor(known.handle);
-    if (const auto line = lines_->find(node)) line->set_peer(nullptr);
+    if (const auto send_queue = send_queues_->find(node)) send_queue->set_peer(nullptr);
     caf::anon_send_exit(known.handle, caf::exit_reason::user_shutdown);
   }
 }

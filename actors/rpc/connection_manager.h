@@ -19,9 +19,9 @@
 #include "actors/rpc/call.h"
 #include "actors/rpc/connection.h"
 #include "actors/rpc/kj_loop.h"
-#include "actors/rpc/lines.h"
 #include "actors/rpc/peer.h"
 #include "actors/rpc/relays.h"
+#include "actors/rpc/send_queues.h"
 #include "config/base/random.h"
 #include "gossip/address_book.h"
 #include "gossip/hello.h"
@@ -39,7 +39,7 @@ class ConnectionManager final : public KjPinned,
   /// `clock` to the time of other nodes. Without `tls`, anybody who reaches the port is trusted as
   /// a node.
   ConnectionManager(caf::actor_config& config, Clock& clock, SharedCounters& counters,
-                    gossip::Hello hello, std::shared_ptr<Lines> lines,
+                    gossip::Hello hello, std::shared_ptr<SendQueues> send_queues,
                     kj::Own<kj::ConnectionReceiver> receiver, std::shared_ptr<SSL_CTX> tls,
                     std::uint64_t seed);
 
@@ -53,7 +53,7 @@ class ConnectionManager final : public KjPinned,
   class HandshakeServer;
   friend class HandshakeServer;
 
-  struct Guest {
+  struct Inbound {
     std::uint64_t since_us = 0;
     kj::Own<Connection> connection;  // set after the TLS handshake, if any
     Peer* peer = nullptr;            // set once its hello is accepted
@@ -77,7 +77,7 @@ class ConnectionManager final : public KjPinned,
   void note(const config::Endpoint& called, const CallResult& result);
   void accept();
   void admit(Stream stream);
-  void admitted(std::uint64_t guest, Stream stream);
+  void admitted(std::uint64_t inbound_id, Stream stream);
   Peer* peer_of(const gossip::Hello& theirs);
   void judge(Peer& peer, const gossip::Hello& theirs);
   void learn(const gossip::Hello& theirs);
@@ -101,13 +101,13 @@ class ConnectionManager final : public KjPinned,
   bool had_epoch_ = false;  // whether Clock::is_settled() was true when we last sent our hello
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
-  std::shared_ptr<Lines> lines_;
+  std::shared_ptr<SendQueues> send_queues_;
   kj::Own<kj::ConnectionReceiver> receiver_;
   Random random_;
   gossip::AddressBook book_;
   std::map<std::string, kj::Own<Call>> calls_;  // connection attempts in progress, by address
-  std::uint64_t last_guest_ = 0;
-  std::map<std::uint64_t, Guest> guests_;
+  std::uint64_t last_inbound_id_ = 0;
+  std::map<std::uint64_t, Inbound> inbound_;
   std::map<NodeId, Known> peers_;
   Relays relays_;
   std::set<NodeId> removed_;  // nodes that an operator has removed from the cluster

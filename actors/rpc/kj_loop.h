@@ -27,7 +27,7 @@
 #include <thread>
 #include <utility>
 
-#include "actors/loop/actor_card.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/loop/remote_jobs.h"
 #include "config/base/result.h"
 
@@ -97,18 +97,18 @@ class KjLoop final : public caf::execution_unit, private kj::TaskSet::ErrorHandl
 };
 
 /// An actor that runs only on its KjLoop (as Pinned does on a libevent loop).
-class KjPinned : public Carded<caf::event_based_actor> {
+class KjPinned : public WithStats<caf::event_based_actor> {
  public:
   /// Requires: `config.host` is the loop (spawn_kj_pinned sets it).
   explicit KjPinned(caf::actor_config& config)
-      : Carded(config, "rpc"), loop_(static_cast<KjLoop*>(config.host)) {}
+      : WithStats(config, "rpc"), loop_(static_cast<KjLoop*>(config.host)) {}
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
-    Carded::enqueue(std::move(element), loop_);
+    WithStats::enqueue(std::move(element), loop_);
   }
   void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message content,
                caf::execution_unit*) override {
-    Carded::enqueue(std::move(sender), id, std::move(content), loop_);
+    WithStats::enqueue(std::move(sender), id, std::move(content), loop_);
   }
 
   KjLoop& loop() const { return *loop_; }

@@ -16,8 +16,8 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timing::kPingBulkUs};
-/// Limits on the calls and bytes in flight on a connection. Beyond them, frames wait in the Line
-/// and are later batched into larger calls. Each pending call costs the library a few KB.
+/// Limits on the calls and bytes in flight on a connection. Beyond them, frames wait in the
+/// SendQueue and are later batched into larger calls. Each pending call costs the library a few KB.
 constexpr std::size_t kCallsUnderWay = 64;
 constexpr std::size_t kBytesUnderWay = 8 << 20;
 /// We answer incoming calls in batches: a separate answer would wake the other node, and run the
@@ -32,18 +32,18 @@ constexpr std::uint64_t kUnhandledBytes = 256 << 20;
 /// True if the RPC message should point to the piece's bytes instead of copying them. That requires
 /// a large piece whose size is a multiple of a Cap'n Proto word. Each such piece adds a segment to
 /// the message. The static_assert ensures that a call stays below the limit of 512 segments.
-bool is_written_in_place(const Line::Piece& piece) {
+bool is_written_in_place(const SendQueue::Piece& piece) {
   constexpr std::size_t kLargeBytes = 4 << 10;
   static_assert(Peer::kCallBytes / kLargeBytes < 500);
   return piece.bytes.size() >= kLargeBytes && piece.bytes.size() % sizeof(capnp::word) == 0;
 }
 
 capnp::Request<schema::Link::PushParams, schema::Link::PushResults> request_for(
-    schema::Link::Client& link, const std::vector<Line::Piece>& pieces) {
+    schema::Link::Client& link, const std::vector<SendQueue::Piece>& pieces) {
   constexpr std::size_t kCallWords = 32;  // overhead of a call
   constexpr std::size_t kFrameWords = 6;  // overhead of each frame
   std::size_t words = kCallWords;
-  for (const Line::Piece& piece : pieces) {
+  for (const SendQueue::Piece& piece : pieces) {
     words += kFrameWords;
     if (!is_written_in_place(piece)) words += piece.bytes.size() / sizeof(capnp::word) + 1;
   }
@@ -51,7 +51,7 @@ capnp::Request<schema::Link::PushParams, schema::Link::PushResults> request_for(
   auto frames = request.initFrames(static_cast<unsigned>(pieces.size()));
   const capnp::Orphanage orphanage = capnp::Orphanage::getForMessageContaining(frames);
   for (unsigned i = 0; i < frames.size(); ++i) {
-    const Line::Piece& piece = pieces[i];
+    const SendQueue::Piece& piece = pieces[i];
     frames[i].setPort(static_cast<std::uint16_t>(piece.port));
     frames[i].setRest(piece.rest);
     frames[i].setTo(piece.to.value);
@@ -108,18 +108,18 @@ class Peer::LinkServer final : public schema::Link::Server {
   const std::uint64_t pair_;
 };
 
-Peer::Peer(caf::actor_config& config, NodeId us, std::shared_ptr<Lines> lines,
-           std::shared_ptr<Line> line, const gossip::Hello& hello, Reports reports)
+Peer::Peer(caf::actor_config& config, NodeId us, std::shared_ptr<SendQueues> send_queues,
+           std::shared_ptr<SendQueue> send_queue, const gossip::Hello& hello, Reports reports)
     : KjPinned(config),
-      lines_(std::move(lines)),
-      line_(std::move(line)),
+      send_queues_(std::move(send_queues)),
+      send_queue_(std::move(send_queue)),
       hello_(hello),
       reports_(std::move(reports)),
       pairing_(us, hello.node) {}
 
 caf::behavior Peer::make_behavior() {
   return {[this](FramesWait) {
-    line_->noticed();
+    send_queue_->noticed();
     for (const Channel channel : kBoth) pump(channel);
   }};
 }
@@ -175,12 +175,12 @@ void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connec
 void Peer::connected() {
   pair_->is_whole = true;
   farewells_ = kChannels;
-  line_->set_heard(loop().awake_us());
-  lines_->set_connected(*line_, {hello_.node, true}, hello_.name);
+  send_queue_->set_heard(loop().awake_us());
+  send_queues_->set_connected(*send_queue_, {hello_.node, true}, hello_.name);
   spdlog::info("cluster: connected to {} at {}", describe(hello_),
                link_of(*pair_, Channel::control).connection->remote());
   for (auto& [source, frames] : std::exchange(pair_->early, {})) {
-    lines_->deliver(source.first, source.second, std::move(frames));
+    send_queues_->deliver(source.first, source.second, std::move(frames));
   }
 }
 
@@ -197,7 +197,7 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   loop().discard(std::pair(caf::strong_actor_ptr(ctrl()), std::exchange(pair_, nullptr)));
   if (!was_connected) return;
   spdlog::warn("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
-  lines_->set_connected(*line_, {hello_.node, false}, hello_.name);
+  send_queues_->set_connected(*send_queue_, {hello_.node, false}, hello_.name);
 }
 
 void Peer::check_certificates(SSL_CTX* context) {
@@ -228,7 +228,7 @@ void Peer::tick() {
     }
     if (silent_us >= kPingAfterUs[static_cast<std::size_t>(channel)] && !one.pinging) ping(channel);
   }
-  if (!pair_->held.empty() && lines_->unhandled_bytes() <= kUnhandledBytes) {
+  if (!pair_->held.empty() && send_queues_->unhandled_bytes() <= kUnhandledBytes) {
     for (auto& held : std::exchange(pair_->held, {})) held->fulfill();
   }
 }
@@ -242,7 +242,7 @@ void Peer::ping(Channel channel) {
         keep(pair, channel, kj::mv(response));
         if (Pair* same = answered(channel, pair)) link_of(*same, channel).pinging = false;
         if (channel == Channel::control) {
-          line_->set_round_trip(Clock::monotonic_us() - begin_us);
+          send_queue_->set_round_trip(Clock::monotonic_us() - begin_us);
         }
       },
       // Ignore a failed ping. A broken connection is detected separately.
@@ -267,7 +267,7 @@ void Peer::part() {
 /// channels.
 void Peer::say_farewell() {
   if (!parting_ || !is_connected()) return;
-  const PeerStats stats = line_->stats();
+  const PeerStats stats = send_queue_->stats();
   for (const ChannelStats& channel : stats.channels) {
     if (channel.waiting_bytes > 0) return;
   }
@@ -284,18 +284,18 @@ void Peer::pump(Channel channel) {
     ChannelLink& one = link_of(*pair_, channel);
     one.is_full = one.calls >= kCallsUnderWay || one.bytes >= kBytesUnderWay;
     if (one.is_full) return;
-    std::vector<Line::Piece> pieces = line_->take(channel, kCallBytes);
+    std::vector<SendQueue::Piece> pieces = send_queue_->take(channel, kCallBytes);
     if (pieces.empty()) return;
     push(channel, std::move(pieces));
   }
 }
 
-void Peer::push(Channel channel, std::vector<Line::Piece> taken) {
+void Peer::push(Channel channel, std::vector<SendQueue::Piece> taken) {
   ChannelLink& one = link_of(*pair_, channel);
   if (2 * one.unanswered.size() >= kUnansweredCalls) answer(one);
   const auto kept = one.pieces.insert(one.pieces.end(), std::move(taken));
   std::size_t bytes = 0;
-  for (const Line::Piece& piece : *kept) bytes += piece.bytes.size();
+  for (const SendQueue::Piece& piece : *kept) bytes += piece.bytes.size();
   if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
   ++one.calls;
   one.bytes += bytes;
@@ -322,7 +322,7 @@ void Peer::pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, 
   one.pieces.erase(pieces);
   --one.calls;
   one.bytes -= bytes;
-  line_->answered(channel, bytes);
+  send_queue_->answered(channel, bytes);
   if (one.is_full) pump(channel);
   say_farewell();
 }
@@ -333,7 +333,7 @@ Peer::Pair* Peer::answered(Channel channel, std::uint64_t pair) {
   Pair* const same = current(pair);
   if (same == nullptr) return nullptr;
   link_of(*same, channel).answered_us = loop().awake_us();
-  if (channel == Channel::control) line_->set_heard(loop().awake_us());
+  if (channel == Channel::control) send_queue_->set_heard(loop().awake_us());
   return same;
 }
 
@@ -370,14 +370,14 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
     if (same->is_whole) {
       const bool is_relayed = source.first != hello_.node && source.second != Port::relay;
       if (is_relayed) reports_.relayed(*this, source.first);
-      lines_->deliver(source.first, source.second, std::move(whole.frames), whole.may_wait);
+      send_queues_->deliver(source.first, source.second, std::move(whole.frames), whole.may_wait);
     } else {
       same->early.emplace_back(source, std::move(whole.frames));
     }
   }
-  line_->received(channel, count, bytes);
+  send_queue_->received(channel, count, bytes);
   if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
-  if (channel == Channel::control || lines_->unhandled_bytes() <= kUnhandledBytes) {
+  if (channel == Channel::control || send_queues_->unhandled_bytes() <= kUnhandledBytes) {
     return answer_soon(link_of(*same, channel), bytes);
   }
   auto held = kj::newPromiseAndFulfiller<void>();

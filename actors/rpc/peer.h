@@ -1,8 +1,8 @@
 // Manages the two connections to one other node. It makes the RPC calls on them, and checks that
 // the node still answers.
 //
-// Peer is a CAF actor pinned to the RPC thread. Senders queue frames on its Line and wake it with
-// one message per burst. It then batches the queued frames into few RPC calls. The connection
+// Peer is a CAF actor pinned to the RPC thread. Senders queue frames on its SendQueue and wake it
+// with one message per burst. It then batches the queued frames into few RPC calls. The connection
 // manager runs on the same thread, and passes connections to the Peer by direct function calls.
 #pragma once
 
@@ -20,7 +20,7 @@
 
 #include "actors/rpc/connection.h"
 #include "actors/rpc/kj_loop.h"
-#include "actors/rpc/lines.h"
+#include "actors/rpc/send_queues.h"
 #include "gossip/hello.h"
 #include "gossip/pairing.h"
 
@@ -43,8 +43,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     std::function<void(Channel, Port, std::string frame, NodeId to, NodeId from)> pass_on;
   };
 
-  Peer(caf::actor_config& config, NodeId us, std::shared_ptr<Lines> lines,
-       std::shared_ptr<Line> line, const gossip::Hello& hello, Reports reports);
+  Peer(caf::actor_config& config, NodeId us, std::shared_ptr<SendQueues> send_queues,
+       std::shared_ptr<SendQueue> send_queue, const gossip::Hello& hello, Reports reports);
 
   ~Peer() noexcept override = default;
 
@@ -92,7 +92,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   class LinkServer;
 
   using PushResponse = capnp::Response<schema::Link::PushResults>;
-  using Pieces = std::list<std::vector<Line::Piece>>;
+  using Pieces = std::list<std::vector<SendQueue::Piece>>;
   struct ChannelLink {
     /// The payloads of the calls in flight, kept until each call is answered. `connection` sends
     /// directly from these buffers, and may do so even after a call has failed. So this member is
@@ -134,7 +134,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   void taskFailed(kj::Exception&& exception) override;
   void connected();
   void pump(Channel channel);
-  void push(Channel channel, std::vector<Line::Piece> taken);
+  void push(Channel channel, std::vector<SendQueue::Piece> taken);
   void pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, std::size_t bytes);
   kj::Promise<void> answer_soon(ChannelLink& one, std::size_t bytes);
   static void answer(ChannelLink& one);
@@ -158,8 +158,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
                          capnp::List<schema::Frame>::Reader frames);
   void told(std::uint64_t pair, const gossip::Hello& hello);
 
-  std::shared_ptr<Lines> lines_;
-  std::shared_ptr<Line> line_;
+  std::shared_ptr<SendQueues> send_queues_;
+  std::shared_ptr<SendQueue> send_queue_;
   gossip::Hello hello_;
   Reports reports_;
   gossip::Pairing pairing_;

@@ -39,7 +39,7 @@ std::vector<NodeId> Relays::tick(const Silence& nodes, std::uint64_t now_us) {
   }
   std::erase_if(relays_, [&](const auto& one) {
     const bool is_gone = !nodes.contains(one.first);
-    if (is_gone) lines_->set_way(one.first, {});
+    if (is_gone) send_queues_->set_way(one.first, {});
     return is_gone;
   });
   std::vector<NodeId> broken;
@@ -48,7 +48,7 @@ std::vector<NodeId> Relays::tick(const Silence& nodes, std::uint64_t now_us) {
     const gossip::RelayPath::Step step = relay.tick(silent_us, neighbours, now_us);
     for (const NodeId via : step.probes) send(node, via, frame_of(kQuestion, via));
     if (step.gap != 0) send(node, relay.via(), frame_of(kGap, relay.via(), step.gap));
-    if (step.has_lost_frames) lines_->renew_way(node);
+    if (step.has_lost_frames) send_queues_->renew_way(node);
     if (step.is_broken) broken.push_back(node);
     if (!silent_us) set_way(node, relay.via());
   }
@@ -64,7 +64,7 @@ void Relays::relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silen
 }
 
 void Relays::set_way(NodeId node, NodeId via) const {
-  if (!lines_->set_way(node, via)) return;
+  if (!send_queues_->set_way(node, via)) return;
   if (via) {
     spdlog::warn("cluster: no connection to node {:x}: it is reached by way of node {:x}",
                  node.value, via.value);
@@ -74,8 +74,8 @@ void Relays::set_way(NodeId node, NodeId via) const {
 }
 
 void Relays::send(NodeId node, NodeId via, std::string frame) const {
-  const auto line = lines_->find(via);
-  if (line) line->pass_on(Channel::control, Port::relay, std::move(frame), node, {});
+  const auto send_queue = send_queues_->find(via);
+  if (send_queue) send_queue->pass_on(Channel::control, Port::relay, std::move(frame), node, {});
 }
 
 void Relays::hear(const PeerFrames& frames, std::uint64_t now_us) {
@@ -87,14 +87,14 @@ void Relays::hear(NodeId from, const std::string& frame, std::uint64_t now_us) {
   const std::uint8_t kind = reader.u8();
   const NodeId named{reader.be64()};
   const std::uint64_t number = kind >= kGap ? reader.be64() : 0;
-  const auto line = lines_->find(from);  // null: we are not trying to reach `from`
-  if (!reader.done() || line == nullptr || lines_->find(named) == nullptr) return;
+  const auto send_queue = send_queues_->find(from);  // null: we are not trying to reach `from`
+  if (!reader.done() || send_queue == nullptr || send_queues_->find(named) == nullptr) return;
   if (kind == kQuestion) return send(from, named, frame_of(kAnswer, named));
   const auto relay = relays_.find(kind == kLoss ? named : from);
   if (relay == relays_.end()) return;
   if (kind == kAnswer) {
     relay->second.answered(named, now_us);
-    line->set_heard(now_us);
+    send_queue->set_heard(now_us);
   } else if (kind == kGap) {
     relay->second.heard_of_gap(number);
   } else if (kind == kLoss) {
@@ -105,15 +105,15 @@ void Relays::hear(NodeId from, const std::string& frame, std::uint64_t now_us) {
 // -- acting as a relay
 
 void Relays::pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
-  const auto line = lines_->find(to);
-  if (line == nullptr || !line->pass_on(channel, port, std::move(frame), {}, from)) {
+  const auto send_queue = send_queues_->find(to);
+  if (send_queue == nullptr || !send_queue->pass_on(channel, port, std::move(frame), {}, from)) {
     unbroken_.erase({from, to});
     return;
   }
   if (unbroken_.contains({from, to})) return;
   // Tell the sender that frames may have been lost. Do so even for the first frame that we relay,
   // because this node may have lost frames before a restart.
-  const auto back = lines_->find(from);
+  const auto back = send_queues_->find(from);
   if (back && back->pass_on(Channel::control, Port::relay, frame_of(kLoss, to), {}, {})) {
     unbroken_.insert({from, to});
   }

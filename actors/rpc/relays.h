@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/rpc/lines.h"
+#include "actors/rpc/send_queues.h"
 #include "actors/state/network.h"
 #include "gossip/relay_path.h"
 
@@ -25,7 +25,7 @@ class Relays {
   /// For each node, the time since it last answered directly; nullopt if it is not connected.
   using Silence = std::map<NodeId, std::optional<std::uint64_t>>;
 
-  explicit Relays(std::shared_ptr<Lines> lines) : lines_(std::move(lines)) {}
+  explicit Relays(std::shared_ptr<SendQueues> send_queues) : send_queues_(std::move(send_queues)) {}
 
   /// Probes and chooses relays. Call it every kNetworkTickMs with the nodes that we may talk to.
   /// Returns the nodes that answer through a relay but not directly; the caller should close their
@@ -50,7 +50,7 @@ class Relays {
   void send(NodeId node, NodeId via, std::string frame) const;
   void hear(NodeId from, const std::string& frame, std::uint64_t now_us);
 
-  const std::shared_ptr<Lines> lines_;
+  const std::shared_ptr<SendQueues> send_queues_;
   std::map<NodeId, gossip::RelayPath> relays_;
   /// The (from, to) pairs that have lost no frame here since our last loss notice to `from`. When
   /// we relay a frame for a pair that is not in this set, we send a notice and add the pair.

@@ -14,7 +14,8 @@
 
 namespace skald::actors {
 
-/// A node's Line -> its peer actor: frames are queued. One message covers any number of frames.
+/// A node's SendQueue -> its peer actor: frames are queued. One message covers any number of
+/// frames.
 struct FramesWait {};
 
 /// Anyone -> connection manager: dial this endpoint until a node answers, and again whenever the

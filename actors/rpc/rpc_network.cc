@@ -35,7 +35,7 @@ RpcNetwork::RpcNetwork(caf::actor_system& system, const RpcOptions& options)
     : system_(system),
       clock_(options.clock == nullptr ? own_clock_ : *options.clock),
       counters_(options.counters == nullptr ? own_counters_ : *options.counters),
-      lines_(std::make_shared<Lines>(options.windows)),
+      send_queues_(std::make_shared<SendQueues>(options.windows)),
       loop_(system) {}
 
 Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
@@ -51,8 +51,8 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
     network->port_ = static_cast<std::uint16_t>(receiver->getPort());
     if (options.hello.address.port == 0) options.hello.address.port = network->port_;
     network->connection_manager_ = spawn_kj_pinned<ConnectionManager>(
-        loop, network->clock_, network->counters_, options.hello, network->lines_, kj::mv(receiver),
-        options.tls, random_u64());
+        loop, network->clock_, network->counters_, options.hello, network->send_queues_,
+        kj::mv(receiver), options.tls, random_u64());
   });
   if (!status) {
     return Error{"[cluster] port = " + std::to_string(options.port) + " on " + options.bind + ": " +
@@ -62,7 +62,7 @@ Result<std::unique_ptr<RpcNetwork>> RpcNetwork::open(caf::actor_system& system,
 }
 
 RpcNetwork::~RpcNetwork() {
-  lines_->release_listeners();
+  send_queues_->release_listeners();
   if (!connection_manager_) return;
   caf::scoped_actor self(system_);
   caf::anon_send(connection_manager_, HangUp{});
@@ -80,27 +80,29 @@ void RpcNetwork::dial_all(const config::Endpoint& domain) {
 }
 
 bool RpcNetwork::send(NodeId to, Channel channel, Port port, std::string frame) {
-  const std::shared_ptr<Line> line = lines_->want(to);
-  return line != nullptr && line->send(channel, port, std::move(frame));
+  const std::shared_ptr<SendQueue> send_queue = send_queues_->want(to);
+  return send_queue != nullptr && send_queue->send(channel, port, std::move(frame));
 }
 
 bool RpcNetwork::send_soon(NodeId to, Port port, std::string frame) {
-  const std::shared_ptr<Line> line = lines_->want(to);
-  return line != nullptr && line->send_soon(port, std::move(frame));
+  const std::shared_ptr<SendQueue> send_queue = send_queues_->want(to);
+  return send_queue != nullptr && send_queue->send_soon(port, std::move(frame));
 }
 
-void RpcNetwork::listen(Port port, caf::actor actor) { lines_->listen(port, std::move(actor)); }
+void RpcNetwork::listen(Port port, caf::actor actor) {
+  send_queues_->listen(port, std::move(actor));
+}
 
 void RpcNetwork::listen_lazily(Port port, caf::actor actor) {
-  lines_->listen(port, std::move(actor), true);
+  send_queues_->listen(port, std::move(actor), true);
 }
 
 std::uint64_t RpcNetwork::silent_us(NodeId node) const {
-  const std::shared_ptr<Line> line = lines_->find(node);
-  if (line == nullptr || !line->is_reached()) return ~std::uint64_t{0};
+  const std::shared_ptr<SendQueue> send_queue = send_queues_->find(node);
+  if (send_queue == nullptr || !send_queue->is_reached()) return ~std::uint64_t{0};
   // Read heard_us before the clock. Otherwise a concurrent update could make it the larger value,
   // and the subtraction would underflow.
-  const std::uint64_t heard_us = line->heard_us();
+  const std::uint64_t heard_us = send_queue->heard_us();
   return loop_.awake_us() - heard_us;
 }
 

@@ -17,7 +17,7 @@
 #include "actors/process/clock.h"
 #include "actors/process/shared_counters.h"
 #include "actors/rpc/kj_loop.h"
-#include "actors/rpc/lines.h"
+#include "actors/rpc/send_queues.h"
 #include "actors/state/network.h"
 #include "config/base/result.h"
 #include "gossip/hello.h"
@@ -57,17 +57,17 @@ class RpcNetwork final : public Network {
   bool send_soon(NodeId to, Port port, std::string frame) override;
   void listen(Port port, caf::actor actor) override;
   void listen_lazily(Port port, caf::actor actor) override;
-  std::vector<PeerFrames> collect(Port port) override { return lines_->collect(port); }
+  std::vector<PeerFrames> collect(Port port) override { return send_queues_->collect(port); }
   std::uint64_t silent_us(NodeId node) const override;
   bool in_idle_mode() const override { return loop_.in_idle_mode(); }
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
   void renew_tls(std::shared_ptr<SSL_CTX> context) override;
-  std::string refusal() const override { return lines_->refusal(); }
-  bool is_own(const std::string& endpoint) const override { return lines_->is_own(endpoint); }
-  bool is_removed() const override { return lines_->is_removed(); }
-  std::vector<PeerStats> stats() const override { return lines_->stats(); }
+  std::string refusal() const override { return send_queues_->refusal(); }
+  bool is_own(const std::string& endpoint) const override { return send_queues_->is_own(endpoint); }
+  bool is_removed() const override { return send_queues_->is_removed(); }
+  std::vector<PeerStats> stats() const override { return send_queues_->stats(); }
 
  private:
   RpcNetwork(caf::actor_system& system, const RpcOptions& options);
@@ -77,7 +77,7 @@ class RpcNetwork final : public Network {
   Clock& clock_;
   SharedCounters own_counters_;
   SharedCounters& counters_;
-  std::shared_ptr<Lines> lines_;
+  std::shared_ptr<SendQueues> send_queues_;
   KjLoop loop_;
   caf::actor connection_manager_;
   std::uint16_t port_ = 0;

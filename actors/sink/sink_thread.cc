@@ -34,7 +34,7 @@ std::uint64_t SinkThread::now_ms() const { return boot_ms_ + Clock::monotonic_us
 // -- the main thread
 
 void SinkThread::start() {
-  card_.emplace("sink " + options_.name).ran("sink", 0);
+  actor_stats_.emplace("sink " + options_.name).ran("sink", 0);
   report();
   thread_ = std::thread([self = shared_from_this()] { self->run(); });
 }
@@ -52,9 +52,9 @@ void SinkThread::finish_stop() {
   ended_.get_future().wait_for(left) == std::future_status::ready ? thread_.join()
                                                                   : thread_.detach();
   const std::lock_guard lock(mutex_);
-  host_->board->drop(options_.name);
+  host_->status->drop(options_.name);
   host_.reset();
-  card_.reset();
+  actor_stats_.reset();
 }
 
 // -- the sink's thread
@@ -150,7 +150,7 @@ void SinkThread::report() {
     spdlog::log(notice.level == Notice::Level::info ? spdlog::level::info : spdlog::level::warn,
                 "{}", notice.text);
   const sink::Stats& stats = core_.stats();
-  host_->board->set(
+  host_->status->set(
       {.name = options_.name,
        .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),
        .type = std::string(config::kSinkTypes[static_cast<std::size_t>(options_.type)]),

@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "actors/loop/actor_card.h"
+#include "actors/loop/actor_stats.h"
 #include "actors/sink/sinks.h"
 #include "actors/sink/target.h"
 #include "mqtt/sink/sink.h"
@@ -54,7 +54,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   std::optional<SinkHost> host_;  // guarded by mutex_
   // The time by which the last batch must finish; UINT64_MAX until begin_stop() is called.
   std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};
-  std::optional<ActorCard> card_;  // exists while the sink runs
+  std::optional<ActorStats> actor_stats_;  // exists while the sink runs
   std::promise<void> ended_;
   std::thread thread_;
   // Used only by the sink's thread.

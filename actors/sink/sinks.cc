@@ -24,7 +24,7 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
       (all_[wanted.name] = std::make_shared<SinkThread>(wanted, host))->start();
   }
   for (const auto& [name, sink] : ending) {
-    if (all_.contains(name) || host.board == nullptr) continue;
+    if (all_.contains(name) || host.status == nullptr) continue;
     spdlog::warn(
         "sink {0} has ended, but its queue goes on filling, and refuses publishes when it is full; "
         "`skald ctl undeclare sink:{0}` deletes it",

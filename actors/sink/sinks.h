@@ -18,7 +18,7 @@ class SinkThread;
 
 /// The parts of the node that a sink's thread uses. All members may be used from any thread.
 struct SinkHost {
-  SinkBoard* board = nullptr;
+  SinkStatus* status = nullptr;
   std::function<bool()> runs_here;
   /// Hands the socket to the node, which serves it as the sink's MQTT connection.
   std::function<void(int fd, const std::string& tenant)> serve;

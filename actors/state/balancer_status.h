@@ -13,7 +13,7 @@
 namespace skald::actors {
 
 /// Records whether each balancer is on, and its last decision with the outcome. Thread-safe.
-class BalancerBoard {
+class BalancerStatus {
  public:
   void set_on(const std::string& name, bool on) {
     const std::lock_guard lock(mutex_);
@@ -21,7 +21,7 @@ class BalancerBoard {
   }
   void decided(const std::string& name, std::uint64_t now_ms, std::string decision) {
     const std::lock_guard lock(mutex_);
-    admin::BalancerSeen& seen = entry(name);
+    admin::BalancerInfo& seen = entry(name);
     seen.decided_ms = now_ms;
     seen.decision = std::move(decision);
     seen.outcome = "asked";
@@ -30,22 +30,22 @@ class BalancerBoard {
     const std::lock_guard lock(mutex_);
     entry(name).outcome = std::move(outcome);
   }
-  std::vector<admin::BalancerSeen> all() const {
+  std::vector<admin::BalancerInfo> all() const {
     const std::lock_guard lock(mutex_);
-    std::vector<admin::BalancerSeen> seen;
+    std::vector<admin::BalancerInfo> seen;
     for (const auto& [name, one] : seen_) seen.push_back(one);
     return seen;
   }
 
  private:
-  admin::BalancerSeen& entry(const std::string& name) {
-    admin::BalancerSeen& seen = seen_[name];
+  admin::BalancerInfo& entry(const std::string& name) {
+    admin::BalancerInfo& seen = seen_[name];
     seen.name = name;
     return seen;
   }
 
   mutable std::mutex mutex_;
-  std::map<std::string, admin::BalancerSeen> seen_;
+  std::map<std::string, admin::BalancerInfo> seen_;
 };
 
 }  // namespace skald::actors

@@ -26,7 +26,7 @@ struct BridgeStats {
 };
 
 /// Holds the latest stats of each bridge, and records which node runs the bridges. Thread-safe.
-class BridgeBoard {
+class BridgeStatus {
  public:
   void set(const std::string& bridge, const BridgeStats& stats) {
     const std::lock_guard lock(mutex_);

@@ -33,15 +33,15 @@ class CoreActors {
     main_->send(to, std::move(message));
   }
 
-  /// Handles one message, or returns false if none arrives within `patience`. It polls instead of
+  /// Handles one message, or returns false if none arrives within `timeout`. It polls instead of
   /// using CAF's timeouts, which follow the wall clock. If that clock were set back, the main
   /// thread would block and stop handling signals.
   template <class... Handlers>
-  bool take_mail(std::chrono::milliseconds patience, Handlers... handlers) {
-    const auto until = std::chrono::steady_clock::now() + patience;
+  bool take_mail(std::chrono::milliseconds timeout, Handlers... handlers) {
+    const auto until = std::chrono::steady_clock::now() + timeout;
     while (!main_->has_next_message()) {
       if (std::chrono::steady_clock::now() >= until) return false;
-      std::this_thread::sleep_for(std::min(patience, std::chrono::milliseconds(20)));
+      std::this_thread::sleep_for(std::min(timeout, std::chrono::milliseconds(20)));
     }
     const auto other = [this](caf::message_view& view) -> caf::result<caf::message> {
       caf::message message = view.move_content_to_message();

@@ -84,9 +84,10 @@ using broker::Evicted;
 using broker::FetchMessages;
 using broker::InboxBatch;
 using broker::IntentsDone;
+using broker::LoginVerdict;
 using broker::MessagesFetched;
 using broker::PassOn;
-using broker::RightsTold;
+using broker::RightsResponse;
 using broker::RouteAnswer;
 using broker::RouteAnswers;
 using broker::RouteRequest;
@@ -96,7 +97,6 @@ using broker::SessionStateFound;
 using broker::SessionStateWanted;
 using broker::SysUpdate;
 using broker::TokenCheck;
-using broker::Vouched;
 
 /// Loop actor -> itself: call Broker::feed() once the messages already in the mailbox have been
 /// handled.
@@ -181,7 +181,7 @@ struct StoreAnnounced {
 };
 /// Cluster -> store: the latest information about the stores of the same kind on all nodes, and
 /// about their ranges.
-struct StoresSeen {
+struct StoresInfo {
   std::shared_ptr<const landscape::Landscape> landscape;
 };
 /// Cluster -> balancers: a new view, sent once a second and when something has changed.
@@ -197,33 +197,33 @@ struct RangeManaged {
   range::Outcome outcome = range::Outcome::kDone;
 };
 
-/// Admin -> cluster, store: asks for their view of nodes and ranges. Answered by ClusterSeen and
-/// RangesSeen.
-struct LookWanted {
+/// Admin -> cluster, store: asks for their view of nodes and ranges. Answered by ClusterInfo and
+/// RangesInfo.
+struct StatusWanted {
   std::uint64_t round = 0;
 };
-struct ClusterSeen {
+struct ClusterInfo {
   std::uint64_t round = 0;
   ClusterId cluster;
-  std::vector<admin::NodeSeen> nodes;  // NodeSeen::epoch is left for the admin actor to fill in
+  std::vector<admin::NodeInfo> nodes;  // NodeInfo::epoch is left for the admin actor to fill in
   std::vector<std::string> balancers_off;
-  std::vector<admin::SettingSeen> balancer_settings{};
+  std::vector<admin::SettingInfo> balancer_settings{};
 };
-struct RangesSeen {
+struct RangesInfo {
   std::uint64_t round = 0;
-  std::vector<admin::RangeSeen> ranges;
+  std::vector<admin::RangeInfo> ranges;
   std::vector<LivenessEpoch> epochs;  // the nodes' epochs, as recorded in the dist range
 };
 
 /// Admin -> cluster, store, first loop: a command of an operator. Answered by Commanded.
 struct OperatorCommand {
-  std::uint64_t asker = 0;
+  std::uint64_t requester = 0;
   admin::Question command;
 };
 /// To the admin actor: the result of an operator's command, from the actor or thread that carried
 /// it out.
 struct Commanded {
-  std::uint64_t asker = 0;
+  std::uint64_t requester = 0;
   admin::Answer answer;
 };
 /// Admin or cluster -> dist store: commit an operator's changes to the records. Once they are in
@@ -235,7 +235,7 @@ struct RecordsWanted {
   Commanded done;
 };
 /// Admin -> loop actors, stores, itself: asks for a part of the answer to an operator's question.
-/// Answered by PartSeen.
+/// Answered by PartInfo.
 struct PartWanted {
   std::uint64_t question = 0;  // the question's number
   std::size_t actor = 0;       // index of the asked actor in admin::Gatherings
@@ -245,7 +245,7 @@ struct PartWanted {
   /// the request to the first loop actor, which answers instead.
   std::optional<broker::AwaySession> away{};
 };
-struct PartSeen {
+struct PartInfo {
   std::uint64_t question = 0;
   std::size_t actor = 0;
   admin::Part part;
@@ -317,7 +317,7 @@ struct HashDone {
   auth::PasswordHash::Match match = auth::PasswordHash::Match::failed;
 };
 /// HTTP client -> authenticator: the service's answer about a login.
-struct LoginTold {
+struct LoginResponse {
   auth::Login login;
   auth::LoginAnswer answer;
 };
@@ -355,14 +355,14 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::Handover))
 CAF_ADD_TYPE_ID(skald, (skald::actors::CreditReturn))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Credentials))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HashDone))
-CAF_ADD_TYPE_ID(skald, (skald::actors::LoginTold))
+CAF_ADD_TYPE_ID(skald, (skald::actors::LoginResponse))
 CAF_ADD_TYPE_ID(skald, (skald::actors::KeysFetched))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClientLeft))
 CAF_ADD_TYPE_ID(skald, (skald::actors::CredentialVerdict))
 CAF_ADD_TYPE_ID(skald, (skald::actors::TokenCheck))
-CAF_ADD_TYPE_ID(skald, (skald::actors::Vouched))
+CAF_ADD_TYPE_ID(skald, (skald::actors::LoginVerdict))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ServiceQuestion))
-CAF_ADD_TYPE_ID(skald, (skald::actors::RightsTold))
+CAF_ADD_TYPE_ID(skald, (skald::actors::RightsResponse))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RecordsWanted))
 CAF_ADD_TYPE_ID(skald, (skald::actors::NewRules))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RulesTaken))
@@ -396,15 +396,15 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::SysUpdate))
 CAF_ADD_TYPE_ID(skald, (skald::actors::PeerFrames))
 CAF_ADD_TYPE_ID(skald, (skald::actors::PeerChanged))
 CAF_ADD_TYPE_ID(skald, (skald::actors::StoreAnnounced))
-CAF_ADD_TYPE_ID(skald, (skald::actors::StoresSeen))
+CAF_ADD_TYPE_ID(skald, (skald::actors::StoresInfo))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BalancersLook))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ManageRange))
 CAF_ADD_TYPE_ID(skald, (skald::actors::RangeManaged))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterNews))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterSettled))
-CAF_ADD_TYPE_ID(skald, (skald::actors::LookWanted))
-CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterSeen))
-CAF_ADD_TYPE_ID(skald, (skald::actors::RangesSeen))
+CAF_ADD_TYPE_ID(skald, (skald::actors::StatusWanted))
+CAF_ADD_TYPE_ID(skald, (skald::actors::ClusterInfo))
+CAF_ADD_TYPE_ID(skald, (skald::actors::RangesInfo))
 CAF_ADD_TYPE_ID(skald, (skald::actors::Commanded))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapLook))
 CAF_ADD_TYPE_ID(skald, (skald::actors::BootstrapPlanned))
@@ -413,7 +413,7 @@ CAF_ADD_TYPE_ID(skald, (skald::actors::OperatorCommand))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandOver))
 CAF_ADD_TYPE_ID(skald, (skald::actors::HandedOver))
 CAF_ADD_TYPE_ID(skald, (skald::actors::PartWanted))
-CAF_ADD_TYPE_ID(skald, (skald::actors::PartSeen))
+CAF_ADD_TYPE_ID(skald, (skald::actors::PartInfo))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ConsoleAsked))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ConsoleOpened))
 CAF_ADD_TYPE_ID(skald, (skald::actors::ApiAsked))
@@ -430,14 +430,14 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Handover)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::CreditReturn)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Credentials)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HashDone)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoginTold)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoginResponse)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::KeysFetched)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClientLeft)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::CredentialVerdict)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::TokenCheck)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Vouched)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LoginVerdict)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ServiceQuestion)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RightsTold)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RightsResponse)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RecordsWanted)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::NewRules)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RulesTaken)
@@ -471,15 +471,15 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::SysUpdate)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PeerFrames)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PeerChanged)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StoreAnnounced)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StoresSeen)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StoresInfo)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BalancersLook)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ManageRange)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangeManaged)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterNews)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterSettled)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::LookWanted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterSeen)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangesSeen)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::StatusWanted)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ClusterInfo)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::RangesInfo)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::Commanded)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapLook)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::BootstrapPlanned)
@@ -488,7 +488,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::OperatorCommand)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandOver)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HandedOver)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PartWanted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PartSeen)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::PartInfo)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ConsoleAsked)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ConsoleOpened)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ApiAsked)

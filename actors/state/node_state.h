@@ -118,10 +118,10 @@ struct NodeState {
   QueueMemory queue_memory;
   StuckTable stuck;
   LogStats log_stats;
-  BridgeBoard bridges;
-  SinkBoard sinks;
-  BalancerBoard balancers;
-  ReloadBoard reloads;
+  BridgeStatus bridges;
+  SinkStatus sinks;
+  BalancerStatus balancers;
+  ReloadStatus reloads;
   // The node's stats over the last hour, oldest first and ending with the current values. Published
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;
@@ -185,8 +185,8 @@ struct NodeState {
   /// False if a loop or a store has hung for so long that only a restart helps.
   bool is_alive() const {
     if (!state().has_loops()) return true;  // the node is still waiting for other nodes
-    constexpr std::uint64_t kPatienceUs = 20'000'000;
-    return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kPatienceUs;
+    constexpr std::uint64_t kTimeoutUs = 20'000'000;
+    return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kTimeoutUs;
   }
   std::array<caf::actor, 4> stores;  // by StoreKind
   /// The cluster time until which this node may serve. Unlimited without a cluster.

@@ -13,9 +13,9 @@
 
 namespace skald::actors {
 
-class ReloadBoard {
+class ReloadStatus {
  public:
-  static constexpr std::size_t kAskersMax = 64;
+  static constexpr std::size_t kRequestersMax = 64;
 
   struct Outcome {
     std::string digest;  ///< digest of the files in effect; see actors/process/watched_files.h
@@ -23,19 +23,19 @@ class ReloadBoard {
     std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
   };
   /// A callback that gets the outcome of a reload. It runs on the main thread.
-  using Asker = std::function<void(const Outcome&)>;
+  using Requester = std::function<void(const Outcome&)>;
 
-  /// Requests a reload, after which `asker` is called. Returns false if kAskersMax askers are
-  /// already waiting.
-  bool ask(Asker asker) {
+  /// Requests a reload, after which `requester` is called. Returns false if kRequestersMax
+  /// requesters are already waiting.
+  bool ask(Requester requester) {
     const std::lock_guard lock(mutex_);
-    if (askers_.size() == kAskersMax) return false;
-    askers_.push_back(std::move(asker));
+    if (requesters_.size() == kRequestersMax) return false;
+    requesters_.push_back(std::move(requester));
     return true;
   }
-  std::vector<Asker> take_askers() {
+  std::vector<Requester> take_requesters() {
     const std::lock_guard lock(mutex_);
-    return std::exchange(askers_, {});
+    return std::exchange(requesters_, {});
   }
 
   void set(Outcome outcome) {
@@ -49,7 +49,7 @@ class ReloadBoard {
 
  private:
   mutable std::mutex mutex_;
-  std::vector<Asker> askers_;
+  std::vector<Requester> requesters_;
   Outcome outcome_;
 };
 

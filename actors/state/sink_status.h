@@ -12,9 +12,9 @@
 namespace skald::actors {
 
 /// Holds the state that each sink has last reported. Thread-safe.
-class SinkBoard {
+class SinkStatus {
  public:
-  void set(const admin::SinkSeen& sink) {
+  void set(const admin::SinkInfo& sink) {
     const std::lock_guard lock(mutex_);
     sinks_[sink.name] = sink;
   }
@@ -24,16 +24,16 @@ class SinkBoard {
   }
   /// All sinks, sorted by name. The lag is not filled in, because only the leader of a sink's queue
   /// knows it.
-  std::vector<admin::SinkSeen> all() const {
+  std::vector<admin::SinkInfo> all() const {
     const std::lock_guard lock(mutex_);
-    std::vector<admin::SinkSeen> all;
+    std::vector<admin::SinkInfo> all;
     for (const auto& [name, sink] : sinks_) all.push_back(sink);
     return all;
   }
 
  private:
   mutable std::mutex mutex_;
-  std::map<std::string, admin::SinkSeen> sinks_;
+  std::map<std::string, admin::SinkInfo> sinks_;
 };
 
 }  // namespace skald::actors

@@ -44,8 +44,8 @@ void ReplicaActor::show() {
   const char* const role = role_of(range);
   if (shown_ == std::tie(role, term, applied, command_)) return;
   shown_ = {role, term, applied, command_};
-  card().say(fmt::format("range {:016x}: {}, term {}, applied {}{}", replica_->id().value, role,
-                         term, applied, command_));
+  actor_stats().say(fmt::format("range {:016x}: {}, term {}, applied {}{}", replica_->id().value,
+                                role, term, applied, command_));
 }
 
 }  // namespace skald::actors

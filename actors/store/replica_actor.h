@@ -31,7 +31,7 @@ class ReplicaActor final : public Pinned {
 
   std::shared_ptr<host::Replica> replica_;
   std::string command_;  // describes the last command of a balancer or operator
-  // The values that this actor's status line (ActorCard) currently shows.
+  // The values that this actor's status line (ActorStats) currently shows.
   std::tuple<const char*, raft::Term, raft::Index, std::string> shown_;
 };
 

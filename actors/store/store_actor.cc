@@ -49,7 +49,7 @@ caf::behavior StoreActor::make_behavior() {
   ticker_.emplace(loop().base(), timing::kTickMs * Clock::time_scale(), [this] { tick(); });
   if (node_.network != nullptr) node_.network->listen_lazily(port_, self());
   store_.start();
-  return {[this](const RangeRequests& asked) { store_.request(asker(), asked.requests); },
+  return {[this](const RangeRequests& asked) { store_.request(requester(), asked.requests); },
           [this](LogSynced synced) { store_.logged(synced.commit); },
           [this](LogRead& read) {
             read.found ? store_.reopened(std::move(*read.found))
@@ -69,7 +69,7 @@ caf::behavior StoreActor::make_behavior() {
             collect();  // first handle the frames that arrived before the connection changed
             store_.on_peer(change.node, change.connected);
           },
-          [this](const StoresSeen& seen) { store_.see(seen.landscape); },
+          [this](const StoresInfo& seen) { store_.see(seen.landscape); },
           [this](const ManageRange& wanted) { manage(wanted); },
           [this](const SessionStateWanted& wanted) { service_.sessions()->ask(wanted); },
           [this](const FetchMessages& wanted) { service_.sessions()->ask(wanted); },
@@ -78,15 +78,15 @@ caf::behavior StoreActor::make_behavior() {
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },
           [this](const NodeServes& serves) {
             serves_ = serves;
-            if (!serves.epoch.number) std::ranges::fill(askers_, nullptr);
+            if (!serves.epoch.number) std::ranges::fill(requesters_, nullptr);
             service_.serve(serves.epoch);
           },
           // A Tick only wakes the event loop, so that the store continues to apply log entries.
           [](Tick) {}, [this](const ReportWanted& wanted) { return report(wanted); },
-          [this](LookWanted wanted) { return look_at_ranges(service_, wanted); },
+          [this](StatusWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },
-          [this](const PartWanted& wanted) { survey(wanted); },
+          [this](const PartWanted& wanted) { query(wanted); },
           [this](HandOver) {
             hands_over_for_ = sender();
             store_.hand_over();
@@ -108,16 +108,17 @@ void StoreActor::on_exit() {
   });
   flush_barrier_.reset();
   serves_ = {};
-  askers_.clear();
+  requesters_.clear();
   ends_asked_by_.clear();
   hands_over_for_ = nullptr;
   setup_->main = nullptr;
 }
 
-host::Asker StoreActor::asker() {
+host::Requester StoreActor::requester() {
   const caf::actor who = sender();
-  const auto number = static_cast<host::Asker>(std::ranges::find(askers_, who) - askers_.begin());
-  if (number == askers_.size()) askers_.push_back(who);
+  const auto number =
+      static_cast<host::Requester>(std::ranges::find(requesters_, who) - requesters_.begin());
+  if (number == requesters_.size()) requesters_.push_back(who);
   return number;
 }
 
@@ -155,10 +156,11 @@ void StoreActor::manage(const ManageRange& wanted) {
 }
 
 void StoreActor::command(const OperatorCommand& wanted) {
-  run_command(service_, wanted.command,
-              [this, who = current_sender()->address(), id = wanted.asker](admin::Answer answer) {
-                send(caf::actor_cast<caf::actor>(who), Commanded{id, std::move(answer)});
-              });
+  run_command(
+      service_, wanted.command,
+      [this, who = current_sender()->address(), id = wanted.requester](admin::Answer answer) {
+        send(caf::actor_cast<caf::actor>(who), Commanded{id, std::move(answer)});
+      });
 }
 
 void StoreActor::write_records(RecordsWanted& wanted) {
@@ -170,14 +172,14 @@ void StoreActor::write_records(RecordsWanted& wanted) {
       });
 }
 
-void StoreActor::survey(PartWanted wanted) {
+void StoreActor::query(PartWanted wanted) {
   wanted.away = find_away(store_, *wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
     return caf::send_as(sender(), serves_.loop_actors.front(), std::move(wanted));
   const auto* copy = std::get_if<admin::CopyRange>(wanted.what.get());
-  send(sender(), PartSeen{wanted.question, wanted.actor,
+  send(sender(), PartInfo{wanted.question, wanted.actor,
                           copy != nullptr ? backups_.answer(*copy)
-                                          : survey_store(store_, node_.options.node.name, wanted)});
+                                          : query_store(store_, node_.options.node.name, wanted)});
 }
 
 StoreReport StoreActor::report(const ReportWanted& wanted) {
@@ -331,8 +333,8 @@ void StoreActor::tell_loops(stores::Ready& ready) {
   for (auto& [range, remove] : ready.removals) {
     send(serves_.route_keeper, EndedRoutes{range, std::move(remove)});
   }
-  for (auto& [asker, replies] : ready.replies) {
-    send(askers_[asker], RangeReplies{service_.kind(), std::move(replies)});
+  for (auto& [requester, replies] : ready.replies) {
+    send(requesters_[requester], RangeReplies{service_.kind(), std::move(replies)});
   }
 }
 

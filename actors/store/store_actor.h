@@ -39,14 +39,14 @@ class StoreActor final : public Pinned, private Loop::Client {
  private:
   caf::actor self() { return caf::actor_cast<caf::actor>(ctrl()); }
   caf::actor sender() { return caf::actor_cast<caf::actor>(current_sender()); }
-  host::Asker asker();
+  host::Requester requester();
   void tick();
   void collect();
   void hear(const PeerFrames& frames);
   void manage(const ManageRange& wanted);
   void command(const OperatorCommand& wanted);
   void write_records(RecordsWanted& wanted);
-  void survey(PartWanted wanted);
+  void query(PartWanted wanted);
   StoreReport report(const ReportWanted& wanted);
   void on_round() noexcept override;
   void deliver(host::Mail mail);
@@ -74,7 +74,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   std::map<RangeId, caf::actor> replicas_;
   // The node's liveness epoch and the actors that serve in it. Empty until the node serves.
   NodeServes serves_;
-  std::vector<caf::actor> askers_;  // requesting actors, indexed by host::Asker
+  std::vector<caf::actor> requesters_;  // requesting actors, indexed by host::Requester
   std::map<LivenessEpoch, caf::actor> ends_asked_by_;
   caf::actor hands_over_for_;
   bool is_failing_ = false;  // true while NodeState::stores_failing counts this store

@@ -16,7 +16,7 @@ using Role = range::Replica::Role;
 
 constexpr std::size_t kKeyShown = 8;
 
-void add_members(const range::Descriptor& descriptor, admin::RangeSeen& to) {
+void add_members(const range::Descriptor& descriptor, admin::RangeInfo& to) {
   to.id = descriptor.id;
   to.level = descriptor.level;
   to.conf_ver = descriptor.epoch.conf_ver;
@@ -32,7 +32,7 @@ void add_members(const range::Descriptor& descriptor, admin::RangeSeen& to) {
 /// During a joint configuration, takes the voters from Raft instead of the range's descriptor. The
 /// descriptor is updated only when the change is applied, which never happens if the new voters
 /// have died. `skald ctl recover` needs to see them even then.
-void add_pending_voters(const range::Range& range, admin::RangeSeen& to) {
+void add_pending_voters(const range::Range& range, admin::RangeInfo& to) {
   const raft::Config& config = range.raft().config();
   if (!config.joint()) return;
   to.changing = true;
@@ -77,9 +77,9 @@ admin::Answer skip(host::Store& store, const admin::SkipEntry& command) {
 
 }  // namespace
 
-RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
+RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted) {
   host::Store& store = service.store();
-  RangesSeen seen{wanted.round, {}, {}};
+  RangesInfo info{wanted.round, {}, {}};
   std::vector<const range::Descriptor*> all;
   route::RouteTable known = store.placement().known();
   if (store.host() != nullptr) {
@@ -90,7 +90,7 @@ RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
   for (const auto& [id, descriptor] : known.ranges()) all.push_back(&descriptor);
   std::ranges::sort(all, {}, [](const auto* one) { return one->boundary.start; });
   for (const range::Descriptor* descriptor : all) {
-    admin::RangeSeen& one = seen.ranges.emplace_back();
+    admin::RangeInfo& one = info.ranges.emplace_back();
     one.store = store.options().name;
     add_members(*descriptor, one);
     const range::Range* here = store.find(descriptor->id);
@@ -107,9 +107,9 @@ RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted) {
       one.bytes = store.data().approximate_bytes(here->applier().record().extents);
     }
     if (here->halted()) one.halted = here->halted()->message;
-    if (service.kind() == StoreKind::dist) seen.epochs = here->applier().channels().epochs();
+    if (service.kind() == StoreKind::dist) info.epochs = here->applier().channels().epochs();
   }
-  return seen;
+  return info;
 }
 
 void run_command(stores::Service& service, const admin::Question& command,

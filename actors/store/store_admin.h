@@ -12,7 +12,7 @@ namespace skald::actors {
 
 /// Lists, in key order, all known ranges of the service's kind (dist, inbox or retain), including
 /// those that have no replica on this node.
-RangesSeen look_at_ranges(stores::Service& service, LookWanted wanted);
+RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted);
 /// Runs an operator's command to transfer a range's leadership, split a range, skip a log entry or
 /// raise the level. `done` is called once, immediately or later.
 void run_command(stores::Service& service, const admin::Question& command,
@@ -21,11 +21,10 @@ void run_command(stores::Service& service, const admin::Question& command,
 admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,
                             const std::string& node_name);
 
-// The following functions are defined in store_survey.cc.
+// The following functions are defined in store_queries.cc.
 
 /// Answers any question except admin::CopyRange (store_backup.h).
-admin::Part survey_store(host::Store& store, const std::string& node_name,
-                         const PartWanted& wanted);
+admin::Part query_store(host::Store& store, const std::string& node_name, const PartWanted& wanted);
 /// Finds the offline session whose subscription the command changes. Looks only in ranges that this
 /// node leads.
 std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command);

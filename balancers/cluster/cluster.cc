@@ -13,7 +13,7 @@ namespace skald::cluster {
 namespace {
 
 using balancers::Guard;
-using balancers::StoreSeen;
+using balancers::StoreInfo;
 using Level = Notice::Level;
 
 constexpr std::uint64_t kDrainRateMax = 100'000;
@@ -334,20 +334,20 @@ bool Cluster::ranges_have_voters() const {
 std::string Cluster::lacks_for_seats() const {
   for (const StoreKind store : kStoreKinds) {
     if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
-    std::vector<std::vector<StoreSeen>> outcomes = {stores_heard(store), stores_seen(store)};
+    std::vector<std::vector<StoreInfo>> outcomes = {stores_heard(store), stores_info(store)};
     for (const std::size_t with_zones : {0U, 1U}) {
       outcomes.push_back(outcomes[with_zones]);
-      for (StoreSeen& seen : outcomes.back()) seen.zone.clear();
+      for (StoreInfo& seen : outcomes.back()) seen.zone.clear();
     }
-    for (std::vector<StoreSeen>& stores : outcomes) {
-      for (StoreSeen& seen : stores) seen.is_suspect = false;
+    for (std::vector<StoreInfo>& stores : outcomes) {
+      for (StoreInfo& seen : stores) seen.is_suspect = false;
     }
     const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
     const bool is_on = controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
     for (const auto& [id, range] : landscapes_.ranges(store)) {
       const balancers::Standing now = balancers::standing_of(range);
       const range::StoreId self = store_of(self_.node);
-      const auto gives_seat = [&, &range = range](const std::vector<StoreSeen>& stores) {
+      const auto gives_seat = [&, &range = range](const std::vector<StoreInfo>& stores) {
         const auto plan = balancers::replica_cnt(range, stores, wanted);
         return plan && plan->voters.contains(self) && !now.voters.contains(self);
       };
@@ -376,7 +376,7 @@ std::string Cluster::lacks_for_seats() const {
 /// node is silent. If this node reported ready meanwhile, an operator might stop the only voter.
 bool Cluster::awaits_a_third() const {
   const auto staying =
-      std::ranges::count_if(stores_seen(StoreKind::dist), [this](const StoreSeen& seen) {
+      std::ranges::count_if(stores_info(StoreKind::dist), [this](const StoreInfo& seen) {
         return !seen.leaves &&
                (seen.silent_us == 0 || landscapes_.may_have_replicas(node_of(seen.store)));
       });
@@ -463,7 +463,7 @@ void Cluster::balance() {
   for (const StoreKind store : kStoreKinds) {
     auto view = std::make_shared<balancers::View>(landscapes_.view(store));
     if (view->landscape == nullptr) continue;
-    view->stores = stores_seen(store);
+    view->stores = stores_info(store);
     view->settings = controls_.options(store);
     view->names[view->self] = self_.name;
     for (const auto& [node, peer] : peers_.all()) view->names[store_of(node)] = peer.says.name;
@@ -475,7 +475,7 @@ void Cluster::balance() {
 }
 
 /// Lists the store of every member node, and any other store that has a replica.
-std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
+std::vector<StoreInfo> Cluster::stores_info(StoreKind of) const {
   const std::uint64_t now_us = environment_.now_us();
   std::map<range::StoreId, std::uint64_t> silent_us;
   for (const auto& [id, descriptor] : landscapes_.ranges(of)) {
@@ -487,7 +487,7 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
   for (const NodeId node : gossip_.registry().nodes()) {
     silent_us[store_of(node)] = members.is_dead(node, now_us) ? members.silent_us(node, now_us) : 0;
   }
-  std::vector<StoreSeen> stores;
+  std::vector<StoreInfo> stores;
   for (const auto& [store, silent] : silent_us) {
     const NodeId node = node_of(store);
     const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
@@ -507,11 +507,11 @@ std::vector<StoreSeen> Cluster::stores_seen(StoreKind of) const {
   return stores;
 }
 
-/// Like stores_seen(), but a silent node counts as dead at once. Gossip takes seconds to declare it
+/// Like stores_info(), but a silent node counts as dead at once. Gossip takes seconds to declare it
 /// dead, and answers to operators must not count on that node meanwhile.
-std::vector<StoreSeen> Cluster::stores_heard(StoreKind of) const {
-  std::vector<StoreSeen> stores = stores_seen(of);
-  for (StoreSeen& seen : stores) {
+std::vector<StoreInfo> Cluster::stores_heard(StoreKind of) const {
+  std::vector<StoreInfo> stores = stores_info(of);
+  for (StoreInfo& seen : stores) {
     const NodeId node = node_of(seen.store);
     if (seen.silent_us == 0 && node != self_.node && !peers_.is_heard(node)) seen.silent_us = 1;
   }
@@ -520,11 +520,11 @@ std::vector<StoreSeen> Cluster::stores_heard(StoreKind of) const {
 
 void Cluster::count_voters(StoreKind store, const balancers::View& view) {
   const balancers::ReplicaCount count{view.settings.voter_count, 0};
-  std::vector<StoreSeen> heard = stores_heard(store);
-  std::erase_if(heard, [](const StoreSeen& seen) { return seen.silent_us != 0; });
+  std::vector<StoreInfo> heard = stores_heard(store);
+  std::erase_if(heard, [](const StoreInfo& seen) { return seen.silent_us != 0; });
   std::set<range::StoreId> alive;
-  for (const StoreSeen& seen : heard) alive.insert(seen.store);
-  const auto wanted_with = [&count](const std::vector<StoreSeen>& stores) {
+  for (const StoreInfo& seen : heard) alive.insert(seen.store);
+  const auto wanted_with = [&count](const std::vector<StoreInfo>& stores) {
     return balancers::voters_wanted(count, balancers::holders_of(stores, count));
   };
   const std::size_t most = wanted_with(view.stores);
@@ -543,7 +543,7 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
 /// Warns if one zone has a majority of a range's voters, and the ReplicaCnt balancer cannot improve
 /// that.
 void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view) {
-  if (std::ranges::any_of(view.stores, &StoreSeen::is_suspect)) return;
+  if (std::ranges::any_of(view.stores, &StoreInfo::is_suspect)) return;
   const balancers::ReplicaCount wanted{view.settings.voter_count, view.settings.learner_count};
   std::string crowded;
   for (const auto& [id, range] : view.ranges()) {
@@ -562,15 +562,15 @@ void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
   const std::size_t holders =
       balancers::holders_of(inboxes.stores, {inboxes.settings.voter_count, 0});
   const bool is_spared =
-      std::cmp_less(holders, std::ranges::count(inboxes.stores, false, &StoreSeen::leaves));
+      std::cmp_less(holders, std::ranges::count(inboxes.stores, false, &StoreInfo::leaves));
   if (!std::exchange(is_spared_, is_spared) || is_spared) return;
   note(Level::warning,
        "[store.inbox] hold_replicas = false has no effect, because too few other nodes hold "
        "replicas; add a node");
 }
 
-std::vector<NodeSeen> Cluster::nodes() const {
-  std::vector<NodeSeen> nodes;
+std::vector<NodeInfo> Cluster::nodes() const {
+  std::vector<NodeInfo> nodes;
   const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
     const std::string files = is_connected ? entry_of(known.node, kFilesKey) : "";
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
@@ -589,8 +589,8 @@ std::vector<NodeSeen> Cluster::nodes() const {
     // We have not heard from this member since we started, so report our uptime as its silence.
     if (!peers_.all().contains(member.node)) add(member, false, now_us - started_us_);
   }
-  for (NodeSeen& one : nodes) {
-    const auto is_namesake = [&one](const NodeSeen& other) {
+  for (NodeInfo& one : nodes) {
+    const auto is_namesake = [&one](const NodeInfo& other) {
       return &other != &one && other.known.name == one.known.name;
     };
     if (one.is_connected || std::ranges::none_of(nodes, is_namesake)) continue;

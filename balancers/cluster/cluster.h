@@ -31,7 +31,7 @@ struct Start {
 };
 
 /// A node as it is shown to operators.
-struct NodeSeen {
+struct NodeInfo {
   KnownNode known;
   bool is_connected = false;
   std::uint64_t silent_us = 0;
@@ -95,7 +95,7 @@ class Cluster {
   Controls& controls() { return controls_; }
   /// Lists all nodes, starting with this one. If a disconnected node shares its name with another
   /// node, its id is appended to the name.
-  std::vector<NodeSeen> nodes() const;
+  std::vector<NodeInfo> nodes() const;
 
   const Introduction& self() const { return self_; }
   const Peers& peers() const { return peers_; }
@@ -117,8 +117,8 @@ class Cluster {
   std::string entry_of(NodeId node, std::string_view key) const;
 
   void balance();
-  std::vector<balancers::StoreSeen> stores_seen(StoreKind of) const;
-  std::vector<balancers::StoreSeen> stores_heard(StoreKind of) const;
+  std::vector<balancers::StoreInfo> stores_info(StoreKind of) const;
+  std::vector<balancers::StoreInfo> stores_heard(StoreKind of) const;
   void count_voters(StoreKind store, const balancers::View& view);
   void warn_of_crowded_zone(StoreKind store, const balancers::View& view);
   void warn_if_not_spared(const balancers::View& inboxes);

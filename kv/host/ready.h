@@ -60,7 +60,7 @@ struct Started {
 
 /// Identifies a local sender of requests, such as an event loop. The store's owner assigns the
 /// numbers.
-using Asker = std::uint32_t;
+using Requester = std::uint32_t;
 /// Pairs of request id and reply.
 using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
 
@@ -101,7 +101,7 @@ struct Ready {
   bool handed_over = false;  ///< Store::hand_over() has finished
   /// The replies for each local sender of requests. Send them last, even after the application's
   /// output.
-  std::vector<std::pair<Asker, Replies>> replies;
+  std::vector<std::pair<Requester, Replies>> replies;
 
   void notice(Notice::Level level, const std::string& store, const std::string& text) {
     notices.push_back({level, "store " + store + ": " + text});

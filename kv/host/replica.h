@@ -62,7 +62,7 @@ class Replica {
   /// If `key` belongs to a *bulk* record, returns a prefix of the key that only bulk records share.
   /// Otherwise returns an empty view.
   /// Bulk records are large, are never read by the state machine, and are erased roughly in key
-  /// order. A rebuild skips them, and Upkeep compacts them based on their size.
+  /// order. A rebuild skips them, and Maintenance compacts them based on their size.
   virtual std::string_view bulk_prefix(std::string_view /*key*/) const { return {}; }
 
  protected:

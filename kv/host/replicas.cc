@@ -77,14 +77,14 @@ Result<bool> Replicas::apply(store::DataStore& data) {
   for (const RangeId id : to_apply) {
     const std::size_t bytes = options_.apply_bytes / std::min(to_apply.size(), kApplySharesMax);
     store::DataBatch batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
-    upkeep_.applied(batch);
+    maintenance_.applied(batch);
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
     Replica& replica = *find(id);
     for (const store::DataWrite& write : batch.writes) {
       if (write.value || options_.in_memory) continue;
       if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())
-        upkeep_.erased_bulk(write, bulk);
+        maintenance_.erased_bulk(write, bulk);
     }
     if (const auto& halted = replica.range().halted()) {
       const char* const advice =

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "kv/host/application.h"
+#include "kv/host/maintenance.h"
 #include "kv/host/options.h"
 #include "kv/host/placement.h"
 #include "kv/host/replica.h"
-#include "kv/host/upkeep.h"
 
 namespace skald::host {
 
@@ -30,12 +30,12 @@ class Replicas {
  public:
   /// The arguments must outlive this object. `host` is null while the store has failed.
   Replicas(const Options& options, const std::unique_ptr<range::StoreHost>& host,
-           Application& application, Placement& placement, Upkeep& upkeep, Ready& ready)
+           Application& application, Placement& placement, Maintenance& maintenance, Ready& ready)
       : options_(options),
         host_(host),
         application_(application),
         placement_(placement),
-        upkeep_(upkeep),
+        maintenance_(maintenance),
         ready_(ready) {}
 
   /// Null if the range is not here.
@@ -58,7 +58,7 @@ class Replicas {
   const std::unique_ptr<range::StoreHost>& host_;
   Application& application_;
   Placement& placement_;
-  Upkeep& upkeep_;
+  Maintenance& maintenance_;
   Ready& ready_;
   std::map<RangeId, std::shared_ptr<Replica>> all_;
   std::uint64_t matched_ = 0;  // StoreHost::version() at the last match()

@@ -62,8 +62,9 @@ bool Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
   } else if (origin.peer) {
     for_peers_[origin.peer].push_back({origin.id, std::move(reply)});
   } else {
-    auto to = std::ranges::find(for_askers_, origin.asker, &std::pair<Asker, Replies>::first);
-    if (to == for_askers_.end()) to = for_askers_.emplace(to, origin.asker, Replies{});
+    auto to =
+        std::ranges::find(for_requesters_, origin.requester, &std::pair<Requester, Replies>::first);
+    if (to == for_requesters_.end()) to = for_requesters_.emplace(to, origin.requester, Replies{});
     to->second.emplace_back(origin.id, std::move(reply));
   }
   return !origin.peer;
@@ -80,7 +81,7 @@ void Requests::give_up(NodeId at, std::uint64_t before_ms) {
 
 void Requests::not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready) {
   for (const wire::Request& request : requests) answer(id_of(request), to, unknown());
-  flush_askers(ready);
+  flush_requesters(ready);
 }
 
 void Requests::drop_all() {
@@ -93,12 +94,12 @@ void Requests::drop_all() {
 void Requests::flush(Ready& ready) {
   in_frames(for_peers_, ready);
   in_frames(to_peers_, ready);
-  flush_askers(ready);
+  flush_requesters(ready);
 }
 
-void Requests::flush_askers(Ready& ready) {
-  if (ready.replies.empty()) return ready.replies.swap(for_askers_);
-  for (auto& one : std::exchange(for_askers_, {})) ready.replies.push_back(std::move(one));
+void Requests::flush_requesters(Ready& ready) {
+  if (ready.replies.empty()) return ready.replies.swap(for_requesters_);
+  for (auto& one : std::exchange(for_requesters_, {})) ready.replies.push_back(std::move(one));
 }
 
 }  // namespace skald::host

@@ -24,12 +24,12 @@ using Done = std::function<void(const range::Reply&)>;
 class Requests {
  public:
   /// The sender of a request. The reply goes to `done` if set, else to `peer` if set, else to
-  /// `asker`.
+  /// `requester`.
   struct Origin {
     Done done{};
     NodeId peer{};
-    Asker asker = 0;
-    std::uint64_t id = 0;  ///< the request id of the peer or asker
+    Requester requester = 0;
+    std::uint64_t id = 0;  ///< the request id of the peer or requester
   };
   struct Open {
     std::uint64_t id = 0;
@@ -54,7 +54,7 @@ class Requests {
   /// answers them with kUnknown. Node 0 means any node.
   void give_up(NodeId at, std::uint64_t before_ms);
   /// Call it for requests that could not be sent. It answers them with kUnknown. Replies to local
-  /// senders (Asker) go into `ready` at once.
+  /// senders (Requester) go into `ready` at once.
   void not_sent(NodeId to, const std::vector<wire::Request>& requests, Ready& ready);
   /// Drops all requests when the ranges are gone. Callbacks (Done) get kUnknown. Command channels
   /// and other nodes get no reply; they will retry.
@@ -66,7 +66,7 @@ class Requests {
   const std::vector<Open>& all() const { return open_; }
 
  private:
-  void flush_askers(Ready& ready);
+  void flush_requesters(Ready& ready);
 
   std::uint64_t last_id_;
   // Sorted by id. Answered requests are erased in one go, once they make up more than half of the
@@ -75,7 +75,7 @@ class Requests {
   std::size_t answered_ = 0;
   std::map<NodeId, std::vector<wire::Request>> to_peers_;
   std::map<NodeId, std::vector<wire::Reply>> for_peers_;
-  std::vector<std::pair<Asker, Replies>> for_askers_;
+  std::vector<std::pair<Requester, Replies>> for_requesters_;
 };
 
 std::uint64_t id_of(const wire::Request& request);

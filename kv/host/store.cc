@@ -77,7 +77,7 @@ void Store::start() {
   }
   snapshots_.emplace(*host_, data_, ready_, environment_.wall_us());
   read_clocks();
-  upkeep_.begin(*host_, now_ms_);
+  maintenance_.begin(*host_, now_ms_);
   tick();
 }
 
@@ -114,18 +114,18 @@ void Store::begin_tick() {
 void Store::tick() {
   continue_hand_over();
   if (!host_) {
-    ready_.reopen = !is_reopening_ && now_ms_ >= reopen_ms_ && !upkeep_.is_under_way();
+    ready_.reopen = !is_reopening_ && now_ms_ >= reopen_ms_ && !maintenance_.is_under_way();
     return;
   }
   tick_ranges();
   is_ticking_ = true;
   if (!options_.in_memory) {
-    upkeep_.tick(now_ms_, environment_.disk_is_full());
-  } else if (upkeep_.tick_in_memory(now_ms_)) {
+    maintenance_.tick(now_ms_, environment_.disk_is_full());
+  } else if (maintenance_.tick_in_memory(now_ms_)) {
     cut_logs(data_.flush());
   }
   if (!has_started_) idle_.note_work();  // its first request for a lease must not wait
-  idle_.tick(host_ && !upkeep_.is_busy() && requests_.size() == 0 && !application_.is_busy());
+  idle_.tick(host_ && !maintenance_.is_busy() && requests_.size() == 0 && !application_.is_busy());
   if (!idle_.is_on() || !options_.alone) return;
   for (const auto& [id, replica] : replicas()) {
     const auto due_ms = replica->has_machine() ? replica->next_due_ms() : std::nullopt;
@@ -143,7 +143,7 @@ void Store::finish_tick() {
           request_here({range, range::ReadRequest{}}, std::move(done));
         });
     if (auto news = placement_.announce(now_ms_, has_caught_up)) {
-      news->says.logged_mib_per_s = upkeep_.logged_mib_per_s(now_ms_);
+      news->says.logged_mib_per_s = maintenance_.logged_mib_per_s(now_ms_);
       ready_.announcement = std::move(news);
     }
     give_up_silent();
@@ -180,7 +180,7 @@ void Store::ask(wire::Request request, Requests::Origin origin, NodeId at) {
   }
 }
 
-void Store::request(Asker asker, const std::vector<route::Router::Request>& requests) {
+void Store::request(Requester requester, const std::vector<route::Router::Request>& requests) {
   if (!host_) return;
   wake();
   // Refresh the wall time, because an Attach command derives a new session's incarnation number
@@ -190,7 +190,7 @@ void Store::request(Asker asker, const std::vector<route::Router::Request>& requ
     const NodeId at = placement_.leader_elsewhere(request.range, request.to);
     std::visit(
         [&](const auto& body) {
-          ask({request.range, body}, {.asker = asker, .id = body.id}, at);
+          ask({request.range, body}, {.requester = requester, .id = body.id}, at);
         },
         request.body);
   }
@@ -311,7 +311,7 @@ void Store::fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entri
 }
 
 void Store::flushed(const Status& status) {
-  upkeep_.flushed();
+  maintenance_.flushed();
   cut_logs(status);
 }
 
@@ -328,9 +328,10 @@ void Store::cut_logs(const Status& flush) {
 
 void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
   const std::uint64_t now_ms = environment_.now_us() / 1000;
-  upkeep_.tidied(std::move(worth), now_ms);
-  if (!status && upkeep_.verifies()) return notice(Notice::Level::fatal, status.error().message);
-  if (!fail(status) && host_) upkeep_.tidy_more(now_ms, environment_.disk_is_full());
+  maintenance_.tidied(std::move(worth), now_ms);
+  if (!status && maintenance_.verifies())
+    return notice(Notice::Level::fatal, status.error().message);
+  if (!fail(status) && host_) maintenance_.tidy_more(now_ms, environment_.disk_is_full());
 }
 
 bool Store::fail(const Status& status) {
@@ -398,7 +399,7 @@ void Store::take(range::HostReady& from) {
     ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
   }
   if (fail(write(from))) return;
-  if (has_log) upkeep_.logged(from.log, now_ms_);
+  if (has_log) maintenance_.logged(from.log, now_ms_);
   if (!options_.in_memory) {
     SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the previous Ready
     ready_.flush_before_log = from.flush;

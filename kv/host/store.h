@@ -36,12 +36,12 @@
 #include "kv/host/environment.h"
 #include "kv/host/hand_over.h"
 #include "kv/host/idle_mode.h"
+#include "kv/host/maintenance.h"
 #include "kv/host/placement.h"
 #include "kv/host/ready.h"
 #include "kv/host/replicas.h"
 #include "kv/host/requests.h"
 #include "kv/host/snapshots.h"
-#include "kv/host/upkeep.h"
 #include "kv/route/router.h"
 
 namespace skald::host {
@@ -75,7 +75,7 @@ class Store {
   /// time is stale.
   void wake();
   /// Takes the requests of a command channel. They are dropped while the store has failed.
-  void request(Asker asker, const std::vector<route::Router::Request>& requests);
+  void request(Requester requester, const std::vector<route::Router::Request>& requests);
   /// Sends a request to the range's leader, wherever it is. Requires: host().
   void request(wire::Request request, Done done);
   /// Sends a request to the local replica, whether it leads or not. Requires: host().
@@ -131,7 +131,7 @@ class Store {
   const std::map<RangeId, std::shared_ptr<Replica>>& replicas() const { return replicas_.all(); }
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
-  const Upkeep& upkeep() const { return upkeep_; }
+  const Maintenance& maintenance() const { return maintenance_; }
   /// Environment::now_us() and wall_us() in milliseconds, as read at the last tick or when wake()
   /// last ended idle mode.
   std::uint64_t now_ms() const { return now_ms_; }
@@ -168,8 +168,8 @@ class Store {
   Placement placement_{options_, host_, application_};
   Requests requests_{environment_.wall_us() << 8};
   IdleMode idle_{options_.alone, environment_, ready_};
-  Upkeep upkeep_{data_, ready_, options_.flush_bytes};
-  Replicas replicas_{options_, host_, application_, placement_, upkeep_, ready_};
+  Maintenance maintenance_{data_, ready_, options_.flush_bytes};
+  Replicas replicas_{options_, host_, application_, placement_, maintenance_, ready_};
   CatchUp catch_up_;
   std::optional<Snapshots> snapshots_;  // exists while the host does
   std::optional<HandOver> hand_over_;

@@ -9,7 +9,7 @@ namespace skald::liveness {
 namespace {
 
 constexpr std::uint64_t kOver = ~std::uint64_t{0};
-constexpr std::uint64_t kPatienceUs = timing::kLivenessUs + timing::kLivenessUs / 100 + 1;
+constexpr std::uint64_t kTimeoutUs = timing::kLivenessUs + timing::kLivenessUs / 100 + 1;
 
 }  // namespace
 
@@ -30,14 +30,14 @@ void LivenessHolder::granted(std::uint64_t number, std::uint64_t duration_us) {
 void LivenessLedger::begin(const std::vector<LivenessEpoch>& epochs, std::uint64_t now_us) {
   due_us_.clear();
   ticked_us_ = now_us;
-  for (const LivenessEpoch epoch : epochs) due_us_[epoch] = now_us + kPatienceUs;
+  for (const LivenessEpoch epoch : epochs) due_us_[epoch] = now_us + kTimeoutUs;
 }
 
 std::uint64_t LivenessLedger::renew(LivenessEpoch epoch, std::optional<std::uint64_t> anchor_us,
                                     std::uint64_t now_us) {
   const auto [at, first] = due_us_.try_emplace(epoch, 0);
   if (!first && at->second == kOver) return 0;
-  at->second = now_us + kPatienceUs;
+  at->second = now_us + kTimeoutUs;
   if (!anchor_us || *anchor_us + timing::kLivenessUs <= now_us) return 0;
   return std::min(*anchor_us, now_us) + timing::kLivenessUs - now_us;
 }

@@ -68,8 +68,8 @@ void Raft::hurry() {
 
 bool Raft::disk_stalled() const {
   const std::optional<std::uint64_t> issued = log_.oldest_write_tick();
-  const std::uint64_t patience = options_.disk_stall_ticks + uncommitted_bytes_ / kWrittenPerTick;
-  return issued && ticks_ - *issued > patience && SKALD_GUARD(Guard::kDiskStall);
+  const std::uint64_t timeout = options_.disk_stall_ticks + uncommitted_bytes_ / kWrittenPerTick;
+  return issued && ticks_ - *issued > timeout && SKALD_GUARD(Guard::kDiskStall);
 }
 
 void Raft::tick_snapshots() {

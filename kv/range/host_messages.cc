@@ -63,8 +63,8 @@ void StoreHost::on(StoreId from, RaftMessage& body) {
 /// The replica gets its data later, from a snapshot or from a split of its parent range.
 Range* StoreHost::make_for(StoreId from, const RaftMessage& body) {
   const std::optional<ReplicaId> dead = tombstone(body.range);
-  const bool buried = dead && *dead >= body.message.to && SKALD_GUARD(Guard::kTombstoneHeld);
-  if (ranges_.contains(body.range) || embryos_.contains(body.range) || buried ||
+  const bool is_removed = dead && *dead >= body.message.to && SKALD_GUARD(Guard::kTombstoneHeld);
+  if (ranges_.contains(body.range) || pending_children_.contains(body.range) || is_removed ||
       !makes_a_replica(body.message) || !body.message.to) {
     ++counters_.strays;
     return nullptr;
@@ -220,7 +220,7 @@ void StoreHost::destroy(Range& range, const Descriptor& last_known) {
 /// Deletes the logs of destroyed replicas, and writes tombstones in their place. The data store
 /// must be flushed first. Otherwise a crash could undo a recent split of such a replica, and the
 /// log needed to repeat the split would be gone.
-void StoreHost::bury(HostReady& ready) {
+void StoreHost::finish_removals(HostReady& ready) {
   for (const RangeId id : std::exchange(dying_, {})) {
     const Range& range = *ranges_.at(id);
     if (SKALD_GUARD(Guard::kBuryFlushed)) ready.flush = true;

@@ -43,8 +43,8 @@ raft::MemoryLog StoreHost::log_of(const HostStart::Log& found) {
 /// committed, because the child's log is on disk.
 raft::Index StoreHost::replay_floor(const store::ReplicaKey& key) const {
   raft::Index floor = 0;
-  for (const auto& [child, embryo] : embryos_) {
-    const Birth& birth = embryo.birth;
+  for (const auto& [child, pending_child] : pending_children_) {
+    const Birth& birth = pending_child.birth;
     if (birth.parent == key.range && birth.replica == key.replica) {
       floor = std::max(floor, birth.index);
     }
@@ -79,7 +79,7 @@ Status StoreHost::start(HostStart found) {
     const Result<Birth> birth = decode_birth(log->log.meta);
     if (!birth.ok())
       return Error{name(key) + " has a log but no data, and was not created by a split"};
-    embryos_[key.range] = {*log, *birth};
+    pending_children_[key.range] = {*log, *birth};
   }
   for (const auto& [record, applied] : found.data) {
     const auto log = logs.find(key(record.range, record.replica));

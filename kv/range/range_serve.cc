@@ -81,10 +81,10 @@ void Range::tick_serve(std::uint64_t now_us) {
   }
   if (!raft_.leads() || !granter_) return;
   // A reply is held back until every lease holder sees its result, so a lagging holder could block
-  // it for ever. Once a reply has waited for patience_us(), stop renewing the leases of the lagging
+  // it for ever. Once a reply has waited for timeout_us(), stop renewing the leases of the lagging
   // replicas.
   for (const Held& held : held_) {
-    if (now_us - held.since_us < granter_->patience_us()) break;
+    if (now_us - held.since_us < granter_->timeout_us()) break;
     granter_->raise(held.index);
   }
   if (initialised() && !rebuilding_ && !installing_) asked_[id()] = lease_.report(now_us);

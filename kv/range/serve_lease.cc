@@ -84,7 +84,7 @@ std::uint64_t LeaseGranter::on_report(ReplicaId replica, const LeaseHolder::Repo
 /// replica would otherwise never qualify.
 void LeaseGranter::await(ReplicaId replica, const LeaseHolder::Report& report,
                          std::uint64_t now_us) {
-  if (now_us - turned_us_ >= patience_us() / 2) {
+  if (now_us - turned_us_ >= timeout_us() / 2) {
     replied_before_ = std::exchange(replied_lately_, replied_);
     turned_us_ = now_us;
   }
@@ -92,7 +92,7 @@ void LeaseGranter::await(ReplicaId replica, const LeaseHolder::Report& report,
   Grant& awaited = grants_[replica];
   awaited.number = report.number;
   awaited.visible = report.visible;
-  awaited.until_us = std::max(awaited.until_us, now_us + patience_us());
+  awaited.until_us = std::max(awaited.until_us, now_us + timeout_us());
 }
 
 /// True if entry `index` is visible on every replica that may still hold a lease from an earlier

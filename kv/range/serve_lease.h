@@ -115,7 +115,7 @@ class LeaseGranter {
 
   /// The time that a reply waits for a lagging replica before the leader stops renewing that
   /// replica's lease.
-  std::uint64_t patience_us() const { return lease_us_ / 2; }
+  std::uint64_t timeout_us() const { return lease_us_ / 2; }
   /// From now on, grants leases only to replicas that have reached `index`.
   void raise(raft::Index index) { replied_ = std::max(replied_, index); }
   raft::Index replied() const { return replied_; }
@@ -136,9 +136,9 @@ class LeaseGranter {
   /// The replicas that may still hold a lease from an earlier leader. Empty if they are not known.
   std::vector<ReplicaId> holders_;
   raft::Index replied_;
-  /// The latest sample of `replied_`. await() takes one at most every patience_us() / 2.
+  /// The latest sample of `replied_`. await() takes one at most every timeout_us() / 2.
   raft::Index replied_lately_;
-  raft::Index replied_before_;  ///< an earlier value of replied_, at least patience_us() / 2 old
+  raft::Index replied_before_;  ///< an earlier value of replied_, at least timeout_us() / 2 old
   std::uint64_t turned_us_ = 0;
   /// The replicas that replies must wait for: those that hold a lease, and those that await()
   /// treats as if they did. on_report() erases expired entries.

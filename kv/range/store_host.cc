@@ -254,10 +254,10 @@ store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatc
   start.key = key(child.id, own->id);
   start.hard_state = {1, {}, 1};
   start.log = raft::MemoryLog(1, 1);
-  const auto embryo = embryos_.find(child.id);
-  if (embryo != embryos_.end() && SKALD_GUARD(Guard::kChildKeepsLog)) {
-    start.hard_state = embryo->second.found.log.hard_state;
-    start.log = log_of(embryo->second.found);
+  const auto pending_child = pending_children_.find(child.id);
+  if (pending_child != pending_children_.end() && SKALD_GUARD(Guard::kChildKeepsLog)) {
+    start.hard_state = pending_child->second.found.log.hard_state;
+    start.log = log_of(pending_child->second.found);
     start.replay_to = replay_floor(start.key);
     start.hard_state.commit = std::max(start.hard_state.commit, start.replay_to);
   } else {
@@ -275,7 +275,7 @@ store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatc
     write.meta = encode(Birth{parent.key().range, parent.id(), split.index});
     births_.push_back(std::move(write));
   }
-  embryos_.erase(child.id);
+  pending_children_.erase(child.id);
   store::ReplicaRecord record{child.id, own->id, allocate(), std::move(split.extents),
                               encode(child)};
   for (auto& [name, value] : split.local) {
@@ -362,7 +362,7 @@ HostReady StoreHost::take_ready() {
     ready.log.replicas.push_back(std::move(birth));
   }
   births_.clear();
-  bury(ready);
+  finish_removals(ready);
   for (const store::ReplicaWrite& write : ready.log.replicas) later.insert(write.who.range);
   for (const RangeId id : std::exchange(touched_, {})) {
     if (!ranges_.contains(id)) continue;

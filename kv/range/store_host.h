@@ -11,8 +11,8 @@
 //    restarts the log at the applied index.
 //  - A split writes an ordinary, unflushed batch to the data store, and the child's Birth
 //    (tombstone.h) to the log store. If a crash undoes the batch, start() sets the child's log
-//    aside (an *embryo*), and the parent replays its own log up to the split. Until then, nothing
-//    may replace the parent's data.
+//    aside (a PendingChild), and the parent replays its own log up to the split. Until then,
+//    nothing may replace the parent's data.
 //  - A replica is destroyed only on proof that it was removed, in three steps. First the data store
 //    is flushed, because a child may depend on an unflushed split of this replica. Then one commit
 //    deletes the log and writes the tombstone. The replica's data is deleted last.
@@ -211,7 +211,7 @@ class StoreHost {
   SnapshotAck::Status judge_snapshot(const Descriptor& descriptor, ReplicaId to) const;
 
  private:
-  struct Embryo {
+  struct PendingChild {
     HostStart::Log found;
     Birth birth;
   };
@@ -264,7 +264,7 @@ class StoreHost {
   bool is_proof(const Range& range, const MembershipAnswer& answer) const;
   void destroy(Range& range, const Descriptor& last_known);
   void answer_queries(Range& range, std::vector<RangeReady::Answer>& replies);
-  void bury(HostReady& ready);
+  void finish_removals(HostReady& ready);
 
   void take(RangeId id, HostReady& ready);
   store::DataBatch split(Range& parent, SplitOff split, store::DataBatch batch,
@@ -275,7 +275,7 @@ class StoreHost {
   Random random_;
   std::map<RangeId, std::shared_ptr<Range>> ranges_;
   std::map<RangeId, Slot> slots_;
-  std::map<RangeId, Embryo> embryos_;
+  std::map<RangeId, PendingChild> pending_children_;
   std::map<RangeId, Tombstone> tombstones_;
   std::set<StoreId> peers_;
   std::vector<RangeId> addressed_;  ///< ranges with pending inputs

@@ -18,9 +18,10 @@ constexpr std::uint64_t kBytesPerUs = 8;
 
 void Router::learn(const range::Descriptor& descriptor) {
   if (!table_.learn(descriptor)) return;
-  const auto line = lines_.find(descriptor.id);
-  if (line != lines_.end() && line->second.boundary_ver < descriptor.epoch.boundary_ver) {
-    line->second.known = false;
+  const auto pipeline = pipelines_.find(descriptor.id);
+  if (pipeline != pipelines_.end() &&
+      pipeline->second.boundary_ver < descriptor.epoch.boundary_ver) {
+    pipeline->second.known = false;
   }
   for (Op& op : std::exchange(homeless_, {})) route(std::move(op));
 }
@@ -44,7 +45,7 @@ void Router::route(Op op) {
   }
   ++home.ops;
   if (home.range) {
-    lines_[home.range].ops.push_back(std::move(op));
+    pipelines_[home.range].ops.push_back(std::move(op));
     return;
   }
   --home.ops;
@@ -59,77 +60,77 @@ void Router::leave_home(const std::string& key) {
 
 std::size_t Router::waiting() const {
   std::size_t count = homeless_.size();
-  for (const auto& [range, line] : lines_) count += line.ops.size();
+  for (const auto& [range, pipeline] : pipelines_) count += pipeline.ops.size();
   return count;
 }
 
-range::StoreId Router::target(RangeId range, Line& line) const {
-  if (line.leader) return line.leader;
+range::StoreId Router::target(RangeId range, Pipeline& pipeline) const {
+  if (pipeline.leader) return pipeline.leader;
   const range::Descriptor* descriptor = table_.range(range);
   if (descriptor == nullptr || descriptor->replicas.empty()) return {};
-  return descriptor->replicas[line.turn % descriptor->replicas.size()].store;
+  return descriptor->replicas[pipeline.turn % descriptor->replicas.size()].store;
 }
 
 void Router::tick(std::uint64_t now_us) {
   now_us_ = now_us;
   const bool is_first = !std::exchange(has_ticked_, true);
-  for (auto& [range, line] : lines_) {
-    if (is_first) line.query_us = now_us;
-    if (line.query != 0 && now_us_ - line.query_us > options_.timeout_us) {
-      requests_.erase(std::exchange(line.query, 0));
-      try_again(line, {});
+  for (auto& [range, pipeline] : pipelines_) {
+    if (is_first) pipeline.query_us = now_us;
+    if (pipeline.query != 0 && now_us_ - pipeline.query_us > options_.timeout_us) {
+      requests_.erase(std::exchange(pipeline.query, 0));
+      try_again(pipeline, {});
     }
-    for (Op& op : line.ops) {
+    for (Op& op : pipeline.ops) {
       if (op.seq == 0) break;  // no later command has been sent either
       if (is_first) op.sent_us = now_us;
-      const std::uint64_t patience_us = options_.timeout_us + op.bytes.size() / kBytesPerUs;
-      if (op.request == 0 || now_us_ - op.sent_us <= patience_us) continue;
+      const std::uint64_t timeout_us = options_.timeout_us + op.bytes.size() / kBytesPerUs;
+      if (op.request == 0 || now_us_ - op.sent_us <= timeout_us) continue;
       requests_.erase(std::exchange(op.request, 0));
-      try_again(line, {});
+      try_again(pipeline, {});
     }
   }
 }
 
 Router::Out Router::take() {
-  for (auto& [range, line] : lines_) {
-    if (!line.ops.empty() && now_us_ >= line.not_before_us) pump(range, line);
+  for (auto& [range, pipeline] : pipelines_) {
+    if (!pipeline.ops.empty() && now_us_ >= pipeline.not_before_us) pump(range, pipeline);
   }
   return std::exchange(out_, {});
 }
 
-void Router::ask(RangeId range, Line& line) {
-  if (line.query != 0) return;
-  const range::StoreId to = target(range, line);
+void Router::ask(RangeId range, Pipeline& pipeline) {
+  if (pipeline.query != 0) return;
+  const range::StoreId to = target(range, pipeline);
   if (!to) return;
-  line.query = next_request_++;
-  line.query_us = now_us_;
-  requests_[line.query] = range;
-  out_.requests.push_back({to, range, range::ReadRequest{line.query, 0, channel_}});
+  pipeline.query = next_request_++;
+  pipeline.query_us = now_us_;
+  requests_[pipeline.query] = range;
+  out_.requests.push_back({to, range, range::ReadRequest{pipeline.query, 0, channel_}});
 }
 
-void Router::give_number(Line& line, Op& op) {
+void Router::give_number(Pipeline& pipeline, Op& op) {
   if (op.seq != 0) return;
-  op.seq = line.next++;
-  op.boundary_ver = line.boundary_ver;
+  op.seq = pipeline.next++;
+  op.boundary_ver = pipeline.boundary_ver;
 }
 
-void Router::pump(RangeId range, Line& line) {
-  if (!line.known) return ask(range, line);
-  const range::StoreId to = target(range, line);
+void Router::pump(RangeId range, Pipeline& pipeline) {
+  if (!pipeline.known) return ask(range, pipeline);
+  const range::StoreId to = target(range, pipeline);
   if (!to) return;
   std::uint64_t oldest = 0;
-  for (const Op& op : line.ops) {
+  for (const Op& op : pipeline.ops) {
     if (op.seq == 0) break;  // sequence numbers are assigned in order, so later commands have none
     if (oldest == 0 || op.seq < oldest) oldest = op.seq;
   }
   std::size_t under_way = 0;
-  for (Op& op : line.ops) {
+  for (Op& op : pipeline.ops) {
     if (++under_way > options_.window) return;
     if (op.request != 0) continue;
     // The range remembers only its last kChannelWindow replies. Do not get further ahead of the
     // oldest unanswered command, because its reply could then no longer be recovered.
-    if (op.seq == 0 && oldest != 0 && line.next >= oldest + range::kChannelWindow) return;
-    give_number(line, op);
+    if (op.seq == 0 && oldest != 0 && pipeline.next >= oldest + range::kChannelWindow) return;
+    give_number(pipeline, op);
     if (oldest == 0) oldest = op.seq;
     op.request = next_request_++;
     op.sent_us = now_us_;
@@ -140,10 +141,10 @@ void Router::pump(RangeId range, Line& line) {
   }
 }
 
-void Router::try_again(Line& line, const range::Reply& reply) {
-  line.not_before_us = now_us_ + options_.retry_us;
-  line.leader = reply.leader;
-  ++line.turn;
+void Router::try_again(Pipeline& pipeline, const range::Reply& reply) {
+  pipeline.not_before_us = now_us_ + options_.retry_us;
+  pipeline.leader = reply.leader;
+  ++pipeline.turn;
 }
 
 void Router::on_reply(std::uint64_t request, const range::Reply& reply) {
@@ -152,40 +153,41 @@ void Router::on_reply(std::uint64_t request, const range::Reply& reply) {
   const RangeId range = found->second;
   requests_.erase(found);
   for (const range::Descriptor& descriptor : reply.descriptors) learn(descriptor);
-  Line& line = lines_[range];
-  if (line.query != request) return on_data_reply(range, line, request, reply);
-  line.query = 0;
+  Pipeline& pipeline = pipelines_[range];
+  if (pipeline.query != request) return on_data_reply(range, pipeline, request, reply);
+  pipeline.query = 0;
   if (reply.outcome == Outcome::kDone && !reply.descriptors.empty()) {
-    learned_line(range, line, reply);
+    learned_pipeline(range, pipeline, reply);
   } else {
-    try_again(line, reply);
+    try_again(pipeline, reply);
   }
 }
 
-void Router::learned_line(RangeId, Line& line, const range::Reply& reply) {
+void Router::learned_pipeline(RangeId, Pipeline& pipeline, const range::Reply& reply) {
   const range::Descriptor& now = reply.descriptors.front();
-  line.known = true;
-  if (now.epoch.boundary_ver == line.boundary_ver) return;
-  line.boundary_ver = now.epoch.boundary_ver;
-  line.next = reply.next_seq;
+  pipeline.known = true;
+  if (now.epoch.boundary_ver == pipeline.boundary_ver) return;
+  pipeline.boundary_ver = now.epoch.boundary_ver;
+  pipeline.next = reply.next_seq;
   std::deque<Op> anew;
   std::deque<Op> there;
-  for (Op& op : line.ops) {
+  for (Op& op : pipeline.ops) {
     if (op.request != 0) requests_.erase(std::exchange(op.request, 0));
-    const bool applied = op.applied || (op.seq != 0 && op.seq < line.next);
+    const bool applied = op.applied || (op.seq != 0 && op.seq < pipeline.next);
     if (!op.applied) leave_home(op.key);
     op.applied = applied;
     if (!applied) op.seq = 0;
     (applied ? there : anew).push_back(std::move(op));
   }
-  line.ops = std::move(there);
+  pipeline.ops = std::move(there);
   for (Op& op : anew) route(std::move(op));
 }
 
-void Router::on_data_reply(RangeId, Line& line, std::uint64_t request, const range::Reply& reply) {
-  const auto op = std::find_if(line.ops.begin(), line.ops.end(),
+void Router::on_data_reply(RangeId, Pipeline& pipeline, std::uint64_t request,
+                           const range::Reply& reply) {
+  const auto op = std::find_if(pipeline.ops.begin(), pipeline.ops.end(),
                                [request](const Op& o) { return o.request == request; });
-  if (op == line.ops.end()) return;
+  if (op == pipeline.ops.end()) return;
   op->request = 0;
   // A refused command is retried with the same sequence number. The range applies commands only in
   // sequence, so a skipped number would block all later commands.
@@ -195,19 +197,19 @@ void Router::on_data_reply(RangeId, Line& line, std::uint64_t request, const ran
     case Outcome::kEnded:
       out_.results.push_back(
           {op->op, op->given_up ? Outcome::kTooLarge : reply.outcome, reply.bytes});
-      if (reply.leader) line.leader = reply.leader;
+      if (reply.leader) pipeline.leader = reply.leader;
       if (!op->applied) leave_home(op->key);
-      line.ops.erase(op);
+      pipeline.ops.erase(op);
       return;
     case Outcome::kStaleEpoch:
-      line.known = false;
+      pipeline.known = false;
       return;
     case Outcome::kTooLarge:
-      if (std::exchange(op->given_up, true)) return try_again(line, reply);
+      if (std::exchange(op->given_up, true)) return try_again(pipeline, reply);
       op->bytes = {};  // resend it empty, so that its sequence number leaves no gap
       return;
     default:
-      try_again(line, reply);
+      try_again(pipeline, reply);
   }
 }
 

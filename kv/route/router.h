@@ -92,7 +92,7 @@ class Router {
     bool applied = false;
     bool given_up = false;  ///< the command was too large, so `bytes` was cleared
   };
-  struct Line {
+  struct Pipeline {
     std::deque<Op> ops;
     /// True if `next`, the sequence number for the next command, is valid. After a boundary change,
     /// the range must be asked for it again.
@@ -111,19 +111,20 @@ class Router {
   };
 
   void route(Op op);
-  void pump(RangeId range, Line& line);
-  void ask(RangeId range, Line& line);
-  void give_number(Line& line, Op& op);
-  void learned_line(RangeId range, Line& line, const range::Reply& reply);
-  void on_data_reply(RangeId range, Line& line, std::uint64_t request, const range::Reply& reply);
-  void try_again(Line& line, const range::Reply& reply);
+  void pump(RangeId range, Pipeline& pipeline);
+  void ask(RangeId range, Pipeline& pipeline);
+  void give_number(Pipeline& pipeline, Op& op);
+  void learned_pipeline(RangeId range, Pipeline& pipeline, const range::Reply& reply);
+  void on_data_reply(RangeId range, Pipeline& pipeline, std::uint64_t request,
+                     const range::Reply& reply);
+  void try_again(Pipeline& pipeline, const range::Reply& reply);
   void leave_home(const std::string& key);
-  range::StoreId target(RangeId range, Line& line) const;
+  range::StoreId target(RangeId range, Pipeline& pipeline) const;
 
   const range::CommandChannelId channel_;
   const RouterOptions options_;
   RouteTable table_;
-  std::map<RangeId, Line> lines_;
+  std::map<RangeId, Pipeline> pipelines_;
   std::deque<Op> homeless_;
   /// For each key with outstanding commands: how many there are, and the range for which they are
   /// queued. New commands on the key join the same queue, which keeps them in order.

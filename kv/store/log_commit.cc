@@ -46,7 +46,7 @@ void CommitBuilder::add(const ReplicaWrite& write) {
     // A snapshot restarts the log. Old entries above its index must be deleted now, because they
     // would look like part of the new log. Earlier ones are collected as garbage later.
     cut_from = write.restart_at->index + 1;
-    bury(who, {old.deleted_to, std::min(old.log.last_index + 1, cut_from)});
+    add_garbage(who, {old.deleted_to, std::min(old.log.last_index + 1, cut_from)});
     log.deleted_to = cut_from;
   }
   if (!write.entries.empty()) cut_from = std::min(cut_from, write.entries.front().index);
@@ -76,11 +76,11 @@ void CommitBuilder::remove(const ReplicaKey& who) {
   for (const Tag tag : {Tag::kBase, Tag::kHardState, Tag::kMeta}) {
     batch_->Delete(log_codec::replica_key(tag, who));
   }
-  bury(who, {found->second.deleted_to, found->second.log.last_index + 1});
+  add_garbage(who, {found->second.deleted_to, found->second.log.last_index + 1});
   changed_.emplace(who, std::nullopt);
 }
 
-void CommitBuilder::bury(const ReplicaKey& who, const GarbageEntries& garbage) {
+void CommitBuilder::add_garbage(const ReplicaKey& who, const GarbageEntries& garbage) {
   if (garbage.empty()) return;
   batch_->Put(log_codec::garbage_key(who, garbage.next), log_codec::encode_garbage(garbage));
   changed_graves_[{who, garbage.next}] = garbage;

@@ -56,7 +56,7 @@ class CommitBuilder {
  private:
   StoredLog now(const ReplicaKey& who) const;
   void remove(const ReplicaKey& who);
-  void bury(const ReplicaKey& who, const log_codec::GarbageEntries& garbage);
+  void add_garbage(const ReplicaKey& who, const log_codec::GarbageEntries& garbage);
   void put_base(const ReplicaKey& who, const StoredLog& log);
   /// Deletes up to `budget` entries from the start of `garbage`, and reduces both accordingly.
   void delete_some(const ReplicaKey& who, log_codec::GarbageEntries& garbage,

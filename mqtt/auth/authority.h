@@ -2,7 +2,7 @@
 //
 // The verdict on a CONNECT may come later, through a callback on the loop's thread. If anything
 // fails, the client is not admitted. Each loop has its own Authority. Permissions are checked
-// separately, by the Judge (judge.h).
+// separately, by the Authorizer (authorizer.h).
 #pragma once
 
 #include <cstdint>

@@ -96,7 +96,7 @@ void LoginScheduler::take(Login login, std::uint64_t now_ms) {
   login.is_variant = seen == FailureLimiter::Seen::variant;
   if (login.proved) return judge_exchange(login, now_ms);
   if (settle(login, now_ms)) return;
-  login.deadline_ms = now_ms + options_.patience_ms;
+  login.deadline_ms = now_ms + options_.timeout_ms;
   const bool for_service = !login.question.empty();
   LoginQueue& queue = for_service ? service_queue_ : queue_;
   const std::size_t max = for_service ? kServiceQueueMax : options_.queue_max;

@@ -44,7 +44,7 @@ class LoginScheduler {
     std::size_t queue_max = 1;
     std::uint64_t remember_ms = 0;
     // A login that has been queued for this long is answered with `busy` when its turn comes.
-    std::uint64_t patience_ms = 0;
+    std::uint64_t timeout_ms = 0;
     std::size_t questions_max = 1;  // limit on requests in flight to the HTTP service
   };
   /// True if the tenant accepts connections now.

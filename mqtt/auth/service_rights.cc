@@ -37,7 +37,7 @@ ServiceRights::Wait ServiceRights::await(std::span<const TopicUse> uses, std::ui
   bool complete = true;
   for (const TopicUse& use : uses) complete &= renew(use, since_ms);
   const bool has_failed = paused_until_ms_ > since_ms;
-  if (complete || (has_failed && now_ms >= since_ms + kPatienceMs)) {
+  if (complete || (has_failed && now_ms >= since_ms + kTimeoutMs)) {
     waits_since_ms_.reset();
     return complete ? Wait::over : Wait::in_vain;
   }

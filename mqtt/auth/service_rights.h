@@ -50,7 +50,7 @@ class ServiceRights {
   /// After a failed renewal, the old answer stays valid this long for deliveries.
   static constexpr std::uint64_t kOutageMs = 10'000;
   /// A packet stops waiting after this time if the service has failed.
-  static constexpr std::uint64_t kPatienceMs = 5000;
+  static constexpr std::uint64_t kTimeoutMs = 5000;
   /// An answer stays fresh for at least this long, so that waiting messages can use it.
   static constexpr std::uint64_t kLeastMs = 1000;
 

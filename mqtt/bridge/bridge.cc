@@ -79,7 +79,7 @@ void Bridge::start(std::uint64_t now_ms) {
 void Bridge::stop() {
   for (const Side side : {Side::local, Side::remote}) {
     say_goodbye(side);
-    relay_.watch(side).end();
+    relay_.pending(side).end();
     stuck_[side].clear();
   }
   phase_ = Phase::stopped;
@@ -139,17 +139,17 @@ bool Bridge::reads(Side side) const {
 void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::stopped) return;
   for (const Side side : {Side::local, Side::remote}) {
-    relay_.watch(side).tick(now_ms);
+    relay_.pending(side).tick(now_ms);
     check_stuck(side, now_ms);
   }
   if (phase_ == Phase::up) {
     if (now_ms - up_ms_ >= kStableMs) failures_ = 0;
     for (const Side side : {Side::local, Side::remote}) {
-      const Request* oldest = relay_.watch(side).oldest();
+      const Request* oldest = relay_.pending(side).oldest();
       if (oldest == nullptr || now_ms - oldest->since_ms < kStuckMs) continue;
       // On a slow link the request may still be in transit. The answer to a later PINGREQ proves
       // that it has arrived.
-      if (!relay_.watch(side).has_ping_behind(*oldest)) ping(side);
+      if (!relay_.pending(side).has_ping_behind(*oldest)) ping(side);
       if (oldest->overtaken_ms == 0 || now_ms - oldest->overtaken_ms < kRepeatMs) continue;
       return down(std::string(name_of(side)) + " does not answer " + oldest->text(), now_ms);
     }
@@ -175,7 +175,7 @@ void Bridge::tick(std::uint64_t now_ms) {
 }
 
 void Bridge::ping(Side side) {
-  relay_.watch(side).pinged();
+  relay_.pending(side).pinged();
   end(side).send(codec::Pingreq{});
 }
 
@@ -192,13 +192,13 @@ void Bridge::check_backlog(std::uint64_t now_ms) {
   const std::size_t window =
       std::min(settings_.options.max_inflight, link(Side::remote).receive_maximum);
   if (!relay_.subscriber(Side::local).is_done() || !reads(Side::local) ||
-      2 * relay_.watch(Side::remote).in_flight() >= window) {
+      2 * relay_.pending(Side::remote).in_flight() >= window) {
     relay_.retained().backlog_seen(now_ms);
   }
 }
 
 void Bridge::check_stuck(Side to, std::uint64_t now_ms) {
-  const Request* oldest = relay_.watch(to).longest_waiting();
+  const Request* oldest = relay_.pending(to).longest_waiting();
   std::string& report = stuck_[to];
   if (oldest == nullptr || now_ms - oldest->since_ms < kStuckMs) {
     if (!report.empty()) log(false, std::string("no longer stuck towards ") + name_of(to));
@@ -262,14 +262,14 @@ void Bridge::closed(Side side, const std::string& why, std::uint64_t now_ms) {
 
 /// Handles a connection that the broker has closed, or that the network has broken.
 void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
-  const std::uint64_t strikes = relay_.watch(side).strikes();
-  if (const std::optional<Request> aside = relay_.watch(side).closed(now_ms)) {
+  const std::uint64_t strikes = relay_.pending(side).strikes();
+  if (const std::optional<Request> aside = relay_.pending(side).closed(now_ms)) {
     log(true, aside->text() + " is set aside: " + name_of(side) +
                   " has refused it by closing the connection");
   }
   // If one request is suspected of having caused the close, reset the backoff. The request should
   // be retried soon, because it blocks all requests behind it.
-  if (relay_.watch(side).strikes() != strikes) failures_ = 0;
+  if (relay_.pending(side).strikes() != strikes) failures_ = 0;
   down(why, now_ms);
 }
 
@@ -279,7 +279,7 @@ void Bridge::down(const std::string& why, std::uint64_t now_ms) {
   const bool told = phase_ >= Phase::calling_teller;  // the failure is already reported
   for (const Side side : {Side::local, Side::remote}) {
     say_goodbye(side);
-    relay_.watch(side).end();
+    relay_.pending(side).end();
   }
   if (told) return rest(now_ms, next_pause_ms());
   const std::size_t address = was_up ? 0 : (address_ + 1) % settings_.options.addresses.size();
@@ -338,7 +338,7 @@ bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
     say_goodbye(side);
     rest(now_ms, next_pause_ms());
   } else if (event.kind == Kind::pong) {
-    relay_.watch(side).ponged(now_ms);
+    relay_.pending(side).ponged(now_ms);
   } else if (event.kind == Kind::suback) {
     on_suback(side, event, now_ms);
   } else if (event.frame.type() == codec::PacketType::unsuback) {
@@ -449,9 +449,9 @@ void Bridge::on_suback(Side side, const client::Event& suback, std::uint64_t now
   const std::uint16_t id = suback.id;
   const ReasonCode reason = suback.reason;
   if (codec::is_error(reason)) {
-    relay_.watch(side).refused(Request::Kind::filter, id, now_ms);
+    relay_.pending(side).refused(Request::Kind::filter, id, now_ms);
   } else {
-    relay_.watch(side).answered(Request::Kind::filter, id);
+    relay_.pending(side).answered(Request::Kind::filter, id);
   }
   const std::string filter = relay_.subscriber(side).answered(id, !codec::is_error(reason));
   if (codec::is_error(reason) && !filter.empty()) {
@@ -473,20 +473,20 @@ void Bridge::go_on(std::uint64_t now_ms) {
   announce(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
     if (owed_state_[side]) tell_up(side, now_ms);
-    if (relay_.watch(side).wants_ping()) ping(side);
+    if (relay_.pending(side).wants_ping()) ping(side);
   }
 }
 
 void Bridge::subscribe(Side side, std::uint64_t now_ms) {
   Subscriber& subscriber = relay_.subscriber(side);
-  Watch& watch = relay_.watch(side);
+  PendingRequests& pending = relay_.pending(side);
   while (const codec::Subscribe* packet = subscriber.next(relay_.retained().is_caught_up())) {
     const std::uint16_t id = packet->packet_id;
     Request request = Request::of(Request::Kind::filter, id, packet->entries.front().filter);
-    const bool aside = watch.is_set_aside(request, now_ms);
+    const bool aside = pending.is_set_aside(request, now_ms);
     if (!aside) {
-      if (!watch.admits(request, now_ms)) return;
-      watch.sent(std::move(request), now_ms);
+      if (!pending.admits(request, now_ms)) return;
+      pending.sent(std::move(request), now_ms);
       end(side).send(*packet);
     }
     subscriber.sent();
@@ -512,10 +512,10 @@ void Bridge::tell_up(Side side, std::uint64_t now_ms) {
   const std::string topic =
       side == Side::local ? settings_.local_state_topic() : settings_.remote_state_topic();
   Request request = Request::of(Request::Kind::state, 0, topic);
-  Watch& watch = relay_.watch(side);
-  if (!watch.is_set_aside(request, now_ms)) {
-    if (!watch.admits(request, now_ms)) return;
-    watch.sent(std::move(request), now_ms);
+  PendingRequests& pending = relay_.pending(side);
+  if (!pending.is_set_aside(request, now_ms)) {
+    if (!pending.admits(request, now_ms)) return;
+    pending.sent(std::move(request), now_ms);
     tell_state(topic, true, codec::QoS::at_most_once, end(side));
   }
   owed_state_[side] = false;

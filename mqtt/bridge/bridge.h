@@ -31,11 +31,11 @@
 namespace skald::bridge {
 
 /// A line for the log.
-struct Line {
+struct LogLine {
   bool warning = false;
   std::string text;
 
-  bool operator==(const Line&) const = default;
+  bool operator==(const LogLine&) const = default;
 };
 
 class Bridge {
@@ -85,7 +85,7 @@ class Bridge {
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }
   /// Lines for operators: why the bridge is down or stuck, and which filters were refused.
   std::vector<std::string> troubles() const;
-  std::vector<Line> take_lines() { return std::exchange(lines_, {}); }
+  std::vector<LogLine> take_lines() { return std::exchange(lines_, {}); }
 
  private:
   enum class Phase : std::uint8_t {
@@ -171,7 +171,7 @@ class Bridge {
   std::string last_why_;
   std::uint64_t last_why_ms_ = 0;
   std::uint64_t last_refusal_ms_ = 0;
-  std::vector<Line> lines_;
+  std::vector<LogLine> lines_;
 };
 
 }  // namespace skald::bridge

@@ -1,6 +1,6 @@
 bridge_lib = static_library('skald_bridge',
   files('bridge.cc', 'dialects.cc', 'hello.cc', 'relay.cc', 'retained_sync.cc', 'settings.cc',
-        'state_guard.cc', 'subscriber.cc', 'topic_map.cc', 'watch.cc'),
+        'state_guard.cc', 'subscriber.cc', 'topic_map.cc', 'pending_requests.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [auth, client, topic])
 bridge = declare_dependency(link_with: bridge_lib, dependencies: [auth, client, topic])

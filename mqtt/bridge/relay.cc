@@ -33,8 +33,9 @@ bool fits(const codec::PublishHead& head, std::size_t payload_size, const Link& 
          codec::publish_size(head, payload_size, link.version) <= link.max_packet;
 }
 
-/// Describes a PUBLISH for Watch, which recognizes a resent message by its topic and payload. QoS 0
-/// messages are never resent, so all of those on one topic count as the same request.
+/// Describes a PUBLISH for PendingRequests, which recognizes a resent message by its topic and
+/// payload. QoS 0 messages are never resent, so all of those on one topic count as the same
+/// request.
 Request request_of(const codec::PublishHead& head, std::string_view payload) {
   const bool acked = head.qos != QoS::at_most_once;
   const std::uint64_t content = acked ? std::hash<std::string_view>{}(payload) : 0;
@@ -54,7 +55,8 @@ std::string message_on(std::string_view topic) {
 Relay::Relay(const Settings& settings)
     : topics_(settings.topics),
       state_topic_(settings.local_state_topic()),
-      watches_(Watch(settings.options.set_aside_after), Watch(settings.options.set_aside_after)),
+      watches_(PendingRequests(settings.options.set_aside_after),
+               PendingRequests(settings.options.set_aside_after)),
       subscribers_(Subscriber(Side::local, topics_.subscriptions(Side::local)),
                    Subscriber(Side::remote, topics_.subscriptions(Side::remote))) {}
 

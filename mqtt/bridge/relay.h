@@ -19,12 +19,12 @@
 #include <string_view>
 #include <utility>
 
+#include "mqtt/bridge/pending_requests.h"
 #include "mqtt/bridge/retained_sync.h"
 #include "mqtt/bridge/settings.h"
 #include "mqtt/bridge/side.h"
 #include "mqtt/bridge/subscriber.h"
 #include "mqtt/bridge/topic_map.h"
-#include "mqtt/bridge/watch.h"
 #include "mqtt/client/client.h"
 
 namespace skald::bridge {
@@ -57,7 +57,7 @@ class Relay {
   void give_up_releasing(Side side) { releasing_[side].reset(); }
 
   struct Outcome {
-    /// The packet may not be forwarded yet (Watch::admits). Offer it again later.
+    /// The packet may not be forwarded yet (PendingRequests::admits). Offer it again later.
     bool waits = false;
     /// If not empty, both connections must close for this reason. The message is not acknowledged,
     /// so the sender repeats it.
@@ -77,8 +77,8 @@ class Relay {
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
   /// Tracks the unanswered requests to `side`.
-  Watch& watch(Side side) { return watches_[side]; }
-  const Watch& watch(Side side) const { return watches_[side]; }
+  PendingRequests& pending(Side side) { return watches_[side]; }
+  const PendingRequests& pending(Side side) const { return watches_[side]; }
   Subscriber& subscriber(Side side) { return subscribers_[side]; }
   const Subscriber& subscriber(Side side) const { return subscribers_[side]; }
   RetainedSync& retained() { return retained_; }
@@ -107,7 +107,7 @@ class Relay {
 
   const TopicMap topics_;
   const std::string state_topic_;  // the bridge's state topic at this node
-  Both<Watch> watches_;
+  Both<PendingRequests> watches_;
   Both<Subscriber> subscribers_;
   RetainedSync retained_;
   Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};

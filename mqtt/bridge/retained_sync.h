@@ -30,7 +30,7 @@ class RetainedSync {
   static constexpr std::size_t kTopicsMax = 100'000;
 
   /// Call this when a connection begins. `pongs` is the number of PINGRESPs from the other broker
-  /// so far (Watch::pongs()).
+  /// so far (PendingRequests::pongs()).
   void begin(std::uint64_t pongs, std::uint64_t now_ms);
   /// Call this when the other broker may have lost its retained messages.
   void forget() { passed_.clear(); }
@@ -48,7 +48,7 @@ class RetainedSync {
   // local node.
   bool is_stale(std::string_view topic, std::string_view payload) const;
   /// Records that a retained QoS 0 message was forwarded. It gets no ack, so it counts as delivered
-  /// once the number of PINGRESPs (Watch::pongs()) reaches `pong`.
+  /// once the number of PINGRESPs (PendingRequests::pongs()) reaches `pong`.
   void passed(std::string_view topic, std::string_view payload, std::uint64_t pong);
   /// Records that a retained message of any QoS was forwarded on a two-way topic.
   void crossed(Side from, std::string_view topic);

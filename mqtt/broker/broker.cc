@@ -194,7 +194,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
   set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
   for (Connection* connection : connections_.all()) {
-    if (connection->close_if_revoked() || !connection->identity() || connection->buried) continue;
+    if (connection->close_if_revoked() || !connection->identity() || connection->closed) continue;
     loop_.rights.take(*connection);
     Session& session = connection->session();
     if (session.state() != Session::State::connected) continue;
@@ -204,7 +204,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
   }
   review_clients();
   for (Connection* connection : connections_.all()) {
-    if (connection->identity() && !connection->buried) connection->rights_known();
+    if (connection->identity() && !connection->closed) connection->rights_known();
   }
 }
 
@@ -231,7 +231,7 @@ void Broker::take_records() {
 void Broker::review_clients() {
   review_due_ = false;
   for (Connection* connection : connections_.all()) {
-    if (!connection->identity() || connection->buried || connection->close_if_barred()) continue;
+    if (!connection->identity() || connection->closed || connection->close_if_barred()) continue;
     const bool welcome = connection->identity()->user.empty() &&
                          connection->peer().anonymous != config::Anonymous::standard;
     if (!welcome && loop_.authority.directory().is_stale(*connection->identity(),
@@ -270,12 +270,12 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
     // lead the inbox, and may have queued them without notifying this loop.
     resume.unsure = present && !loop_.node.is_alone();
     session.accept(identity, loop_.now_ms, &resume);
-    connection.durable = std::make_shared<DurableSession>();
-    connection.durable->user = connection.identity()->user;
-    connection.durable->birth = state->birth;
-    connection.durable->stuck = stuck;
-    connection.durable->subscriptions.insert(state->subscriptions.begin(),
-                                             state->subscriptions.end());
+    connection.persistent = std::make_shared<PersistentSession>();
+    connection.persistent->user = connection.identity()->user;
+    connection.persistent->birth = state->birth;
+    connection.persistent->stuck = stuck;
+    connection.persistent->subscriptions.insert(state->subscriptions.begin(),
+                                                state->subscriptions.end());
   }
   // Apply the current limits. The configuration may have been reloaded while this client was
   // connecting, and a reload updates only connected clients.
@@ -461,7 +461,7 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
   Session* session = loop_.dispatch.find(fetched.session);
   if (session == nullptr || !session->persistent()) return;
   Connection& connection = Connection::of(*session);
-  if (connection.durable->asks_why_stalled) return stalled_.on_fetched(connection, fetched);
+  if (connection.persistent->asks_why_stalled) return stalled_.on_fetched(connection, fetched);
   sessions_.on_fetched(connection, fetched);
 }
 
@@ -480,7 +480,7 @@ void Broker::send_requests() {
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
       const InboxCalls::Wait wait = inbox_.take(completion.token);
-      std::visit([&](const auto& one) { asker(one).completed(one, completion); }, wait);
+      std::visit([&](const auto& one) { requester(one).completed(one, completion); }, wait);
     }
   }
 }
@@ -501,8 +501,8 @@ std::uint64_t Broker::end_round(std::uint64_t now_us) {
   do {
     flush_dirty();
     release_publishers();
-    connections_.end_buried();
-  } while (connections_.has_buried() || !loop_.dispatch.dirty().empty());
+    connections_.end_closed();
+  } while (connections_.has_closed() || !loop_.dispatch.dirty().empty());
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);  // messages left by ended sessions
   consumers_.end_round();
   held_.round();
@@ -600,7 +600,7 @@ bool Broker::is_idle() const {
   // been acknowledged.
   const bool gives_up =
       loop_.cannot_commit || (stopping_ && inserts_.fleet_bytes() > 0 &&
-                              loop_.now_ms >= stopped_ms_ + ReceiverKind::kPatienceMs);
+                              loop_.now_ms >= stopped_ms_ + ReceiverKind::kTimeoutMs);
   return connections_.size() == 0 && (!waits || gives_up);
 }
 

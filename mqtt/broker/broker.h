@@ -100,7 +100,7 @@ class Broker {
   char* read_buffer() { return read_buffer_.get(); }
 
   /// Adds a new connection, and starts the timeout for its CONNECT. The object must live until its
-  /// end() is called (see bury()).
+  /// end() is called (see mark_closed()).
   void add(Connection& connection);
   /// Dispatches and acknowledges the publication that the session has just received.
   void publish(Connection& from);
@@ -127,7 +127,7 @@ class Broker {
   /// Registers a paused connection, so that each tick calls its Connection::rested().
   void rest(Connection& connection) { connections_.rest(connection); }
   /// Schedules Connection::end() for the end of the round, when no caller is using the session.
-  void bury(Connection& connection) { connections_.bury(connection); }
+  void mark_closed(Connection& connection) { connections_.mark_closed(connection); }
 
   // -- from others --------------------------------------------------------------------------------
 
@@ -152,8 +152,8 @@ class Broker {
   void on_connected(NodeId node) { nodes_.connected(node); }
   void on_credit(const dispatch::Credit& credit);
   void on_verdict(const CredentialVerdict& verdict) { loop_.authority.on_verdict(verdict); }
-  void on_vouched(const Vouched& vouched) { loop_.authority.on_vouched(vouched); }
-  void on_told(const RightsTold& told) { loop_.rights.on_told(told); }
+  void on_login_verdict(const LoginVerdict& verdict) { loop_.authority.on_login_verdict(verdict); }
+  void on_told(const RightsResponse& told) { loop_.rights.on_told(told); }
   void on_sys(const SysUpdate& update) { sys_.update(update); }
   /// After a reload, closes clients that are no longer known, and applies the new rules to the
   /// others at once.
@@ -176,7 +176,7 @@ class Broker {
   std::uint64_t end_round(std::uint64_t now_us);
   /// How long the sockets may be left unread after that round, unless a message arrives.
   std::uint64_t pause_us() const { return read_pause_.us(); }
-  bool has_buried() const { return connections_.has_buried(); }
+  bool has_closed() const { return connections_.has_closed(); }
 
   /// True if there is output for other actors, which take_ready() returns.
   bool has_ready() const { return !loop_.ready.empty(); }
@@ -216,16 +216,16 @@ class Broker {
   void send_requests();
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.
-  Attachments& asker(const AttachWait&) { return attachments_; }
-  Departures& asker(const DetachWait&) { return departures_; }
-  Subscriptions& asker(const SubscribeWait&) { return subscriptions_; }
-  Subscriptions& asker(const UnsubscribeWait&) { return subscriptions_; }
-  HeldPublishes& asker(const AcceptWait&) { return held_; }
-  InboxInserts& asker(const InsertWait&) { return inserts_; }
-  QueueCalls& asker(const QueueWait&) { return queues_; }
-  PersistentSessions& asker(const ReceivedWait&) { return sessions_; }
-  PersistentSessions& asker(const ReleaseWait&) { return sessions_; }
-  RetainedFeeds& asker(const FeedWait&) { return feeds_; }
+  Attachments& requester(const AttachWait&) { return attachments_; }
+  Departures& requester(const DetachWait&) { return departures_; }
+  Subscriptions& requester(const SubscribeWait&) { return subscriptions_; }
+  Subscriptions& requester(const UnsubscribeWait&) { return subscriptions_; }
+  HeldPublishes& requester(const AcceptWait&) { return held_; }
+  InboxInserts& requester(const InsertWait&) { return inserts_; }
+  QueueCalls& requester(const QueueWait&) { return queues_; }
+  PersistentSessions& requester(const ReceivedWait&) { return sessions_; }
+  PersistentSessions& requester(const ReleaseWait&) { return sessions_; }
+  RetainedFeeds& requester(const FeedWait&) { return feeds_; }
 
   // The broker's parts. Each knows only parts declared before it.
   LoopState loop_;

@@ -152,7 +152,7 @@ struct Evicted {
   inbox::Owner owner;
   std::string address;  // peer address of the closed connection; empty: unknown
   // The number of times that the session was taken over in quick succession, including this time
-  // (mqtt/inbox/duel.h).
+  // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
 };
 
@@ -192,12 +192,12 @@ struct ServiceQuestion {
   auth::TopicUse use;
 };
 /// Token checker or authenticator -> broker: what a token or the HTTP service says about a login.
-struct Vouched {
+struct LoginVerdict {
   std::uint64_t token = 0;
   auth::LoginAnswer answer;
 };
 /// Authenticator -> broker: the HTTP service's answer to a ServiceQuestion.
-struct RightsTold {
+struct RightsResponse {
   std::uint64_t token = 0;
   auth::TopicUse use;
   auth::ServiceResult result = auth::ServiceResult::failed;

@@ -7,7 +7,7 @@
 namespace skald::client {
 
 OperatorTask::OperatorTask(Request request, std::uint64_t now_ms)
-    : request_(std::move(request)), deadline_ms_(now_ms + kPatienceMs) {
+    : request_(std::move(request)), deadline_ms_(now_ms + kTimeoutMs) {
   codec::Connect packet;  // without a client id, the node assigns one
   packet.version = codec::Version::v5;
   packet.maximum_packet_size = kPacketMax;

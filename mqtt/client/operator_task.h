@@ -20,7 +20,7 @@ namespace skald::client {
 class OperatorTask {
  public:
   /// The maximum total time for connecting and getting the answer to the request.
-  static constexpr std::uint64_t kPatienceMs = 10'000;
+  static constexpr std::uint64_t kTimeoutMs = 10'000;
   static constexpr std::uint64_t kShownPerSecond = 100;
   /// Our Maximum Packet Size in bytes. The node does not send us larger messages.
   static constexpr std::uint32_t kPacketMax = 1 << 20;

@@ -7,51 +7,51 @@
 namespace skald::dispatch {
 
 std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publication,
-                               const Manner& manner) {
+                               const Options& options) {
   const bool retained = publication->info().retain;
   const std::uint64_t number = ++last_number_;
   retained_ += retained ? 1 : 0;
-  Line& line = lines_[session];
-  line.held.push_back({.publication = std::move(publication),
-                       .session = session,
-                       .ticket = manner.ticket,
-                       .packet_id = manner.packet_id,
-                       .number = number,
-                       .awaits = (retained ? 1U : 0U) + (manner.accept ? 1U : 0U),
-                       .awaits_inbox = manner.accept});
-  pass_to_store(line);
+  WaitQueue& queue = queues_[session];
+  queue.held.push_back({.publication = std::move(publication),
+                        .session = session,
+                        .ticket = options.ticket,
+                        .packet_id = options.packet_id,
+                        .number = number,
+                        .awaits = (retained ? 1U : 0U) + (options.accept ? 1U : 0U),
+                        .awaits_inbox = options.accept});
+  pass_to_store(queue);
   return number;
 }
 
 /// Queues the session's retained publishes for storing, in order. Stops at the first QoS 2 publish
 /// that the publisher's inbox has not yet accepted.
-void RetainHold::pass_to_store(Line& line) {
-  auto next = std::ranges::upper_bound(line.held, line.passed, {}, &Held::number);
-  for (; next != line.held.end() && !next->awaits_inbox; ++next) {
-    line.passed = next->number;
+void RetainHold::pass_to_store(WaitQueue& queue) {
+  auto next = std::ranges::upper_bound(queue.held, queue.passed, {}, &Held::number);
+  for (; next != queue.held.end() && !next->awaits_inbox; ++next) {
+    queue.passed = next->number;
     if (!next->publication->info().retain || next->refused) continue;
     to_store_.emplace_back(Place{next->session, next->number}, next->publication);
   }
 }
 
 RetainHold::Held& RetainHold::find(std::uint64_t session, std::uint64_t number) {
-  const auto line = lines_.find(session);
-  SKALD_ASSERT(line != lines_.end());
-  std::deque<Held>& all = line->second.held;
+  const auto queue = queues_.find(session);
+  SKALD_ASSERT(queue != queues_.end());
+  std::deque<Held>& all = queue->second.held;
   const auto held = std::ranges::lower_bound(all, number, {}, &Held::number);
   SKALD_ASSERT(held != all.end() && held->number == number && held->awaits > 0);
   return *held;
 }
 
 void RetainHold::release(std::uint64_t session, std::vector<Held>& ready) {
-  const auto line = lines_.find(session);
-  std::deque<Held>& all = line->second.held;
+  const auto queue = queues_.find(session);
+  std::deque<Held>& all = queue->second.held;
   while (!all.empty() && all.front().awaits == 0) {
     retained_ -= all.front().publication->info().retain ? 1 : 0;
     ready.push_back(std::move(all.front()));
     all.pop_front();
   }
-  if (all.empty()) lines_.erase(line);
+  if (all.empty()) queues_.erase(queue);
 }
 
 std::vector<mqtt::PublicationRef> RetainHold::take_to_store(std::uint64_t command) {
@@ -98,7 +98,7 @@ std::vector<RetainHold::Held> RetainHold::accepted(std::uint64_t session, std::u
   if (!ok && !held.refused) {
     // Refuse the later publishes, too: the client resends this one on another connection, and they
     // must not overtake it.
-    for (Held& later : lines_.at(session).held) {
+    for (Held& later : queues_.at(session).held) {
       if (later.number < number) continue;
       later.refused = true;
       // This publish was never sent to the retain store, so it waits at most for the inbox's
@@ -107,7 +107,7 @@ std::vector<RetainHold::Held> RetainHold::accepted(std::uint64_t session, std::u
     }
   }
   const bool is_over = held.awaits == 0;
-  pass_to_store(lines_.at(session));
+  pass_to_store(queues_.at(session));
   if (is_over) release(session, ready);
   return ready;
 }

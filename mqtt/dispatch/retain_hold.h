@@ -49,16 +49,17 @@ class RetainHold {
   };
 
   /// True if the session has held publishes, so that its next publish must wait behind them.
-  bool holds(std::uint64_t session) const { return !lines_.empty() && lines_.contains(session); }
+  bool holds(std::uint64_t session) const { return !queues_.empty() && queues_.contains(session); }
   /// Options for hold().
-  struct Manner {
+  struct Options {
     std::optional<std::uint32_t> ticket{};
     std::uint16_t packet_id = 0;
     bool accept = false;  // if set, the publish is held until accepted() is called for it
   };
   /// Holds a publish until its commits are done and the session's earlier publishes are released.
   /// If it is retained, take_to_store() later returns it for storing.
-  std::uint64_t hold(std::uint64_t session, mqtt::PublicationRef publication, const Manner& manner);
+  std::uint64_t hold(std::uint64_t session, mqtt::PublicationRef publication,
+                     const Options& options);
 
   /// The number of retained publishes that are held.
   std::size_t retained() const { return retained_; }
@@ -78,7 +79,7 @@ class RetainHold {
   std::vector<Held> accepted(std::uint64_t session, std::uint64_t number, bool ok);
 
  private:
-  struct Line {
+  struct WaitQueue {
     std::deque<Held> held;     // the session's held publishes, oldest first
     std::uint64_t passed = 0;  // the Held::number of the last publish that pass_to_store() handled
   };
@@ -88,10 +89,10 @@ class RetainHold {
   };
 
   Held& find(std::uint64_t session, std::uint64_t number);
-  void pass_to_store(Line& line);
+  void pass_to_store(WaitQueue& queue);
   void release(std::uint64_t session, std::vector<Held>& ready);
 
-  absl::flat_hash_map<std::uint64_t, Line> lines_;  // by session
+  absl::flat_hash_map<std::uint64_t, WaitQueue> queues_;  // by session
   std::deque<std::pair<Place, mqtt::PublicationRef>> to_store_;
   // The publishes in each unanswered store command, by command id.
   absl::flat_hash_map<std::uint64_t, std::vector<Place>> storing_;

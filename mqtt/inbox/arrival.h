@@ -12,7 +12,7 @@
 // from it. Otherwise devices that share a client id could keep displacing each other, and none
 // would ever get an answer.
 //
-// After kPatienceMs the session is taken by force, and wills are no longer waited for. If the node
+// After kTimeoutMs the session is taken by force, and wills are no longer waited for. If the node
 // of the earlier connection has no serve lease, the session is taken by force at once.
 //
 // The loop owns one Arrival for each connection between CONNECT and CONNACK. This class does no
@@ -27,14 +27,14 @@ namespace skald::inbox {
 
 class Arrival {
  public:
-  static constexpr mqtt::TimeMs kPatienceMs = 2000;
+  static constexpr mqtt::TimeMs kTimeoutMs = 2000;
   enum class Next : std::uint8_t {
     wait,
     attach,  // submit an Attach, with Attach::yields = yields()
     enter,   // the connection owns the session: send CONNACK
   };
 
-  explicit Arrival(mqtt::TimeMs now_ms) : deadline_ms_(now_ms + kPatienceMs) {}
+  explicit Arrival(mqtt::TimeMs now_ms) : deadline_ms_(now_ms + kTimeoutMs) {}
 
   bool yields() const { return !late_ && !lapsed_; }
   /// True if this connection has displaced another, and so may take its slot in the tenant's quota.

@@ -109,32 +109,32 @@ RangeId Client::range_for(const Name& name) const {
 RangeId Client::range_of(const std::string& key) {
   notice_boundaries();
   if (moved_ > 0) {
-    const std::pair<const RangeId, Line>* found = nullptr;
-    for (const auto& one : lines_) {
-      const Line& line = one.second;
-      if (!line.is_moved || !line.boundary.contains(key)) continue;
-      if (found == nullptr || line.boundary_ver > found->second.boundary_ver) found = &one;
+    const std::pair<const RangeId, Pipeline>* found = nullptr;
+    for (const auto& one : pipelines_) {
+      const Pipeline& pipeline = one.second;
+      if (!pipeline.is_moved || !pipeline.boundary.contains(key)) continue;
+      if (found == nullptr || pipeline.boundary_ver > found->second.boundary_ver) found = &one;
     }
     if (found != nullptr) return found->first;
   }
   const range::Descriptor* where = router_.table().find(key);
   const RangeId range = where == nullptr ? RangeId{} : where->id;
-  Line& line = lines_[range];
-  if (!line.is_idle()) return range;
+  Pipeline& pipeline = pipelines_[range];
+  if (!pipeline.is_idle()) return range;
   if (where == nullptr) {
-    line.key = key;
-  } else if (line.boundary_ver != where->epoch.boundary_ver) {
-    line.key = where->boundary.start;
-    line.boundary = where->boundary;
-    line.boundary_ver = where->epoch.boundary_ver;
+    pipeline.key = key;
+  } else if (pipeline.boundary_ver != where->epoch.boundary_ver) {
+    pipeline.key = where->boundary.start;
+    pipeline.boundary = where->boundary;
+    pipeline.boundary_ver = where->epoch.boundary_ver;
   }
   return range;
 }
 
 void Client::notice_boundaries() {
   if (std::exchange(boundaries_, router_.table().version()) == router_.table().version()) return;
-  for (auto& [range, line] : lines_) {
-    if (!line.is_idle() && !std::exchange(line.is_moved, true)) ++moved_;
+  for (auto& [range, pipeline] : pipelines_) {
+    if (!pipeline.is_idle() && !std::exchange(pipeline.is_moved, true)) ++moved_;
   }
 }
 
@@ -143,12 +143,12 @@ void Client::notice_boundaries() {
 void Client::settle_moved() {
   notice_boundaries();
   if (moved_ == 0) return;
-  for (auto& [range, line] : lines_) {
-    if (!line.is_moved || line.in_flight > 0) continue;
-    line.is_moved = false;
+  for (auto& [range, pipeline] : pipelines_) {
+    if (!pipeline.is_moved || pipeline.in_flight > 0) continue;
+    pipeline.is_moved = false;
     --moved_;
-    auto returned = std::exchange(line.returned, {});
-    std::deque<Batch> waiting = std::exchange(line.waiting, {});
+    auto returned = std::exchange(pipeline.returned, {});
+    std::deque<Batch> waiting = std::exchange(pipeline.waiting, {});
     for (auto& [place, one] : returned) submit_again(std::move(one));
     for (Batch& batch : waiting) {
       waiting_bytes_ -= batch.weight.bytes;
@@ -180,7 +180,7 @@ void Client::submit_again(Returned one) {
 
 /// Returns a batch with room for one more operation, and adds `weight` to it.
 Client::Batch& Client::batch_for(RangeId range, const Weight& weight) {
-  std::deque<Batch>& waiting = lines_[range].waiting;
+  std::deque<Batch>& waiting = pipelines_[range].waiting;
   const auto is_full = [&weight](const Batch& batch) {
     return batch.command.operations.size() >= kOperationsPerCommand ||
            batch.weight.bytes + weight.bytes > kBytesPerCommand ||
@@ -214,21 +214,21 @@ void Client::keep_order(const mqtt::PublicationRef& publication, const InsertThr
   }
 }
 
-void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
+void Client::insert(const mqtt::PublicationRef& publication, Options options,
                     std::vector<Insert::Target> targets, std::uint64_t token) {
-  keep_order(publication, manner.queue, targets);
+  keep_order(publication, options.queue, targets);
   Insert head;
-  head.once = manner.once;
-  head.done_below = manner.done_below;
-  head.retained_feed = manner.retained_feed;
-  head.has_room = manner.has_room;
-  head.only_passing = manner.only_passing;
-  head.shares = manner.shares || publication->size_bytes() >= kSharedFromBytes;
+  head.once = options.once;
+  head.done_below = options.done_below;
+  head.retained_feed = options.retained_feed;
+  head.has_room = options.has_room;
+  head.only_passing = options.only_passing;
+  head.shares = options.shares || publication->size_bytes() >= kSharedFromBytes;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {
     if (!is_throttled(head)) return false;
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
-    if (throttle_.enter(throttle_key, manner.queue, publication->size_bytes())) return false;
+    if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
     InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
     if (!throttle_.keep(throttle_key, std::move(item))) {
@@ -246,7 +246,7 @@ void Client::insert(const mqtt::PublicationRef& publication, Manner manner,
 }
 
 /// Splits the insert into one part per range. Usually all targets are in the same range.
-void Client::route(const mqtt::PublicationRef& publication, const Insert& manner,
+void Client::route(const mqtt::PublicationRef& publication, const Insert& options,
                    std::vector<Insert::Target> targets, std::uint64_t token) {
   std::map<RangeId, std::vector<Insert::Target>> parts;
   for (Insert::Target& target : targets) {
@@ -254,7 +254,7 @@ void Client::route(const mqtt::PublicationRef& publication, const Insert& manner
   }
   std::size_t count = 0;
   for (auto& [range, part] : parts) {
-    count += insert_part(range, publication, manner, std::move(part), token);
+    count += insert_part(range, publication, options, std::move(part), token);
   }
   if (token != 0) spread_[token].parts += count;
 }
@@ -296,15 +296,15 @@ std::size_t Client::fit_in_operation(std::size_t message, bool shares,
 /// Splits the targets over several operations, so that no command grows with the number of
 /// receivers. Returns the number of operations.
 std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publication,
-                                const Insert& manner, std::vector<Insert::Target> targets,
+                                const Insert& options, std::vector<Insert::Target> targets,
                                 std::uint64_t token) {
   std::size_t operations = 0;
   for (std::span<Insert::Target> rest(targets); !rest.empty(); ++operations) {
     Weight weight;
     const std::size_t count =
-        fit_in_operation(publication->size_bytes(), manner.shares, rest, weight);
+        fit_in_operation(publication->size_bytes(), options.shares, rest, weight);
     Batch& batch = batch_for(range, weight);
-    Insert& insert = std::get<Insert>(batch.command.operations.emplace_back(manner));
+    Insert& insert = std::get<Insert>(batch.command.operations.emplace_back(options));
     insert.publication = static_cast<std::uint32_t>(batch.command.publications.size());
     batch.command.publications.push_back(publication);
     batch.tokens.push_back(token);
@@ -320,18 +320,18 @@ std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publi
 }
 
 /// Sends waiting commands, up to the limits on commands in flight.
-void Client::pump(RangeId range, Line& line) {
-  if (line.is_moved) return;
-  while (!line.waiting.empty() && line.in_flight < kCommandsInFlight) {
-    Batch& batch = line.waiting.front();
-    const std::size_t bytes = line.bytes_in_flight + batch.weight.bytes;
-    if (line.in_flight > 0 && bytes > kBytesInFlight) return;
+void Client::pump(RangeId range, Pipeline& pipeline) {
+  if (pipeline.is_moved) return;
+  while (!pipeline.waiting.empty() && pipeline.in_flight < kCommandsInFlight) {
+    Batch& batch = pipeline.waiting.front();
+    const std::size_t bytes = pipeline.bytes_in_flight + batch.weight.bytes;
+    if (pipeline.in_flight > 0 && bytes > kBytesInFlight) return;
     const std::uint64_t op = ++last_op_;
-    ++line.in_flight;
-    line.bytes_in_flight = bytes;
-    router_.submit(op, line.key, encode_command(batch.command));
+    ++pipeline.in_flight;
+    pipeline.bytes_in_flight = bytes;
+    router_.submit(op, pipeline.key, encode_command(batch.command));
     sent_.emplace(op, Sent{range, std::move(batch), op});
-    line.waiting.pop_front();
+    pipeline.waiting.pop_front();
   }
 }
 
@@ -341,8 +341,8 @@ Client::Out Client::take(bool lingers) {
     send_held();
     settle_moved();
     const std::uint64_t before = last_op_;
-    for (auto& [range, line] : lines_) {
-      if (!lingers) pump(range, line);
+    for (auto& [range, pipeline] : pipelines_) {
+      if (!lingers) pump(range, pipeline);
     }
     if (last_op_ != before) last_unanswered_ = last_op_ - (before_last_ = before);
     route::Router::Out routed = router_.take();
@@ -362,10 +362,10 @@ void Client::on_result(const route::Router::Result& result) {
   SKALD_ASSERT(found != sent_.end());
   Sent sent = std::move(found->second);
   sent_.erase(found);
-  Line& line = lines_[sent.range];
-  --line.in_flight;
+  Pipeline& pipeline = pipelines_[sent.range];
+  --pipeline.in_flight;
   if (result.op > before_last_) --last_unanswered_;
-  line.bytes_in_flight -= sent.batch.weight.bytes;
+  pipeline.bytes_in_flight -= sent.batch.weight.bytes;
   waiting_bytes_ -= sent.batch.weight.bytes;
   Reply reply;
   if (result.outcome == range::Outcome::kDone) {
@@ -398,9 +398,9 @@ void Client::finish(Sent& sent, std::uint32_t operation, std::span<const Operati
 }
 
 void Client::keep_returned(const Sent& sent, std::uint32_t operation, Returned one) {
-  Line& line = lines_[sent.range];
-  if (!std::exchange(line.is_moved, true)) ++moved_;
-  line.returned.emplace(std::pair{sent.op, operation}, std::move(one));
+  Pipeline& pipeline = pipelines_[sent.range];
+  if (!std::exchange(pipeline.is_moved, true)) ++moved_;
+  pipeline.returned.emplace(std::pair{sent.op, operation}, std::move(one));
 }
 
 /// Tells the throttle how each target of an insert has answered. `results` are in the order of the

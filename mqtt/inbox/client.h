@@ -75,7 +75,7 @@ class Client {
     std::vector<Completion> completions;
   };
   /// Options for inserting a publication; see Insert.
-  struct Manner {
+  struct Options {
     bool once = false;
     std::uint64_t done_below = 0;
     bool retained_feed = false;
@@ -97,7 +97,7 @@ class Client {
   /// Queues an operation for the inbox `name`. The result comes back in a Completion with this
   /// `token`. Pass 0 if no result is needed.
   void submit(const Name& name, Operation operation, std::uint64_t token);
-  void insert(const mqtt::PublicationRef& publication, Manner manner,
+  void insert(const mqtt::PublicationRef& publication, Options options,
               std::vector<Insert::Target> targets, std::uint64_t token);
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped, because too many
   /// bytes wait behind earlier inserts.
@@ -143,15 +143,15 @@ class Client {
     mqtt::PublicationRef publication;  // set for an insert
     std::uint64_t token = 0;
   };
-  /// The operations for one range. All unfinished operations on an inbox are in the same Line.
-  struct Line {
+  /// The operations for one range. All unfinished operations on an inbox are in the same Pipeline.
+  struct Pipeline {
     std::deque<Batch> waiting;  // unsent commands; none is empty, and only the last one grows
     std::size_t in_flight = 0;
     std::size_t bytes_in_flight = 0;
     /// The key by which the commands are routed. It is the range's first key, which stays in this
     /// range after a split. So all commands reach the same range, and none overtakes another.
     std::string key{};
-    range::Boundary boundary{};  // the range's boundary when the line was last idle
+    range::Boundary boundary{};  // the range's boundary when the pipeline was last idle
     std::uint64_t boundary_ver = 0;
     bool is_moved = false;
     // The operations that the range has refused after a split. The key (command id, index in the
@@ -177,7 +177,7 @@ class Client {
   void settle_moved();
   void submit_again(Returned one);
   void send_held();
-  void route(const mqtt::PublicationRef& publication, const Insert& manner,
+  void route(const mqtt::PublicationRef& publication, const Insert& options,
              std::vector<Insert::Target> targets, std::uint64_t token);
   void keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
                   const std::vector<Insert::Target>& targets);
@@ -187,9 +187,9 @@ class Client {
   static std::size_t fit_in_operation(std::size_t message, bool shares,
                                       std::span<const Insert::Target> targets, Weight& weight);
   std::size_t insert_part(RangeId range, const mqtt::PublicationRef& publication,
-                          const Insert& manner, std::vector<Insert::Target> targets,
+                          const Insert& options, std::vector<Insert::Target> targets,
                           std::uint64_t token);
-  void pump(RangeId range, Line& line);
+  void pump(RangeId range, Pipeline& pipeline);
   void on_result(const route::Router::Result& result);
   void finish(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results);
   void finish_insert(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results);
@@ -198,9 +198,9 @@ class Client {
   route::Router router_;
   InsertThrottle throttle_;
   QosOrder order_;
-  std::map<RangeId, Line> lines_;
+  std::map<RangeId, Pipeline> pipelines_;
   std::uint64_t boundaries_ = 0;                   // the RouteTable::version() last seen
-  std::size_t moved_ = 0;                          // number of lines with is_moved
+  std::size_t moved_ = 0;                          // number of pipelines with is_moved
   absl::flat_hash_map<std::uint64_t, Sent> sent_;  // commands in flight, by operation id
   absl::flat_hash_map<std::uint64_t, Spread> spread_;
   std::uint64_t last_op_ = 0;

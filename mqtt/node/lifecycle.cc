@@ -45,10 +45,10 @@ Lifecycle::Lifecycle(const Start& start) : start_(start) {
   steps_ = {Step::open_stores};
 }
 
-void Lifecycle::enter(Phase phase, std::size_t answers, std::uint64_t patience_us) {
+void Lifecycle::enter(Phase phase, std::size_t answers, std::uint64_t timeout_us) {
   state_.phase = phase;
   awaited_ = answers;
-  give_up_us_ = now_us_ + patience_us;
+  give_up_us_ = now_us_ + timeout_us;
 }
 
 std::optional<Step> Lifecycle::next_step() {

@@ -106,7 +106,7 @@ class Lifecycle {
 
  private:
   void decided();
-  void enter(Phase phase, std::size_t answers, std::uint64_t patience_us);
+  void enter(Phase phase, std::size_t answers, std::uint64_t timeout_us);
   void go_on();
   Readiness readiness();
 

@@ -25,7 +25,7 @@ auto fields(Settings& v) {
 auto fields(Append::Head& v) { return std::tie(v.bytes, v.qos, v.hash); }
 auto fields(Append::Once& v) { return std::tie(v.message, v.publisher, v.sequence, v.done_below); }
 auto fields(Append& v) {
-  return std::tie(v.route, v.group_bytes, v.patience_ms, v.room, v.heads, v.once, v.block);
+  return std::tie(v.route, v.group_bytes, v.timeout_ms, v.room, v.heads, v.once, v.block);
 }
 auto fields(Join& v) {
   return std::tie(v.consumer, v.member, v.qos, v.credit, v.max_members, v.may_found);

@@ -79,7 +79,7 @@ Answer Queue::run(Step& step, const Append& append) {
     }
   }
   store(step, append, taken);
-  answer.amount = admit(step, append.patience_ms);
+  answer.amount = admit(step, append.timeout_ms);
   return answer;
 }
 
@@ -120,15 +120,15 @@ void Queue::store(Step& step, const Append& append, const std::vector<bool>& tak
 /// Back-pressure: returns how many more bytes the queue accepts before publishers must wait.
 ///
 /// Publishers wait while the queue is larger than admission.mark, which is normally half of its
-/// limit. They do not wait if the members are offline or have settled nothing for `patience_ms`, so
+/// limit. They do not wait if the members are offline or have settled nothing for `timeout_ms`, so
 /// a backlog can build up. When members return, the mark starts at the size of that backlog and
 /// falls as it drains. Publishers are thus slowed to the members' pace instead of being stopped.
-std::uint64_t Queue::admit(const Step& step, std::uint32_t patience_ms) {
+std::uint64_t Queue::admit(const Step& step, std::uint32_t timeout_ms) {
   if (header_.route.declared || !SKALD_GUARD(Guard::kAdmitted)) return kAll;
   const std::uint64_t limit = header_.settings.max_bytes;
   const std::uint64_t bytes = backlog_.segments().bytes();
   Admission& admission = header_.admission;
-  if (!has_active() || step.now_ms >= admission.progress_ms + patience_ms) {
+  if (!has_active() || step.now_ms >= admission.progress_ms + timeout_ms) {
     admission.mark = bytes;
     return limit / 2;
   }

@@ -83,7 +83,7 @@ class Queue {
   std::string tombstone_of(const Member& member) const;
   std::uint64_t room_for(const Append& append) const;
   void store(Step& step, const Append& append, const std::vector<bool>& taken);
-  std::uint64_t admit(const Step& step, std::uint32_t patience_ms);
+  std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
   void settle_one(const ConsumerId& id, const Consumer& consumer, Offset offset, Outcome outcome);
   void try_again(Offset offset, bool is_suspect);
   void end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keeps_sent);

@@ -98,7 +98,7 @@ struct Append {
   std::uint64_t route = 0;  ///< the incarnation of the route by which the sender found the queue
   std::uint64_t group_bytes = 0;  ///< the queue's byte limit; ignored by a declared queue
   /// Publishers stop waiting for members that have settled nothing for this long.
-  std::uint32_t patience_ms = 0;
+  std::uint32_t timeout_ms = 0;
   Room room = Room::any;
   std::vector<Head> heads{};
   std::vector<Once> once{};

@@ -35,7 +35,7 @@ bool StoredFlow::has_room(Seq seq) const {
 
 bool StoredFlow::worth_reading(mqtt::TimeMs now_ms) const {
   if (!has_room(next_)) return false;
-  return open_.size() <= size() / 2U || now_ms >= last_sent_ms_ + kPatienceMs;
+  return open_.size() <= size() / 2U || now_ms >= last_sent_ms_ + kTimeoutMs;
 }
 
 std::uint32_t StoredFlow::start_reading() {

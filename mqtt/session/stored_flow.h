@@ -67,7 +67,7 @@ class StoredFlow {
 
   bool has_room(inbox::Seq seq) const;
   /// True if the queue is worth reading: the next message has room, and either inbox messages fill
-  /// at most half of the window or no inbox message was sent in the last kPatienceMs.
+  /// at most half of the window or no inbox message was sent in the last kTimeoutMs.
   bool worth_reading(mqtt::TimeMs now_ms) const;
   std::uint32_t free() const {
     return open() < size() ? size() - static_cast<std::uint32_t>(open()) : 0;
@@ -127,7 +127,7 @@ class StoredFlow {
 
   static constexpr std::uint64_t kIds = 65535;
   /// After this long without sending, read the queue as soon as one slot is free.
-  static constexpr mqtt::TimeMs kPatienceMs = 20;
+  static constexpr mqtt::TimeMs kTimeoutMs = 20;
 
   absl::btree_map<inbox::Seq, Stage> open_;
   absl::btree_map<std::uint16_t, Claim> borrowed_;

@@ -27,7 +27,7 @@ bool wants(const Subject& subject, const Event& event) {
          (subject.client.empty() || subject.client == event.client) && fits(subject.filter, event);
 }
 
-Line line_of(const Event& event, mqtt::TimeMs now_ms) {
+Record line_of(const Event& event, mqtt::TimeMs now_ms) {
   return {.at_ms = now_ms,
           .what = event.what,
           .packet = event.packet,
@@ -44,7 +44,7 @@ Line line_of(const Event& event, mqtt::TimeMs now_ms) {
 void Tracer::tell(const Event& event) {
   for (Trace& trace : traces_) {
     if (!wants(trace.subject, event)) continue;
-    Line& line = trace.lines.emplace_back(line_of(event, now_ms_));
+    Record& line = trace.lines.emplace_back(line_of(event, now_ms_));
     line.number = trace.next++;
     trace.bytes += line.size_bytes();
     while (trace.lines.size() > kLinesMax || trace.bytes > kBytesMax) {
@@ -82,7 +82,7 @@ Tracer::Answer Tracer::read(const Subject& subject, std::uint64_t after) {
   answer.last = std::max(answer.last, oldest - 1);
   std::size_t bytes = 0;
   for (std::size_t at = answer.last + 1 - oldest; at < trace->lines.size(); ++at) {
-    const Line& line = trace->lines[at];
+    const Record& line = trace->lines[at];
     bytes += line.size_bytes();
     const bool full = answer.lines.size() == kLinesAtOnce || bytes > kBytesAtOnce;
     if (full && !answer.lines.empty()) {

@@ -29,7 +29,7 @@ struct Subject {
 };
 
 /// A stored copy of an Event.
-struct Line {
+struct Record {
   std::uint64_t number = 0;  // consecutive within a trace
   mqtt::TimeMs at_ms = 0;
   What what = What::received;
@@ -42,7 +42,7 @@ struct Line {
   std::string reason;
 
   std::size_t size_bytes() const {
-    return sizeof(Line) + client.size() + topic.size() + reason.size();
+    return sizeof(Record) + client.size() + topic.size() + reason.size();
   }
 };
 
@@ -63,7 +63,7 @@ class Tracer {
   void tell(const Event& event);
 
   struct Answer {
-    std::vector<Line> lines;
+    std::vector<Record> lines;
     std::uint64_t last = 0;      // pass this as `after` to the next read()
     std::uint64_t left_out = 0;  // lower bound on the lines that the reader has missed
     bool more = false;           // more lines are ready to be read
@@ -83,7 +83,7 @@ class Tracer {
     std::uint64_t first = 0;  // number of the first line ever recorded, even if since discarded
     std::uint64_t next = 0;   // number of the next line
     std::size_t bytes = 0;
-    std::deque<Line> lines;
+    std::deque<Record> lines;
   };
 
   Trace* find(const Subject& subject, std::uint64_t after);

@@ -15,7 +15,7 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t
     if (channel.to.node) end(channel.to);
     channel = DeliveryChannel{};
     channel.to = to;
-    channel.patience_us = options_.repeat_us;
+    channel.timeout_us = options_.repeat_us;
   }
   if (channel.to != to || channel.ended) return false;
   std::string full;
@@ -91,7 +91,7 @@ void DeliverySender::on_ack(const DeliveryAck& ack) {
     take_front(channel);
   }
   if (news) {
-    channel.patience_us = options_.repeat_us;
+    channel.timeout_us = options_.repeat_us;
     channel.sent_us = now_us_;
     channel.moved_us = now_us_;
   }
@@ -148,8 +148,8 @@ void DeliverySender::tick_channel(DeliveryChannel& channel, std::uint64_t silent
   const bool silent = silent_us >= timing::kSilentUs;
   if (silent && !channel.silent) let_go(channel);
   channel.silent = silent;
-  if (channel.sent == 0 || silent || now_us_ < channel.sent_us + channel.patience_us) return;
-  channel.patience_us = std::min(2 * channel.patience_us, options_.repeat_max_us);
+  if (channel.sent == 0 || silent || now_us_ < channel.sent_us + channel.timeout_us) return;
+  channel.timeout_us = std::min(2 * channel.timeout_us, options_.repeat_max_us);
   rewind(channel);
 }
 

@@ -173,7 +173,7 @@ class DeliverySender {
     std::uint64_t window = 0;    ///< bytes sent and not yet acknowledged
     std::uint64_t sent_us = 0;   ///< time of the last send, or of the last ack that made progress
     std::uint64_t moved_us = 0;  ///< last time the node made progress or the channel was empty
-    std::uint64_t patience_us = 0;
+    std::uint64_t timeout_us = 0;
     /// The number of the first missing publication in the last gap that triggered a resend.
     std::uint64_t gap_at = 0;
     bool silent = false;

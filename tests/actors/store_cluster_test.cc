@@ -25,7 +25,7 @@
 namespace skald::actors::store_cluster_test {
 namespace {
 
-constexpr std::chrono::seconds kPatience{60};
+constexpr std::chrono::seconds kTimeout{60};
 
 struct Config : caf::actor_system_config {
   Config() { add_message_types<caf::id_block::skald>(); }
@@ -35,7 +35,7 @@ struct Config : caf::actor_system_config {
 void pause() { std::promise<void>().get_future().wait_for(std::chrono::milliseconds(5)); }
 
 void until(const std::function<bool()>& so) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeout;
   while (!so()) {
     BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
     pause();
@@ -164,15 +164,15 @@ class Member {
   }
 
   /// The dist range as `skald ctl ranges` shows it.
-  admin::RangeSeen dist_range() {
-    admin::RangeSeen range;
-    tell(StoreKind::dist, LookWanted{});
-    self_->receive([&](const RangesSeen& seen) { range = seen.ranges.at(0); });
+  admin::RangeInfo dist_range() {
+    admin::RangeInfo range;
+    tell(StoreKind::dist, StatusWanted{});
+    self_->receive([&](const RangesInfo& seen) { range = seen.ranges.at(0); });
     return range;
   }
 
   /// Skips the range's next log entry, as `skald ctl skip` does.
-  bool skip(const admin::RangeSeen& range) {
+  bool skip(const admin::RangeInfo& range) {
     bool is_done = false;
     tell(StoreKind::dist,
          OperatorCommand{1, admin::SkipEntry{range.store, range.id, range.applied + 1}});
@@ -308,7 +308,7 @@ BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
   LocalSwitch local_switch;
   const Members members = found(system, local_switch);
   until([&] { return voters(members[0]->descriptor(StoreKind::dist, 0)) == 3; });
-  const admin::RangeSeen range = members[0]->dist_range();
+  const admin::RangeInfo range = members[0]->dist_range();
   BOOST_TEST(!members[0]->skip(range));
   RangeRequests nonsense;
   nonsense.requests.push_back(
@@ -319,7 +319,7 @@ BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
   std::size_t skipped = 0;
   until([&] {
     for (const auto& member : members) {
-      const admin::RangeSeen now = member->dist_range();
+      const admin::RangeInfo now = member->dist_range();
       if (!now.halted.empty() && member->skip(now)) ++skipped;
     }
     return skipped == members.size();
@@ -347,7 +347,7 @@ BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
   bool is_evicted = false;
   for (bool late = false; !is_evicted && !late;) {
     loop->receive([&](const InboxBatch& got) { is_evicted = !got.evictions.empty(); },
-                  caf::after(kPatience) >> [&late] { late = true; });
+                  caf::after(kTimeout) >> [&late] { late = true; });
   }
   BOOST_TEST(is_evicted);
 }

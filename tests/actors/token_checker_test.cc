@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_late_verdict_does_not_reach_the_loop_of_the_next_epoch) {
 
   new_loop->send(checker, TokenCheck{broker::question_id(0, 1), {}, {}, 0}, ended_loop);
   new_loop->send(checker, TokenCheck{broker::question_id(0, 2), {}, {}, 0}, new_loop.address());
-  new_loop->receive([](const Vouched& verdict) { BOOST_TEST(verdict.token == 2U); });
+  new_loop->receive([](const LoginVerdict& verdict) { BOOST_TEST(verdict.token == 2U); });
 
   new_loop->send_exit(checker, caf::exit_reason::user_shutdown);
   new_loop->wait_for(checker);

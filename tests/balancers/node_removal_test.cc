@@ -23,9 +23,9 @@ Ranges one_range(std::initializer_list<std::uint64_t> voters) {
 
 BOOST_AUTO_TEST_CASE(a_node_may_go_while_others_can_take_over) {
   const Ranges three = one_range({1, 2, 3});
-  const std::vector<StoreSeen> all = {{StoreId{1}, 0}, {StoreId{2}, 0}, {StoreId{3}, 0}};
-  const std::vector<StoreSeen> two = {{StoreId{1}, 0}, {StoreId{2}, 0}, {StoreId{3}, kDead}};
-  const std::vector<StoreSeen> one = {{StoreId{1}, 0}, {StoreId{2}, kDead}, {StoreId{3}, kDead}};
+  const std::vector<StoreInfo> all = {{StoreId{1}, 0}, {StoreId{2}, 0}, {StoreId{3}, 0}};
+  const std::vector<StoreInfo> two = {{StoreId{1}, 0}, {StoreId{2}, 0}, {StoreId{3}, kDead}};
+  const std::vector<StoreInfo> one = {{StoreId{1}, 0}, {StoreId{2}, kDead}, {StoreId{3}, kDead}};
   BOOST_TEST(why_not_removed(StoreId{3}, all, three) == "");
   BOOST_TEST(why_not_removed(StoreId{3}, two, three) == "");
   BOOST_TEST(why_not_removed(StoreId{2}, two, three) == "");
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(the_others_part_from_it_when_it_is_empty) {
 
 BOOST_AUTO_TEST_CASE(the_operator_is_told_what_is_left) {
   const auto told = [](std::uint64_t alive, std::uint64_t silent) {
-    std::vector<StoreSeen> stores = {{.store = range::StoreId{99}, .leaves = true}};
+    std::vector<StoreInfo> stores = {{.store = range::StoreId{99}, .leaves = true}};
     for (std::uint64_t i = 0; i < alive + silent; ++i) {
       stores.push_back({.store = range::StoreId{i + 1}, .silent_us = i < alive ? 0U : 1U});
     }

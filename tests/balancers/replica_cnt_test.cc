@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(who_votes_and_who_learns) {
     for (const std::uint64_t store : one.learners) {
       range.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kLearner});
     }
-    std::vector<StoreSeen> seen;
+    std::vector<StoreInfo> seen;
     for (const auto& [store, silent_s] : one.seen) {
       seen.push_back(
           {StoreId{store}, silent_s * kSecond, std::ranges::count(one.leaving, store) > 0});
@@ -251,7 +251,7 @@ BOOST_AUTO_TEST_CASE(two_nodes_are_left) {
 /// removal waits. Otherwise the range would shrink to one voter, because the balancer never chooses
 /// exactly two.
 BOOST_AUTO_TEST_CASE(a_removal_waits_while_the_only_other_node_is_suspect) {
-  std::vector<StoreSeen> stores = {{StoreId{1}}, {StoreId{2}}, {StoreId{3}, 0, true}, {StoreId{4}}};
+  std::vector<StoreInfo> stores = {{StoreId{1}}, {StoreId{2}}, {StoreId{3}, 0, true}, {StoreId{4}}};
   stores.back().is_suspect = true;
   range::Descriptor range;
   for (std::uint64_t store = 1; store <= 3; ++store) {
@@ -270,7 +270,7 @@ BOOST_AUTO_TEST_CASE(a_removal_waits_while_the_only_other_node_is_suspect) {
 /// * 's': declines, and is starting
 std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kInbox) {
   range::Descriptor range;
-  std::vector<StoreSeen> seen;
+  std::vector<StoreInfo> seen;
   for (const char state : stores) {
     const std::uint64_t store = seen.size() + 1;
     if (store <= 3) range.replicas.push_back({StoreId{store}, ReplicaId{store}, Role::kVoter});
@@ -307,7 +307,7 @@ BOOST_AUTO_TEST_CASE(voters_of_many_ranges_are_spread) {
     range::Descriptor range;
     range.id = RangeId{id * 0x123456789ABCDEFULL};
     range.replicas = {{StoreId{1}, ReplicaId{1}, Role::kVoter}};
-    std::vector<StoreSeen> seen;
+    std::vector<StoreInfo> seen;
     for (std::uint64_t store = 1; store <= 5; ++store) seen.push_back({StoreId{store}, 0});
     const auto change = replica_cnt(range, seen, {3, 0});
     BOOST_REQUIRE(change);

@@ -105,9 +105,9 @@ void judge(const std::vector<Rule>& rules, Dialect dialect, std::string_view top
   }
 }
 
-class Asker {
+class Requester {
  public:
-  Asker(std::vector<const RuleSet*> rules, Names names)
+  Requester(std::vector<const RuleSet*> rules, Names names)
       : rules_(std::move(rules)), names_(names), rights_(rules_, names.user, names.client, 1, 1) {}
 
   void topic(std::string_view topic) const {
@@ -164,13 +164,13 @@ void ask(const AccessList& list, const Names& names, const std::vector<std::stri
     if (!by_overlap) set.dialect = Dialect::skald;
     rules.push_back(&set);
   }
-  const Asker asker(std::move(rules), names);
+  const Requester requester(std::move(rules), names);
   for (const std::string_view text : texts) {
     if (topic::check_name(text) != topic::Refusal::none) continue;
-    asker.topic(text);
+    requester.topic(text);
     for (const std::string_view filter : texts) {
       if (topic::check_plain_filter(filter) != topic::Refusal::none) continue;
-      asker.subscription(filter, text, by_overlap);
+      requester.subscription(filter, text, by_overlap);
     }
   }
 }

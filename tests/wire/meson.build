@@ -2,9 +2,9 @@
 wire_tests = {
   'protocol': ['protocol_test', 'connect_test', 'connect_variants_test', 'qos_flows_test',
                'subscribing_test', 'pipelining_test', 'before_disconnect_test'],
-  'sessions': ['session_test', 'durable_test', 'persistent_session_test', 'reconnect_test',
-               'takeover_test', 'offline_queue_test', 'burst_test', 'stalled_client_test',
-               'fleet_test', 'presence_test'],
+  'sessions': ['transient_session_test', 'resumption_test', 'persistent_session_test',
+               'reconnect_test', 'takeover_test', 'offline_queue_test', 'burst_test',
+               'stalled_client_test', 'fleet_test', 'presence_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test'],
   'auth': ['auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',

@@ -25,7 +25,7 @@ namespace {
 
 using Steady = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kOpenPatience{30};
+constexpr std::chrono::seconds kOpenTimeout{30};
 constexpr std::chrono::milliseconds kAgain{20};
 constexpr int kPageTries = 5;
 constexpr std::uint64_t kPageBytes = 256 << 10;
@@ -83,16 +83,16 @@ class Backup {
   }
 
   /// Opens a point-in-time copy of every range. All are opened at about the same time, so that the
-  /// backup is consistent. Retries for up to kOpenPatience.
+  /// backup is consistent. Retries for up to kOpenTimeout.
   Status open_copies() {
-    const auto give_up = Steady::now() + kOpenPatience;
+    const auto give_up = Steady::now() + kOpenTimeout;
     Error why{"some ranges have no leader"};
     while (interrupted == 0) {
-      const Result<admin::Answer> answer = ask_(admin::Look{});
+      const Result<admin::Answer> answer = ask_(admin::ShowStatus{});
       if (!answer) return answer.error();
-      const auto* picture = std::get_if<admin::Picture>(&*answer);
-      if (picture != nullptr && !picture->ranges.empty()) {
-        const Status opened = open_more(picture->ranges);
+      const auto* status = std::get_if<admin::ClusterStatus>(&*answer);
+      if (status != nullptr && !status->ranges.empty()) {
+        const Status opened = open_more(status->ranges);
         if (opened) return {};
         why = opened.error();
       }
@@ -103,14 +103,14 @@ class Backup {
   }
 
   /// Opens the missing copies. Returns an Error until all are open and consistent.
-  Status open_more(const std::vector<admin::RangeSeen>& ranges) {
+  Status open_more(const std::vector<admin::RangeInfo>& ranges) {
     if (!marks_) {
       Result<Marks> before = take_marks(ranges);
       if (!before) return before.error();
       marks_ = std::move(*before);
     }
     Status opened;
-    for (const admin::RangeSeen& range : ranges) {
+    for (const admin::RangeInfo& range : ranges) {
       if (copies_.contains(range.id)) continue;
       if (Status s = open_copy(range); !s) opened = s;
     }
@@ -131,12 +131,12 @@ class Backup {
   /// Reads a change counter ("mark") from the leader of each inbox range. The caller does this
   /// before and after opening the copies. If the marks are equal, no message finished moving
   /// between ranges in that time (mqtt/stores/backup_pause.h).
-  Result<Marks> take_marks(const std::vector<admin::RangeSeen>& ranges) const {
+  Result<Marks> take_marks(const std::vector<admin::RangeInfo>& ranges) const {
     if (std::ranges::any_of(ranges, [](const auto& one) { return !one.leader; })) {
       return Error{"some ranges have no leader"};
     }
     Marks marks;
-    for (const admin::RangeSeen& range : ranges) {
+    for (const admin::RangeInfo& range : ranges) {
       if (range.store != "inbox") continue;
       const Result<admin::RangeCopy> answer = ask({.node = range.leader,
                                                    .store = range.store,
@@ -156,7 +156,7 @@ class Backup {
     static_cast<void>(ask_(copy.question));
   }
 
-  Status open_copy(const admin::RangeSeen& range) {
+  Status open_copy(const admin::RangeInfo& range) {
     if (!range.leader) return Error{"some ranges have no leader"};
     const admin::CopyRange question{.node = range.leader,
                                     .store = range.store,

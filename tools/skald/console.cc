@@ -45,9 +45,9 @@ class Connection {
     }
     Result<admin::Answer> answer = client_->ask(question);
     if (answer || !client_->lost()) return answer;
-    // The connection was lost before the answer came. Retry only the read-only status query (Look),
-    // because a command may already have been carried out.
-    if (!std::holds_alternative<admin::Look>(question)) return answer;
+    // The connection was lost before the answer came. Retry only the read-only status query
+    // (ShowStatus), because a command may already have been carried out.
+    if (!std::holds_alternative<admin::ShowStatus>(question)) return answer;
     if (Status connected = connect(); !connected) return connected.error();
     return client_->ask(std::move(question));
   }
@@ -100,15 +100,15 @@ class Top {
 
  private:
   Result<std::string> page() {
-    const auto picture = admin::expect<admin::Picture>(ask_(admin::Look{}));
-    if (!picture) return picture.error();
-    std::string text = admin::status_text(*picture) + "\n";
+    const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
+    if (!status) return status.error();
+    std::string text = admin::status_text(*status) + "\n";
     const auto actors = admin::expect<admin::Actors>(ask_(admin::ListActors{}));
     if (actors) text += busiest(*actors) + "\n";
     const admin::ListWaits question{kBusiest};
     const auto waits = admin::expect<admin::Waits>(ask_(question));
     if (!waits) return text + waits.error().message + "\n";
-    return text + admin::descriptor_of(question).view(*waits, *picture);
+    return text + admin::descriptor_of(question).view(*waits, *status);
   }
 
   std::string busiest(const admin::Actors& all) {
@@ -117,8 +117,8 @@ class Top {
     const bool is_first = handled_.empty();
     std::map<std::string, std::uint64_t> before = std::exchange(handled_, {});
     std::map<std::string, int> alike;
-    std::vector<std::pair<std::uint64_t, const admin::ActorSeen*>> rates;
-    for (const admin::ActorSeen& one : all.actors) {
+    std::vector<std::pair<std::uint64_t, const admin::ActorInfo*>> rates;
+    for (const admin::ActorInfo& one : all.actors) {
       std::string key = one.thread + "/" + one.kind;
       key += "/" + std::to_string(alike[key]++);
       handled_[key] += one.handled;
@@ -211,7 +211,7 @@ std::vector<std::string> limit_words(const std::string& before, bool takes_limit
   if (!found || (!takes_limit && !tenant.empty())) return {};
   std::set<std::string> words;
   if (tenant.empty()) words.insert("default");
-  for (const admin::LimitSeen& one : found->limits) {
+  for (const admin::LimitInfo& one : found->limits) {
     words.insert(tenant.empty() ? one.tenant : one.name);
   }
   return {words.begin(), words.end()};
@@ -242,11 +242,11 @@ std::vector<std::string> next_words(const std::string& before, const std::string
       const auto found =
           admin::expect<admin::Clients>(ask(admin::ListClients{{}, word, {}, {}, kCompletions}));
       if (!found) break;
-      for (const admin::ClientSeen& one : found->clients) words.push_back(one.name.id);
+      for (const admin::ClientInfo& one : found->clients) words.push_back(one.name.id);
     } else if (std::holds_alternative<NodeId*>(parameter.value) && !parameter.word.empty()) {
-      const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));
-      if (!picture) break;
-      for (const admin::NodeSeen& one : picture->nodes) words.push_back(one.name);
+      const auto status = admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
+      if (!status) break;
+      for (const admin::NodeInfo& one : status->nodes) words.push_back(one.name);
     }
   }
   return words;
@@ -266,9 +266,9 @@ std::vector<std::string> completions(const std::string& before, const std::strin
 /// Reads and runs commands until `quit`, `exit` or the end of input, and returns the exit code.
 /// With `json`, all answers are printed as JSON.
 int run_lines(bool json, const AskFunction& ask) {
-  const auto picture = admin::expect<admin::Picture>(ask(admin::Look{}));
-  if (!picture) {
-    std::fprintf(stderr, "skald console: %s\n", picture.error().message.c_str());
+  const auto status = admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
+  if (!status) {
+    std::fprintf(stderr, "skald console: %s\n", status.error().message.c_str());
     return 1;
   }
   const char* const home = std::getenv("HOME");
@@ -276,8 +276,8 @@ int run_lines(bool json, const AskFunction& ask) {
                    [&ask](const std::string& before, const std::string& word) {
                      return completions(before, word, ask);
                    });
-  const std::string prompt = admin::name_of(*picture, picture->self) + "> ";
-  if (isatty(STDIN_FILENO) == 1) std::fputs(admin::status_text(*picture).c_str(), stdout);
+  const std::string prompt = admin::name_of(*status, status->self) + "> ";
+  if (isatty(STDIN_FILENO) == 1) std::fputs(admin::status_text(*status).c_str(), stdout);
   int result = 0;
   while (const std::optional<std::string> line = lines.next(prompt)) {
     const std::string word = first_word(*line);

@@ -19,7 +19,7 @@ namespace skald::tools {
 
 namespace {
 
-constexpr timeval kPatience{60, 0};
+constexpr timeval kTimeout{60, 0};
 
 Error no_node(const std::string& data) {
   const int reason = errno;
@@ -62,7 +62,7 @@ Result<int> connect_to_node(const std::string& data) {
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return no_node(data);
   for (const int way : {SO_RCVTIMEO, SO_SNDTIMEO}) {
-    setsockopt(fd, SOL_SOCKET, way, &kPatience, sizeof kPatience);
+    setsockopt(fd, SOL_SOCKET, way, &kTimeout, sizeof kTimeout);
   }
   if (connect(fd, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0) return fd;
   const Error error = no_node(data);

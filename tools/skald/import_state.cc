@@ -96,7 +96,7 @@ Result<Present> look_at(const std::string& data_dir) {
   for (bool more = true; more;) {
     const auto page = ask<admin::Clients>(data_dir, clients);
     if (!page) return page.error();
-    for (const admin::ClientSeen& one : page->clients) present.sessions[one.name] = one.persistent;
+    for (const admin::ClientInfo& one : page->clients) present.sessions[one.name] = one.persistent;
     more = page->more && !page->clients.empty();
     if (more) clients.after = page->clients.back().name;
   }
@@ -377,7 +377,7 @@ Status import_state(const Database& database, const config::Options& options) {
   const std::string& directory = options.node.data_dir;
   if (directory.empty())
     return Error{"the configuration has no [node] data_dir to import into; say --data"};
-  if (ask_by_socket(directory, admin::Look{})) return move_all(database, options);
+  if (ask_by_socket(directory, admin::ShowStatus{})) return move_all(database, options);
   std::error_code failed;
   if (fs::exists(directory, failed) && !fs::is_empty(directory, failed)) {
     return Error{

@@ -39,7 +39,7 @@ Status import_dynamic_security(std::string_view text, const std::string& data_di
   const AskFunction ask = [&data_dir](admin::Question question) {
     return ask_by_socket(data_dir, std::move(question));
   };
-  if (const auto seen = ask(admin::Look{}); !seen) return seen.error();
+  if (const auto seen = ask(admin::ShowStatus{}); !seen) return seen.error();
   for (const auto& [name, rules] : file->roles) {
     const auto done = admin::expect<admin::Done>(ask(admin::SetRole{name, rules}));
     if (!done) return Error{"role " + config::escaped(name) + ": " + done.error().message};

@@ -54,7 +54,7 @@ struct Command {
   admin::Question question;
   std::string node_word{};
   std::string range_word{};
-  admin::RangeSeen range{};  // the range that `range_word` names
+  admin::RangeInfo range{};  // the range that `range_word` names
   bool yes = false;
   bool reset = false;
   bool rates = false;
@@ -90,18 +90,18 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
 }
 
 /// Translates the range and node names on the command line into the ids that the request needs.
-Status find_ids(Command& command, const admin::Picture& picture) {
+Status find_ids(Command& command, const admin::ClusterStatus& status) {
   for (const auto& one : admin::descriptor_of(command.question).parameters(command.question)) {
     if (one.word.empty()) continue;
     if (auto* const* id = std::get_if<RangeId*>(&one.value)) {
-      const Result<admin::RangeSeen> range = admin::find_range(picture, command.range_word);
+      const Result<admin::RangeInfo> range = admin::find_range(status, command.range_word);
       if (!range) return range.error();
       command.range = *range;
       **id = range->id;
     }
     if (auto* const* id = std::get_if<NodeId*>(&one.value);
         id && (one.required || !command.node_word.empty())) {
-      const Result<NodeId> node = admin::find_node(picture, command.node_word);
+      const Result<NodeId> node = admin::find_node(status, command.node_word);
       if (!node) return node.error();
       **id = *node;
     }
@@ -134,16 +134,17 @@ int perform(const Command&, Question& question, const Invocation& call) {
   return call.show(question);
 }
 
-int perform(const Command&, admin::Look&, const Invocation& call) {
-  if (call.json) return print(admin::json_of(call.picture));
-  const int status = print(admin::status_text(call.picture));
+int perform(const Command&, admin::ShowStatus&, const Invocation& call) {
+  if (call.json) return print(admin::json_of(call.status));
+  const int exit_code = print(admin::status_text(call.status));
   // List the sinks only if this node runs one. ListSinks asks all nodes, so a hung node would delay
   // the status output.
   const auto own = admin::expect<admin::Actors>(call.ask(admin::ListActors{}));
-  if (!own || std::ranges::count(own->actors, "sink", &admin::ActorSeen::kind) == 0) return status;
+  if (!own || std::ranges::count(own->actors, "sink", &admin::ActorInfo::kind) == 0)
+    return exit_code;
   const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
-  if (!sinks || sinks->sinks.empty()) return status;
-  return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.picture));
+  if (!sinks || sinks->sinks.empty()) return exit_code;
+  return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.status));
 }
 
 void add_words(Command& command, admin::DrainNode& drain) {
@@ -154,9 +155,9 @@ void add_words(Command& command, admin::DrainNode& drain) {
 }
 
 int perform(const Command& command, admin::TransferLeader& transfer, const Invocation& call) {
-  const admin::RangeSeen& range = command.range;
+  const admin::RangeInfo& range = command.range;
   if (std::ranges::count(range.voters, transfer.node) == 0) {
-    return call.fail(admin::name_of(call.picture, transfer.node) +
+    return call.fail(admin::name_of(call.status, transfer.node) +
                      " has no vote in this range, so it cannot lead");
   }
   if (range.leader == transfer.node) return call.fail("it leads the range already");
@@ -165,7 +166,7 @@ int perform(const Command& command, admin::TransferLeader& transfer, const Invoc
 }
 
 int perform(const Command& command, admin::SplitRange&, const Invocation& call) {
-  const admin::RangeSeen& range = command.range;
+  const admin::RangeInfo& range = command.range;
   if (range.store != "inbox") return call.fail("only ranges of the inbox store can be split");
   return call.show(admin::SplitRange{range.store, range.id, range.conf_ver, range.boundary_ver});
 }
@@ -188,29 +189,29 @@ void add_words(Command& command, admin::RecoverRange&) {
 /// Recovers the ranges that have lost their quorum. All surviving nodes must answer, because each
 /// range continues from its most up-to-date replica.
 int perform(const Command& command, admin::RecoverRange&, const Invocation& call) {
-  const admin::Picture& picture = call.picture;
-  if (admin::is_losing_quorum(picture)) {
+  const admin::ClusterStatus& status = call.status;
+  if (admin::is_losing_quorum(status)) {
     return call.fail("nodes have only just gone, and may come back; try again in 3 s");
   }
-  admin::Picture lost = picture;
-  lost.ranges = admin::ranges_without_quorum(picture);
+  admin::ClusterStatus lost = status;
+  lost.ranges = admin::ranges_without_quorum(status);
   if (lost.ranges.empty()) {
     std::string text = "every range of which this node has a copy can elect a leader";
-    for (const std::string& wait : picture.waits) text += "\n" + wait;
+    for (const std::string& wait : status.waits) text += "\n" + wait;
     return call.fail(text);
   }
   const auto copies = admin::expect<admin::Copies>(call.ask(admin::ListCopies{}));
   if (!copies) return call.fail(copies.error().message);
   if (const std::vector<NodeId>& silent = copies->scope.silent; !silent.empty()) {
     return call.fail(
-        "the node " + admin::name_of(picture, silent.front()) +
+        "the node " + admin::name_of(status, silent.front()) +
         " does not answer, and may have newer data than this one. Try again, or stop it");
   }
   const auto chosen = admin::copies_to_go_on(lost.ranges, copies->copies);
   if (chosen.empty()) return call.fail("these ranges are already recovered");
   const Status sure = confirm(
       command,
-      admin::ranges_text(lost) + "\n" + admin::nodes_text(picture) +
+      admin::ranges_text(lost) + "\n" + admin::nodes_text(status) +
           "\nMost voters of these ranges are gone. Each range can continue from its most complete "
           "copy\n"
           "on the nodes that are still connected.\n"
@@ -232,12 +233,12 @@ void add_words(Command& command, admin::SkipEntry&) {
 }
 
 int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
-  const admin::RangeSeen& range = command.range;
+  const admin::RangeInfo& range = command.range;
   if (range.halted.empty()) return call.fail("this node's copy of the range is not halted");
   std::string others;
   for (const std::vector<NodeId>& list : {range.voters, range.learners}) {
     for (const NodeId node : list) {
-      if (node != call.picture.self) others += " " + admin::name_of(call.picture, node);
+      if (node != call.status.self) others += " " + admin::name_of(call.status, node);
     }
   }
   std::string what =
@@ -267,21 +268,21 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - start;
   const auto now = admin::expect<admin::Queues>(call.ask(list));
   if (!now) return call.fail(now.error().message);
-  return print(admin::rates_text(*before, *now, passed.count(), call.picture));
+  return print(admin::rates_text(*before, *now, passed.count(), call.status));
 }
 
 /// Looks for the queue. Its absence counts only if all nodes have answered, and each range had one
 /// leader before and after. So this waits while leaders change, as they do after a node's start.
 Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const Invocation& call) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  const auto is_steady = [](const admin::RangeSeen& before, const admin::RangeSeen& after) {
+  const auto is_steady = [](const admin::RangeInfo& before, const admin::RangeInfo& after) {
     return before.leader && before.leader == after.leader;
   };
-  for (auto before = call.picture.ranges; std::chrono::steady_clock::now() < deadline;) {
+  for (auto before = call.status.ranges; std::chrono::steady_clock::now() < deadline;) {
     auto found = admin::expect<admin::QueueDetail>(
         call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
     if (!found || !found->queue.empty()) return found;
-    auto after = admin::expect<admin::Picture>(call.ask(admin::Look{}));
+    auto after = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     if (!after) return after.error();
     if (found->scope.silent.empty() && std::ranges::equal(before, after->ranges, is_steady))
       return found;
@@ -299,7 +300,7 @@ int perform(const Command& command, admin::DeclareQueue& declare, const Invocati
   const auto found = find_queue(declare, call);
   if (!found) return call.fail(found.error().message);
   if (found->queue.empty()) return call.show(declare);
-  const admin::QueueSeen& now = found->queue.front();
+  const admin::QueueInfo& now = found->queue.front();
   const auto keep = [&](const char* option, auto& wanted, const auto& present) {
     if (command.line.count(option) == 0) wanted = present;
   };
@@ -421,7 +422,7 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   }
   std::visit([&](auto& question) { add_words(*command, question); }, command->question);
   const auto run = [command](const Invocation& call) {
-    const Status found = find_ids(*command, call.picture);
+    const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
     return std::visit([&](auto& one) { return perform(*command, one, call); }, command->question);
   };
@@ -435,12 +436,12 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
     return to.add_subcommand(name, help)->callback([&arguments, run] { arguments.run = run; });
   };
   add("nodes", "the nodes of the cluster", [](const Invocation& call) {
-    return print(call.json ? admin::json_of(call.picture.nodes) : admin::nodes_text(call.picture));
+    return print(call.json ? admin::json_of(call.status.nodes) : admin::nodes_text(call.status));
   });
   add("ranges", "the ranges: their leaders, their members, this node's copies",
       [](const Invocation& call) {
-        return print(call.json ? admin::json_of(call.picture.ranges)
-                               : admin::ranges_text(call.picture));
+        return print(call.json ? admin::json_of(call.status.ranges)
+                               : admin::ranges_text(call.status));
       });
   const auto empty = std::make_shared<admin::Publish>(admin::Publish{{}, {}, {}, 1, true});
   CLI::App* clear = add("clear", "remove the retained message of a topic",
@@ -456,7 +457,7 @@ int Invocation::show(const admin::Question& question) const {
   if (!answer) return fail(answer.error().message);
   if (const auto* refused = std::get_if<admin::Refused>(&*answer)) return fail(refused->reason);
   return print(json ? admin::json_of(*answer)
-                    : admin::descriptor_of(question).view(*answer, picture));
+                    : admin::descriptor_of(question).view(*answer, status));
 }
 
 int Invocation::fail(const std::string& reason) const {
@@ -474,9 +475,10 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
                  const std::string& program) {
   Invocation call{ask, program, arguments.json};
-  Result<admin::Picture> picture = admin::expect<admin::Picture>(ask(admin::Look{}));
-  if (!picture) return call.fail(picture.error().message);
-  call.picture = std::move(*picture);
+  Result<admin::ClusterStatus> status =
+      admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
+  if (!status) return call.fail(status.error().message);
+  call.status = std::move(*status);
   return arguments.run(call);
 }
 

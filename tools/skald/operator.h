@@ -20,7 +20,7 @@ struct Invocation {
   const AskFunction& ask;
   std::string program;  ///< prefix of error messages
   bool json = false;
-  admin::Picture picture{};  ///< the cluster's status, used to name nodes and ranges
+  admin::ClusterStatus status{};  ///< the cluster's status, used to name nodes and ranges
 
   /// Sends the question to the node, and prints the answer.
   int show(const admin::Question& question) const;

@@ -29,9 +29,9 @@ constexpr auto kPoll = 20ms;
 constexpr int kStartPolls = 3000;  // maximum polls while the node starts (one minute)
 
 bool serves(const std::string& data_dir) {
-  const Result<admin::Answer> answer = ask_by_socket(data_dir, admin::Look{});
-  const auto* picture = answer ? std::get_if<admin::Picture>(&*answer) : nullptr;
-  return picture != nullptr && picture->waits.empty();
+  const Result<admin::Answer> answer = ask_by_socket(data_dir, admin::ShowStatus{});
+  const auto* status = answer ? std::get_if<admin::ClusterStatus>(&*answer) : nullptr;
+  return status != nullptr && status->waits.empty();
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ struct ReadyNode {
 Result<admin::Moved> move_clients(const Invocation& call, const admin::MoveClients& command) {
   Result<admin::Moved> moved = admin::expect<admin::Moved>(call.ask(command));
   if (moved && moved->scope.silent.empty() && moved->is_ready) return moved;
-  return Error{admin::name_of(call.picture, command.node) + " is not ready, or does not answer"};
+  return Error{admin::name_of(call.status, command.node) + " is not ready, or does not answer"};
 }
 
 int report_rebalance(const Invocation& call, const std::vector<ReadyNode>& nodes,
@@ -33,7 +33,7 @@ int report_rebalance(const Invocation& call, const std::vector<ReadyNode>& nodes
                      Rebalance::Outcome outcome) {
   admin::Rows rows = {{"NODE", "BEFORE", "NOW"}};
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    rows.push_back({admin::name_of(call.picture, nodes[i].id),
+    rows.push_back({admin::name_of(call.status, nodes[i].id),
                     std::to_string(nodes[i].at_first.clients), std::to_string(clients[i])});
   }
   const bool is_even = outcome == Rebalance::Outcome::even;
@@ -54,7 +54,7 @@ int report_rebalance(const Invocation& call, const std::vector<ReadyNode>& nodes
 
 int rebalance(const Invocation& call, std::uint64_t rate) {
   std::vector<ReadyNode> nodes;
-  for (const admin::NodeSeen& node : call.picture.nodes) {
+  for (const admin::NodeInfo& node : call.status.nodes) {
     if (node.leaves) continue;
     if (const auto seen = move_clients(call, {node.id})) {
       nodes.push_back({node.id, *seen});

@@ -41,7 +41,7 @@ class Interrupts {
 /// Prints trace lines to standard output, and remarks about them to standard error.
 class TracePrinter {
  public:
-  TracePrinter(bool json, const admin::Picture& picture) : json_(json), picture_(picture) {}
+  TracePrinter(bool json, const admin::ClusterStatus& status) : json_(json), status_(status) {}
 
   void print(const admin::Trace& trace) {
     if (trace.left_out > 0) {
@@ -51,20 +51,20 @@ class TracePrinter {
     for (const NodeId node : trace.scope.silent) {
       if (silent_ == trace.scope.silent) break;  // already reported
       std::fprintf(stderr, "Node %s has not answered, so its part is missing here.\n",
-                   admin::name_of(picture_, node).c_str());
+                   admin::name_of(status_, node).c_str());
     }
     silent_ = trace.scope.silent;
     if (json_) {
       for (const admin::TraceLine& line : trace.lines) std::puts(admin::json_line_of(line).c_str());
     } else {
-      std::fputs(view_.add(trace.lines, picture_).c_str(), stdout);
+      std::fputs(view_.add(trace.lines, status_).c_str(), stdout);
     }
     std::fflush(stdout);
   }
 
  private:
   const bool json_;
-  const admin::Picture& picture_;
+  const admin::ClusterStatus& status_;
   admin::TraceView view_;
   std::vector<NodeId> silent_;
 };
@@ -74,7 +74,7 @@ class TracePrinter {
 int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
   const Interrupts interrupts;
-  TracePrinter printer(call.json, call.picture);
+  TracePrinter printer(call.json, call.status);
   for (bool is_first = true; stop_asked == 0; is_first = false) {
     const Result<admin::Trace> trace = admin::expect<admin::Trace>(call.ask(question));
     if (!trace) return call.fail(trace.error().message);

@@ -183,19 +183,19 @@ void LoopAuthority::on_verdict(const CredentialVerdict& verdict) {
   asked.done(answer);
 }
 
-void LoopAuthority::on_vouched(const Vouched& vouched) {
-  const auto found = waiting_.find(vouched.token);
+void LoopAuthority::on_login_verdict(const LoginVerdict& result) {
+  const auto found = waiting_.find(result.token);
   if (found == waiting_.end()) return;
   const Waiting asked = std::move(found->second);
   waiting_.erase(found);
-  if (vouched.answer.result == auth::ServiceResult::ignore) {
+  if (result.answer.result == auth::ServiceResult::ignore) {
     const auto& [connect, origin] = *asked.login;
-    ask(vouched.token, connect, origin, auth::examine(directory(), connect, origin, true),
+    ask(result.token, connect, origin, auth::examine(directory(), connect, origin, true),
         asked.done);
     return;
   }
-  const auth::ConnectVerdict verdict = directory().verdict_on(vouched.answer);
-  if (vouched.answer.result == auth::ServiceResult::allow && !verdict.identity) {
+  const auth::ConnectVerdict verdict = directory().verdict_on(result.answer);
+  if (result.answer.result == auth::ServiceResult::allow && !verdict.identity) {
     ++loop_.ready.failed_logins;
   }
   asked.done(verdict);

@@ -34,7 +34,7 @@ class LoopAuthority final : public auth::Authority {
   void postpone(std::uint64_t question) override;
 
   void on_verdict(const CredentialVerdict& verdict);
-  void on_vouched(const Vouched& vouched);
+  void on_login_verdict(const LoginVerdict& result);
   void set_directory(auth::DirectoryRef directory) { directory_ = std::move(directory); }
   const auth::Directory& directory() const { return *directory_; }
 

@@ -33,23 +33,23 @@ void visit_subscriptions(const Connection& client, std::string_view name, Filter
     for (const std::string_view prefix : topic::kSharedPrefixes) visit_under(prefix);
     topic::for_each_matching(sorted, name, [&](const auto& one) { visit(one.first); });
   };
-  if (client.durable) visit_all(client.durable->subscriptions);
+  if (client.persistent) visit_all(client.persistent->subscriptions);
   if (const auto* transient = client.session().subscriptions()) visit_all(*transient);
 }
 
 }  // namespace
 
 LoopRights::LoopRights(LoopState& loop) : loop_(loop), now_ms_(loop.now_ms) {
-  judge_.set_directory(loop.node.users);
+  authorizer_.set_directory(loop.node.users);
 }
 
 void LoopRights::set_rules(auth::DirectoryRef directory) {
-  judge_.set_directory(std::move(directory));
+  authorizer_.set_directory(std::move(directory));
 }
 
 void LoopRights::take(Connection& client) {
   auth::Access& access = client.access();
-  if (!judge_.directory()->has_rights_service() || access.identity->given) {
+  if (!authorizer_.directory()->has_rights_service() || access.identity->given) {
     forget(client);
     access.service = nullptr;
   } else if (access.service) {
@@ -63,11 +63,11 @@ void LoopRights::take(Connection& client) {
 }
 
 void LoopRights::forget(Connection& client) {
-  if (client.rights_asker != 0) askers_.erase(std::exchange(client.rights_asker, 0));
+  if (client.rights_requester != 0) requesters_.erase(std::exchange(client.rights_requester, 0));
 }
 
 bool LoopRights::restricts(Connection& client) {
-  return judge_.restricts(client.access(), client.client_id());
+  return authorizer_.restricts(client.access(), client.client_id());
 }
 
 // -- connected clients
@@ -99,12 +99,12 @@ Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> d
   const std::uint64_t id = ++last_id_;
   auto wake = [this, id, access, client_id = client.client_id(), will, was_allowed,
                done = std::move(done)]() mutable {
-    askers_.erase(id);
+    requesters_.erase(id);
     const Decision decision = decide(access, Action::publish, client_id, will.topic);
     done(decision == Decision::unknown ? was_allowed : decision == Decision::allowed);
   };
-  send(id,
-       askers_[id] = {access, client.client_id(), client.peer().address, std::move(wake), true});
+  send(id, requesters_[id] = {access, client.client_id(), client.peer().address, std::move(wake),
+                              true});
   paused_.emplace_back(now_ms_ + auth::ServiceRights::kRetryMs, id);
   return Decision::unknown;
 }
@@ -113,40 +113,41 @@ Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> d
 
 bool LoopRights::may_publish_will(const auth::Identity& identity, std::string_view client_id,
                                   std::string_view topic) {
-  return judge_.decide(identity, Action::publish, client_id, topic) != Decision::denied;
+  return authorizer_.decide(identity, Action::publish, client_id, topic) != Decision::denied;
 }
 
 /// True if the message may be queued for an offline session. An unknown permission counts as
 /// allowed, because it is checked again before the message is sent.
 bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
                              std::string_view client_id, std::string_view topic) {
-  return judge_.decide(auth::stored_identity(tenant, user), Action::receive, client_id, topic) !=
-         Decision::denied;
+  return authorizer_.decide(auth::stored_identity(tenant, user), Action::receive, client_id,
+                            topic) != Decision::denied;
 }
 
 // -- questions
 
 void LoopRights::ask(Connection& client) {
-  if (!askers_.contains(client.rights_asker)) {
-    client.rights_asker = ++last_id_;
-    askers_[client.rights_asker] = {client.access(), client.client_id(), client.peer().address,
-                                    [&client] { client.rights_known(); }};
+  if (!requesters_.contains(client.rights_requester)) {
+    client.rights_requester = ++last_id_;
+    requesters_[client.rights_requester] = {client.access(), client.client_id(),
+                                            client.peer().address,
+                                            [&client] { client.rights_known(); }};
   }
-  send(client.rights_asker, askers_[client.rights_asker]);
+  send(client.rights_requester, requesters_[client.rights_requester]);
 }
 
-void LoopRights::send(std::uint64_t id, Asker& asker) {
-  for (auth::TopicUse& use : asker.access.service->take_questions(now_ms_)) {
-    std::string body =
-        auth::rights_question(*asker.access.identity, asker.client_id, asker.address, use);
+void LoopRights::send(std::uint64_t id, Requester& requester) {
+  for (auth::TopicUse& use : requester.access.service->take_questions(now_ms_)) {
+    std::string body = auth::rights_question(*requester.access.identity, requester.client_id,
+                                             requester.address, use);
     loop_.ready.questions.push_back(
         {question_id(loop_.index, id), std::move(body), std::move(use)});
   }
 }
 
-void LoopRights::on_told(const RightsTold& told) {
-  const auto found = askers_.find(told.token);
-  if (found == askers_.end()) return;
+void LoopRights::on_told(const RightsResponse& told) {
+  const auto found = requesters_.find(told.token);
+  if (found == requesters_.end()) return;
   auth::ServiceRights& service = *found->second.access.service;
   service.answered(told.use, told.result, told.lasts_ms, now_ms_);
   const bool failed = told.result == auth::ServiceResult::failed;
@@ -161,18 +162,19 @@ void LoopRights::tick() {
   while (!paused_.empty() && paused_.front().first <= now_ms_) {
     const std::uint64_t id = paused_.front().second;
     paused_.pop_front();
-    if (const auto found = askers_.find(id); found != askers_.end())
+    if (const auto found = requesters_.find(id); found != requesters_.end())
       go_on(id, found->second.hurries);
   }
 }
 
 void LoopRights::go_on(std::uint64_t id, bool wakes) {
-  Asker& asker = askers_.at(id);
-  send(id, asker);
-  const auth::ServiceRights& service = *asker.access.service;
+  Requester& requester = requesters_.at(id);
+  send(id, requester);
+  const auth::ServiceRights& service = *requester.access.service;
   if (!wakes && !service.is_idle()) return;
-  const std::function<void()> wake = asker.wake;  // copy it, because the call may modify askers_
-  if (service.is_idle() && service.paused_until_ms() <= now_ms_) askers_.erase(id);
+  const std::function<void()> wake =
+      requester.wake;  // copy it, because the call may modify requesters_
+  if (service.is_idle() && service.paused_until_ms() <= now_ms_) requesters_.erase(id);
   wake();
 }
 

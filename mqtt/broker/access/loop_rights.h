@@ -1,5 +1,5 @@
-// Checks the permissions of one loop's clients, by local rules (auth::Judge) or by asking an HTTP
-// service.
+// Checks the permissions of one loop's clients, by local rules (auth::Authorizer) or by asking an
+// HTTP service.
 //
 // A part of the loop's broker. Each connection has at most auth::ServiceRights::kOpenMax requests
 // pending at the HTTP service.
@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 #include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/dispatch/inbox_rights.h"
@@ -46,7 +46,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Returns false if the client may do everything.
   bool restricts(Connection& client);
 
-  /// Checks one permission; see auth::Judge::decide(). Once await() has got the answers for a
+  /// Checks one permission; see auth::Authorizer::decide(). Once await() has got the answers for a
   /// publish or subscribe, the result is never `unknown`.
   auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
                         std::string_view topic) {
@@ -54,11 +54,11 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
         !bridge_states_.allows(*access.identity, client_id, topic)) [[unlikely]] {
       return auth::Decision::denied;
     }
-    return judge_.decide(access, action, client_id, topic, now_ms_);
+    return authorizer_.decide(access, action, client_id, topic, now_ms_);
   }
-  /// True if the client may receive every topic that matches `filter`; see auth::Judge.
+  /// True if the client may receive every topic that matches `filter`; see auth::Authorizer.
   bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
-    return judge_.receives_all(access, client_id, filter);
+    return authorizer_.receives_all(access, client_id, filter);
   }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
@@ -73,21 +73,21 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   auth::Decision decide_will(Connection& client, std::function<void(bool allowed)> done);
   /// True if a client's permissions may be unknown once it has disconnected. Its will must then be
   /// checked with decide_will() as soon as the connection ends.
-  bool decides_wills_early() const { return !judge_.knows_absent_clients(); }
+  bool decides_wills_early() const { return !authorizer_.knows_absent_clients(); }
   /// Checks the right to publish a will that is due now.
   bool may_publish_will(const auth::Identity& identity, std::string_view client_id,
                         std::string_view topic);
   bool may_receive(std::string_view tenant, std::string_view user, std::string_view client_id,
                    std::string_view topic) override;
 
-  void on_told(const RightsTold& told);
+  void on_told(const RightsResponse& told);
   /// Retries the requests to the HTTP service that have failed.
   void tick();
 
  private:
   /// A client with open permission requests to the HTTP service, or one that waits to retry after
   /// the service has failed.
-  struct Asker {
+  struct Requester {
     auth::Access access;
     std::string client_id;
     std::string address;
@@ -96,15 +96,15 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   };
 
   void ask(Connection& client);
-  void send(std::uint64_t id, Asker& asker);
+  void send(std::uint64_t id, Requester& requester);
   void go_on(std::uint64_t id, bool wakes);
 
   LoopState& loop_;
   const mqtt::TimeMs& now_ms_;  // the loop's clock
-  auth::Judge judge_;
+  auth::Authorizer authorizer_;
   bridge::StateGuard bridge_states_;
-  absl::flat_hash_map<std::uint64_t, Asker> askers_;
-  // The askers that tick() must resume, as pairs of due time and asker id, earliest first.
+  absl::flat_hash_map<std::uint64_t, Requester> requesters_;
+  // The requesters that tick() must resume, as pairs of due time and requester id, earliest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;
   std::uint64_t last_id_ = 0;
 };

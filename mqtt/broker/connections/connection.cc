@@ -171,7 +171,7 @@ void Connection::lost() {
         session_.state() == Session::State::awaits_connect && input_.empty() && *why == '\0';
     session_.connection_lost(*why == '\0' ? End::connection_closed : End::protocol_error, why);
   }
-  broker_.bury(*this);
+  broker_.mark_closed(*this);
 }
 
 // -- packets
@@ -398,7 +398,7 @@ void Connection::close(codec::ReasonCode reason, End end, const char* why,
 }
 
 bool Connection::close_if_revoked() {
-  if (!is_open() || buried || !transport_.is_revoked()) return false;
+  if (!is_open() || closed || !transport_.is_revoked()) return false;
   close(codec::ReasonCode::not_authorized, End::not_authorized, "its certificate is revoked");
   return true;
 }
@@ -425,7 +425,7 @@ void Connection::linger() {
   }
   if (phase_ != Phase::lingering || owed_ || !session_.output().empty()) return;
   if (session_.end() == End::by_client) {
-    broker_.bury(*this);
+    broker_.mark_closed(*this);
   } else {
     transport_.end_output();
   }
@@ -441,7 +441,7 @@ void Connection::say_goodbye() {
 void Connection::on_timer() {
   if (phase_ == Phase::detaching) return say_goodbye();
   if (phase_ == Phase::lingering) {
-    broker_.bury(*this);
+    broker_.mark_closed(*this);
     return;
   }
   if (session_.state() == Session::State::connecting) {
@@ -475,12 +475,12 @@ void Connection::watch_over(std::uint64_t heard_ms) {
   }
   std::uint64_t next = expires_ms_;
   if (session_.keep_alive_s() > 0) {
-    const std::uint64_t patience = session_.keep_alive_s() * 1500ULL;  // [MQTT-3.1.2-22]
-    if (now >= heard_ms + patience) {
+    const std::uint64_t timeout = session_.keep_alive_s() * 1500ULL;  // [MQTT-3.1.2-22]
+    if (now >= heard_ms + timeout) {
       close(codec::ReasonCode::keep_alive_timeout, End::keep_alive);
       return;
     }
-    next = std::min(next, heard_ms + patience);
+    next = std::min(next, heard_ms + timeout);
   }
   if (next == kNever) {
     TimingWheel::remove(*this);

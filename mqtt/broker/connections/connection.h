@@ -13,12 +13,12 @@
 #include <string_view>
 
 #include "mqtt/auth/authority.h"
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/pace.h"
 #include "mqtt/broker/connections/peer.h"
 #include "mqtt/broker/connections/timing_wheel.h"
-#include "mqtt/broker/sessions/durable_session.h"
+#include "mqtt/broker/sessions/persistent_session.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/session/answer_watch.h"
 #include "mqtt/session/session.h"
@@ -91,7 +91,7 @@ class Connection : public TimingWheel::Timer {
   /// Sends the last bytes that Broker::delays_goodbye() has held back.
   void say_goodbye();
   /// Unregisters the connection and tells the transport, which may destroy this object. Called
-  /// once, at the end of the round in which Broker::bury() was called.
+  /// once, at the end of the round in which Broker::mark_closed() was called.
   void end();
   /// Called each tick while the connection waits for bandwidth, for the lease, or for room in the
   /// admission queue. Returns true when the wait is over.
@@ -149,7 +149,7 @@ class Connection : public TimingWheel::Timer {
   Owed owed;
   std::uint64_t session_id = 0;   // assigned when the attach begins
   std::uint32_t position = 0;     // index in the list of connections
-  bool buried = false;            // to be destroyed at the end of this round
+  bool closed = false;            // to be destroyed at the end of this round
   bool attached = false;          // attached to its inbox, or to inbox::InMemorySessions
   bool awaits_admission = false;  // its Attach request is still queued in Admission
   bool visits = false;            // its session is in inbox::InMemorySessions
@@ -162,16 +162,17 @@ class Connection : public TimingWheel::Timer {
   bool read_failed = false;  // the last read of its queue failed; the next tick retries it
   bool resting = false;      // listed to have rested() called on each tick
   bool tried_again = false;  // CONNECT is being retried; its refusal is already logged
-  // The number of times that this client id was taken over in quick succession (mqtt/inbox/duel.h).
+  // The number of times that this client id was taken over in quick succession
+  // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
   // The number of unanswered SUBSCRIBEs, plus one while the retained messages for a new
   // subscription have yet to start.
   std::uint32_t subscribing = 0;
   std::uint32_t published_ms = 0;  // time of the last publish, modulo 2^32; see Linger
   inbox::Incarnation incarnation = 0;
-  std::uint64_t rights_asker = 0;           // this connection's id in LoopRights
-  std::unique_ptr<std::string> will_topic;  // null if the client has no will
-  std::shared_ptr<DurableSession> durable;  // null unless the session is persistent
+  std::uint64_t rights_requester = 0;             // this connection's id in LoopRights
+  std::unique_ptr<std::string> will_topic;        // null if the client has no will
+  std::shared_ptr<PersistentSession> persistent;  // null unless the session is persistent
 
  private:
   enum class Phase : std::uint8_t { open, detaching, lingering, ended };

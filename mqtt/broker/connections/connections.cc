@@ -14,7 +14,7 @@ void Connections::add(Connection& session) {
 }
 
 void Connections::rest(Connection& session) {
-  if (session.resting || session.buried) return;
+  if (session.resting || session.closed) return;
   session.resting = true;
   resting_.push_back(&session);
 }
@@ -35,17 +35,17 @@ void Connections::advance_wheel() {
                  [](TimingWheel::Timer& timer) { static_cast<Connection&>(timer).on_timer(); });
 }
 
-void Connections::bury(Connection& session) {
-  if (session.buried) return;
-  session.buried = true;
-  buried_.push_back(&session);
+void Connections::mark_closed(Connection& session) {
+  if (session.closed) return;
+  session.closed = true;
+  closed_.push_back(&session);
 }
 
-void Connections::end_buried() {
-  if (std::ranges::any_of(buried_, &Connection::resting)) {
-    std::erase_if(resting_, [](const Connection* one) { return one->buried; });
+void Connections::end_closed() {
+  if (std::ranges::any_of(closed_, &Connection::resting)) {
+    std::erase_if(resting_, [](const Connection* one) { return one->closed; });
   }
-  for (Connection* gone : std::exchange(buried_, {})) {
+  for (Connection* gone : std::exchange(closed_, {})) {
     open_[gone->position] = open_.back();
     open_[gone->position]->position = gone->position;
     open_.pop_back();

@@ -2,7 +2,7 @@
 // (resting) or about to be freed.
 //
 // A part of the loop's broker. A closed session is destroyed only at the end of a round, in
-// end_buried(), when no caller can still be using it. Until then it accepts no messages.
+// end_closed(), when no caller can still be using it. Until then it accepts no messages.
 #pragma once
 
 #include <algorithm>
@@ -24,9 +24,9 @@ class Connections {
   /// Pauses a connection, because it has used up its bandwidth for now or must wait for the node's
   /// lease.
   void rest(Connection& session);
-  void bury(Connection& session);
-  bool has_buried() const { return !buried_.empty(); }
-  void end_buried();
+  void mark_closed(Connection& session);
+  bool has_closed() const { return !closed_.empty(); }
+  void end_closed();
 
   /// Calls Connection::on_timer() for each timer that is due.
   void advance_wheel();
@@ -47,16 +47,16 @@ class Connections {
   LoopState& loop_;
   TimingWheel wheel_;
   std::vector<Connection*> open_;  // by Connection::position
-  std::vector<Connection*> buried_;
+  std::vector<Connection*> closed_;
   std::vector<Connection*> resting_;  // paused connections, which wake_rested() tries to resume
 };
 
 /// Visits every connection at least once per period, a few with each tick. It walks the list
 /// backwards, because a removal moves the last connection into the gap, where a forward walk could
 /// miss it.
-class Patrol {
+class Sweep {
  public:
-  explicit Patrol(std::uint64_t period_ms) : period_ticks_(period_ms / TimingWheel::kTickMs) {}
+  explicit Sweep(std::uint64_t period_ms) : period_ticks_(period_ms / TimingWheel::kTickMs) {}
 
   /// Calls visit(Connection&).
   template <class Visit>

@@ -37,13 +37,13 @@ inline bool is_only_connect(std::string_view sent) {
 }
 
 template <class Socket>
-class HandshakeLine {
+class HandshakeQueue {
  public:
   /// The number of queued sockets that a round checks for a hang-up, once the oldest has waited for
   /// a long time. Two more are checked for each socket that was queued in that round.
   static constexpr std::size_t kChecksPerRound = 96;
 
-  explicit HandshakeLine(std::size_t per_round) : per_round_(per_round) {}
+  explicit HandshakeQueue(std::size_t per_round) : per_round_(per_round) {}
 
   /// Returns true if the socket's handshake may begin now. Otherwise queues the socket.
   bool enter(const Socket& socket, mqtt::TimeMs now_ms) {

@@ -8,7 +8,7 @@ namespace skald::broker {
 
 void OverdueAnswers::tick() {
   ++ticks_;
-  patrol_.tick(connections_, [this](Connection& client) { look_at(client); });
+  sweep_.tick(connections_, [this](Connection& client) { look_at(client); });
 }
 
 void OverdueAnswers::look_at(Connection& client) {
@@ -18,9 +18,9 @@ void OverdueAnswers::look_at(Connection& client) {
   const std::uint32_t ticks =
       std::max(owed.publishes.look(client.session().first_deferred(), ticks_),
                owed.others.look(other, ticks_));
-  const std::uint64_t patience_ms =
-      std::max<std::uint64_t>(kPatienceMs, 2ULL * loop_.node.options.mqtt.slow_receiver_timeout_ms);
-  if (ticks * TimingWheel::kTickMs < patience_ms) return;
+  const std::uint64_t timeout_ms =
+      std::max<std::uint64_t>(kTimeoutMs, 2ULL * loop_.node.options.mqtt.slow_receiver_timeout_ms);
+  if (ticks * TimingWheel::kTickMs < timeout_ms) return;
   client.close(codec::ReasonCode::server_busy, session::End::server_busy,
                "an ack is overdue: a range has no quorum, or its disk does not respond");
 }

@@ -18,7 +18,7 @@ class OverdueAnswers {
   static constexpr std::uint64_t kPeriodMs = 5000;
   /// The timeout for an ack. It is raised to at least twice `mqtt.slow_receiver_timeout_ms`,
   /// because back-pressure may delay a publish on purpose.
-  static constexpr std::uint64_t kPatienceMs = 10'000;
+  static constexpr std::uint64_t kTimeoutMs = 10'000;
 
   OverdueAnswers(LoopState& loop, Connections& connections)
       : loop_(loop), connections_(connections) {}
@@ -30,7 +30,7 @@ class OverdueAnswers {
 
   LoopState& loop_;
   Connections& connections_;
-  Patrol patrol_{kPeriodMs};
+  Sweep sweep_{kPeriodMs};
   // The number of ticks so far. Timeouts are measured in ticks, so that they do not advance while
   // the process is paused.
   std::uint32_t ticks_ = 0;

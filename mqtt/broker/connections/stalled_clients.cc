@@ -9,7 +9,7 @@ namespace skald::broker {
 using session::Session;
 
 void StalledClients::tick() {
-  patrol_.tick(connections_, [this](Connection& client) { look_at(client); });
+  sweep_.tick(connections_, [this](Connection& client) { look_at(client); });
 }
 
 void StalledClients::look_at(Connection& connection) {
@@ -24,7 +24,7 @@ void StalledClients::look_at(Connection& connection) {
   if (!session.persistent()) {
     return loop_.node.journal.stalled(loop_.now_ms, connection, *session.first_waiting());
   }
-  connection.durable->asks_why_stalled = true;
+  connection.persistent->asks_why_stalled = true;
   loop_.ready.inbox.emplace_back(FetchMessages{{std::string(session.tenant()), session.client_id()},
                                                connection.session_id,
                                                session.first_unacknowledged(),
@@ -33,7 +33,7 @@ void StalledClients::look_at(Connection& connection) {
 }
 
 void StalledClients::on_fetched(Connection& connection, const MessagesFetched& fetched) {
-  connection.durable->asks_why_stalled = false;
+  connection.persistent->asks_why_stalled = false;
   if (fetched.messages.empty()) return;  // the client has acknowledged the message meanwhile
   loop_.node.journal.stalled(loop_.now_ms, connection, *fetched.messages.front().publication);
 }

@@ -32,7 +32,7 @@ class StalledClients {
 
   LoopState& loop_;
   Connections& connections_;
-  Patrol patrol_{session::StallWatch::kPeriodMs};
+  Sweep sweep_{session::StallWatch::kPeriodMs};
   std::size_t stalled_ = 0;
 };
 

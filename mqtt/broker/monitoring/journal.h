@@ -36,7 +36,8 @@ class Journal {
                      const mqtt::Publication& message, std::uint32_t ends, bool dropped) = 0;
   /// Several devices use the client id of `connection`, and keep disconnecting each other. The
   /// previous one came from the address `other`.
-  virtual void duel(mqtt::TimeMs now_ms, const Connection& connection, std::string_view other) = 0;
+  virtual void takeover_loop(mqtt::TimeMs now_ms, const Connection& connection,
+                             std::string_view other) = 0;
   /// True if the argument `what` of done() is used. Otherwise callers may leave it empty.
   virtual bool wants_details() const = 0;
 

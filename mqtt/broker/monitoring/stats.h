@@ -38,7 +38,7 @@ struct TenantStats {
 /// Gauges of one loop's pending work and memory use. The node's values are the sums over its loops.
 struct LoopLoad {
   std::uint64_t match_cache_bytes = 0;
-  std::uint64_t handshakes = 0;  // sockets in the HandshakeLine
+  std::uint64_t handshakes = 0;  // sockets in the HandshakeQueue
   std::uint64_t handshakes_abandoned_total = 0;
   std::uint64_t attaching = 0;         // clients between CONNECT and CONNACK
   std::uint64_t acks_waiting = 0;      // SUBACKs and UNSUBACKs that wait for routes

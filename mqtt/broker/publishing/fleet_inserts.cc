@@ -90,8 +90,8 @@ void InboxInserts::send_slice(Fleet& fleet) {
   if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kUnansweredSlicesATick == 0)
     rest_until_ms_ = loop_.now_ms + inbox::InsertThrottle::kTickUs / 1000 - 1;
   for (dispatch::InboxDelivery& delivery : std::exchange(loop_.dispatch.inserts(), {})) {
-    Message slice{std::move(delivery), whole.publish, whole.manner};
-    slice.manner.shares = true;
+    Message slice{std::move(delivery), whole.publish, whole.options};
+    slice.options.shares = true;
     in_flight_.push_back(insert(slice, fleet.inserted));
     slice.delivery.for_each([&fleet](const dispatch::InboxTarget&) { ++fleet.inserted; });
   }
@@ -129,7 +129,7 @@ void InboxInserts::tick_fleets() {
     const auto fleet = next++;
     session::Session* publisher = loop_.dispatch.find(fleet->session);
     if (has_progressed && publisher != nullptr) Connection::of(*publisher).owed.publishes = {};
-    if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kPatienceMs) continue;
+    if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kTimeoutMs) continue;
     const PublisherKey key = publisher_of(fleet->message.delivery);
     if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish)) {
       if (fleet->message.delivery.publication->info().qos == codec::QoS::at_most_once)

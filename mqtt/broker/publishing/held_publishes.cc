@@ -53,13 +53,13 @@ void HeldPublishes::hold(Connection& from) {
   mqtt::PublicationView& publication = loop_.workspace.publication;
   const mqtt::PublicationRef kept = publication.share();
   publication.shared = {};
-  dispatch::RetainHold::Manner manner;
-  manner.ticket = parts_.open.defer(session).ticket;
+  dispatch::RetainHold::Options options;
+  options.ticket = parts_.open.defer(session).ticket;
   if (session.persistent() && kept->info().qos == codec::QoS::exactly_once) {
-    manner.packet_id = loop_.workspace.publish.packet_id;
-    manner.accept = !session.accepted_before();
+    options.packet_id = loop_.workspace.publish.packet_id;
+    options.accept = !session.accepted_before();
   }
-  const std::uint64_t number = hold_.hold(from.session_id, kept, manner);
+  const std::uint64_t number = hold_.hold(from.session_id, kept, options);
   parts_.appends.expect(number, publication, session);
   // If the topic has very many persistent subscribers (a fleet), pause the publisher. Such messages
   // are slow to deliver. A client that had queued many of them could not reconnect until they were
@@ -68,11 +68,11 @@ void HeldPublishes::hold(Connection& from) {
     to_fleets_.insert(number);
     loop_.dispatch.back_pressure().hold(session);
   }
-  if (!manner.accept) return;
+  if (!options.accept) return;
   inbox::Accept accept;
   accept.name = {from.identity()->tenant, session.client_id()};
   accept.incarnation = from.incarnation;
-  accept.packet_id = manner.packet_id;
+  accept.packet_id = options.packet_id;
   accept.sequence = kept->info().sequence;
   parts_.inbox.submit(std::move(accept), AcceptWait{from.session_id, number});
 }

@@ -86,13 +86,13 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
   InsertWait wait;
   if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = message.publish);
   const std::uint64_t token = parts_.inbox.wait_for(wait);
-  deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
+  deadlines_.emplace_back(loop_.now_ms + kTimeoutMs, token);
   if (loop_.is_traced()) [[unlikely]] {
     trace_targets(insert, true);
     traced_[token] = insert.publication;
   }
-  inbox::Client::Manner manner = message.manner;
-  manner.only_passing = loop_.queues_full;
+  inbox::Client::Options options = message.options;
+  options.only_passing = loop_.queues_full;
   std::vector<inbox::Insert::Target> targets = targets_of(insert);
   if (!parts_.stored_limits.empty()) {
     const auto room = static_cast<std::ptrdiff_t>(
@@ -100,7 +100,7 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
     std::vector<inbox::Insert::Target> over(std::make_move_iterator(targets.begin() + room),
                                             std::make_move_iterator(targets.end()));
     targets.erase(targets.begin() + room, targets.end());
-    inbox::Client::Manner without_room = manner;
+    inbox::Client::Options without_room = options;
     without_room.has_room = false;
     for (const inbox::Insert::Target& target : over) {
       loop_.tell_tracer(What::refused, target.name.tenant, *insert.publication,
@@ -111,7 +111,7 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
     }
   }
   if (!targets.empty()) {
-    parts_.inbox.insert(insert.publication, manner, std::move(targets), token);
+    parts_.inbox.insert(insert.publication, options, std::move(targets), token);
   }
   if (parts_.inbox.is_held(token)) parts_.inbox.watch_throttle();
   return token;
@@ -143,7 +143,7 @@ void InboxInserts::tick() {
     InsertWait* wait = parts_.inbox.waiting<InsertWait>(token);
     if (wait == nullptr || wait->publish == 0) continue;
     if (parts_.inbox.is_held(token)) {  // the timeout starts only once the insert is sent
-      deadlines_.emplace_back(loop_.now_ms + kPatienceMs, token);
+      deadlines_.emplace_back(loop_.now_ms + kTimeoutMs, token);
       continue;
     }
     if (!parts_.open.give_up(wait->publish)) continue;

@@ -51,7 +51,7 @@ class InboxInserts final : public ReceiverKind {
   struct Message {
     dispatch::InboxDelivery delivery;
     std::uint64_t publish = 0;  // id in OpenPublishes, if the message goes through the log
-    inbox::Client::Manner manner{};
+    inbox::Client::Options options{};
   };
   struct Fleet {
     Message message;

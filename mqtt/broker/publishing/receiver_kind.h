@@ -25,7 +25,7 @@ struct Outgoing {
 class ReceiverKind {
  public:
   /// The timeout for a publish that waits for a range (docs/reference/waits.md).
-  static constexpr mqtt::TimeMs kPatienceMs = 5000;
+  static constexpr mqtt::TimeMs kTimeoutMs = 5000;
 
   /// Sends the publication to the receivers of this kind that Dispatch::publish() has just found.
   virtual void send(const Outgoing& outgoing) = 0;

@@ -23,7 +23,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
  public:
   /// A client that has messages from an ordered queue must finish one within this time. Otherwise
   /// it is disconnected.
-  static constexpr mqtt::TimeMs kOrderedPatienceMs = 60'000;
+  static constexpr mqtt::TimeMs kOrderedTimeoutMs = 60'000;
 
   struct Subscription {
     /// The filter from the SUBSCRIBE. `$queue/NAME` is expanded to `$queue/NAME/FILTER`.
@@ -68,7 +68,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   bool is_idle() const {
     return !has_work() && in_flight_ == 0 && finished_ == 0 && rejected_.empty();
   }
-  bool blocks_order() const { return is_ordered_ && stalled_ms_ >= kOrderedPatienceMs; }
+  bool blocks_order() const { return is_ordered_ && stalled_ms_ >= kOrderedTimeoutMs; }
 
   // These flags are maintained by the owner, Consumers.
   bool has_joined = false;

@@ -120,7 +120,7 @@ void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
 
 void Consumers::resume(Connection& connection) {
   const inbox::Name name{connection.identity()->tenant, connection.session().client_id()};
-  for (const auto& [filter, stored] : connection.durable->subscriptions) {
+  for (const auto& [filter, stored] : connection.persistent->subscriptions) {
     if (!topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
     join(connection.session_id, name, {filter, {stored.options, stored.id}, stored.incarnation}, 0,
          [](SubscribeOutcome) {});

@@ -162,9 +162,9 @@ bool DeclaredQueues::admit(Told& told) {
     return false;
   }
   ++commands_;
-  told = [this, asker = std::move(told)](Result<std::string> result) {
+  told = [this, requester = std::move(told)](Result<std::string> result) {
     --commands_;
-    asker(std::move(result));
+    requester(std::move(result));
   };
   return true;
 }

@@ -19,7 +19,7 @@ namespace {
 
 /// The minimum interval between polls of a queue's free room. Each poll costs a Raft commit.
 constexpr mqtt::TimeMs kAskForRoomMs = 20;
-constexpr mqtt::TimeMs kForgetLineMs = 5000;
+constexpr mqtt::TimeMs kForgetPipelineMs = 5000;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
 
 }  // namespace
@@ -28,7 +28,7 @@ queue::Append QueueAppends::begin(std::uint64_t route) const {
   return {
       .route = route,
       .group_bytes = group_bytes_,
-      .patience_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms),
+      .timeout_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms),
       .room = loop_.queues_full ? queue::Append::Room::passing : queue::Append::Room::any};
 }
 
@@ -37,20 +37,20 @@ std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
                    : (room - 1) / (std::uint64_t{loop_.node.loops} * loop_.node.shared.nodes()) + 1;
 }
 
-QueueAppends::Line& QueueAppends::line_of(std::string_view tenant,
-                                          const dist::QueueReceiver& queue) {
-  auto at = lines_.find({tenant, queue.queue});
-  if (at == lines_.end()) {
-    auto made = std::make_unique<Line>();
+QueueAppends::Pipeline& QueueAppends::pipeline_of(std::string_view tenant,
+                                                  const dist::QueueReceiver& queue) {
+  auto at = pipelines_.find({tenant, queue.queue});
+  if (at == pipelines_.end()) {
+    auto made = std::make_unique<Pipeline>();
     made->tenant = tenant;
     made->id = queue.queue;
     made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
-    at = lines_.try_emplace({made->tenant, made->id}, std::move(made)).first;
+    at = pipelines_.try_emplace({made->tenant, made->id}, std::move(made)).first;
   }
-  Line& line = *at->second;
-  if (line.route != queue.incarnation && !line.messages.empty()) submit(line);
-  line.route = queue.incarnation;
-  return line;
+  Pipeline& pipeline = *at->second;
+  if (pipeline.route != queue.incarnation && !pipeline.messages.empty()) submit(pipeline);
+  pipeline.route = queue.incarnation;
+  return pipeline;
 }
 
 bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
@@ -80,7 +80,7 @@ void QueueAppends::send(const Outgoing& outgoing) {
   for (const dist::QueueReceiver* queue : queues) {
     if (publication.info.qos != codec::QoS::at_most_once ||
         (!loop_.disk_full && calls_.waiting_bytes() <= kUnawaitedBytes)) {
-      add(line_of(publication.tenant, *queue), outgoing, added++);
+      add(pipeline_of(publication.tenant, *queue), outgoing, added++);
       continue;
     }
     ++loop_.stats.of(publication.tenant).traffic.dropped_qos0_slow;
@@ -93,42 +93,42 @@ void QueueAppends::send(const Outgoing& outgoing) {
 /// Adds the message to the queue's next Append. If the tenant's quota is full, the message is sent
 /// anyway, marked Room::none. It may be a duplicate of a stored message, which only the queue can
 /// tell. The queue refuses or drops any new message with that mark.
-void QueueAppends::add(Line& line, const Outgoing& outgoing, std::size_t earlier) {
+void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier) {
   const std::optional<std::uint64_t> reserved =
-      limits_.room_in_queue(line.tenant, outgoing.publication.size_bytes(), earlier);
-  const bool had_room = line.append.room != queue::Append::Room::none;
-  if (!line.messages.empty() && had_room != reserved.has_value()) submit(line);
+      limits_.room_in_queue(pipeline.tenant, outgoing.publication.size_bytes(), earlier);
+  const bool had_room = pipeline.append.room != queue::Append::Room::none;
+  if (!pipeline.messages.empty() && had_room != reserved.has_value()) submit(pipeline);
   const mqtt::PublicationInfo& info = outgoing.publication.info;
-  if (line.messages.empty()) {
-    line.append = begin(line.route);
-    if (!reserved) line.append.room = queue::Append::Room::none;
-    gathering_.push_back(&line);
+  if (pipeline.messages.empty()) {
+    pipeline.append = begin(pipeline.route);
+    if (!reserved) pipeline.append.room = queue::Append::Room::none;
+    gathering_.push_back(&pipeline);
   }
   if (outgoing.once) {
     // A will is deduplicated under a publisher id of its own, because later publishes of the
     // session may arrive first.
     mqtt::Publisher publisher = info.publisher;
     if (outgoing.is_will) publisher.session = ~publisher.session;
-    line.append.once.push_back({static_cast<std::uint32_t>(line.messages.size()), publisher,
-                                info.sequence, outgoing.done_below});
+    pipeline.append.once.push_back({static_cast<std::uint32_t>(pipeline.messages.size()), publisher,
+                                    info.sequence, outgoing.done_below});
   }
-  if (sink::is_sink_queue(line.id)) {
-    queue::add_message(line.append, for_sink(outgoing));
+  if (sink::is_sink_queue(pipeline.id)) {
+    queue::add_message(pipeline.append, for_sink(outgoing));
   } else {
-    queue::add_message(line.append, outgoing.publication);
+    queue::add_message(pipeline.append, outgoing.publication);
   }
-  Message& message = line.messages.emplace_back();
+  Message& message = pipeline.messages.emplace_back();
   message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
   message.is_told = info.qos != codec::QoS::at_most_once;
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.publish);
   if (loop_.is_traced()) [[unlikely]] {
     message.traced = outgoing.publication.share();
-    tell_tracer(line, message, trace::What::queued, "");
+    tell_tracer(pipeline, message, trace::What::queued, "");
   }
-  const std::size_t bytes = line.append.heads.back().bytes;
+  const std::size_t bytes = pipeline.append.heads.back().bytes;
   gathered_bytes_ += bytes;
-  count_on_way(line, bytes, outgoing.publisher);
-  if (queue::is_full(line.append)) submit(line);
+  count_on_way(pipeline, bytes, outgoing.publisher);
+  if (queue::is_full(pipeline.append)) submit(pipeline);
 }
 
 /// Copies the publication for a sink, adding an envelope with its id, time and publisher. The copy
@@ -192,12 +192,13 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
       });
 }
 
-void QueueAppends::count_on_way(Line& line, std::size_t bytes, session::Session* publisher) {
-  line.on_way += bytes;
-  if (line.on_way < line.room || publisher == nullptr) return;
+void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
+                                session::Session* publisher) {
+  pipeline.on_way += bytes;
+  if (pipeline.on_way < pipeline.room || publisher == nullptr) return;
   loop_.dispatch.back_pressure().hold(*publisher);
-  if (line.held.empty()) behind_.push_back(&line);
-  line.held.push_back(
+  if (pipeline.held.empty()) behind_.push_back(&pipeline);
+  pipeline.held.push_back(
       {publisher->number, loop_.now_ms + loop_.node.options.mqtt.slow_receiver_timeout_ms, bytes});
   loop_.ready.watch_throttle = true;
 }
@@ -211,8 +212,8 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
                          Connection::of(publisher).identity()->user};
     }
     expected.bytes = ClientPublish::credit_for(publication.size_bytes());
-    expected.lines.push_back(&line_of(publication.tenant, *queue));
-    count_on_way(*expected.lines.back(), expected.bytes, &publisher);
+    expected.pipelines.push_back(&pipeline_of(publication.tenant, *queue));
+    count_on_way(*expected.pipelines.back(), expected.bytes, &publisher);
   }
 }
 
@@ -220,64 +221,66 @@ void QueueAppends::forget_expected(std::uint64_t number) {
   const auto expected = expected_.extract(number);
   if (!expected) return;
   author_ = std::move(expected.mapped().author);
-  for (Line* line : expected.mapped().lines) line->on_way -= expected.mapped().bytes;
+  for (Pipeline* pipeline : expected.mapped().pipelines)
+    pipeline->on_way -= expected.mapped().bytes;
 }
 
 void QueueAppends::send_rest() {
-  for (Line* line : gathering_) {
-    if (!line->messages.empty()) submit(*line);
+  for (Pipeline* pipeline : gathering_) {
+    if (!pipeline->messages.empty()) submit(*pipeline);
   }
   gathering_.clear();
 }
 
-void QueueAppends::submit(Line& line) {
-  ++line.calls;
-  gathered_bytes_ -= line.append.block.size();
-  blocks_[++last_block_] = {&line, line.route, line.append.block.size(), loop_.now_ms + kPatienceMs,
-                            std::exchange(line.messages, {})};
-  calls_.call(line.tenant, line.id, std::exchange(line.append, {}),
+void QueueAppends::submit(Pipeline& pipeline) {
+  ++pipeline.calls;
+  gathered_bytes_ -= pipeline.append.block.size();
+  blocks_[++last_block_] = {&pipeline, pipeline.route, pipeline.append.block.size(),
+                            loop_.now_ms + kTimeoutMs, std::exchange(pipeline.messages, {})};
+  calls_.call(pipeline.tenant, pipeline.id, std::exchange(pipeline.append, {}),
               [this, block = last_block_](const Answer& answer) {
                 answered(blocks_.extract(block).mapped(), answer);
               });
 }
 
 void QueueAppends::answered(const Block& block, const Answer& answer) {
-  Line& line = *block.line;
-  --line.calls;
-  line.on_way -= block.bytes;
-  line.room = own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
-  if (answer.refuses && !answer.left_out.empty() && loop_.now_ms >= line.warn_ms) {
-    line.warn_ms = loop_.now_ms + kLogRefusalsMs;
+  Pipeline& pipeline = *block.pipeline;
+  --pipeline.calls;
+  pipeline.on_way -= block.bytes;
+  pipeline.room =
+      own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
+  if (answer.refuses && !answer.left_out.empty() && loop_.now_ms >= pipeline.warn_ms) {
+    pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
     loop_.ready.notices.push_back(
-        {Notice::Level::warning, "the queue " + std::string(topic::parse_filter(line.id).group) +
-                                     " of the tenant " + line.tenant +
-                                     " has no room, and refuses publishes"});
+        {Notice::Level::warning,
+         "the queue " + std::string(topic::parse_filter(pipeline.id).group) + " of the tenant " +
+             pipeline.tenant + " has no room, and refuses publishes"});
   }
-  line.heard_ms = loop_.now_ms;
-  release(line);
+  pipeline.heard_ms = loop_.now_ms;
+  release(pipeline);
   if (answer.result == Answer::Result::no_queue) {
     ++loop_.stats.totals().stale_routes;
-    calls_.change_route(RouteRequest::Kind::remove, line.tenant, line.id, {block.route});
+    calls_.change_route(RouteRequest::Kind::remove, pipeline.tenant, pipeline.id, {block.route});
   }
   for (std::uint32_t i = 0; i < block.messages.size(); ++i) {
     const Message& message = block.messages[i];
-    limits_.release_in_queues(line.tenant, message.reserved);
+    limits_.release_in_queues(pipeline.tenant, message.reserved);
     ReasonCode reason = ReasonCode::success;
     const bool is_invalid = answer.result == Answer::Result::invalid;  // too large for a command
     if (answer.result == Answer::Result::fenced) {
       reason = kEpochEnded;
     } else if (answer.result == Answer::Result::no_queue) {
       reason = ReasonCode::no_matching_subscribers;
-      tell_tracer(line, message, trace::What::dropped, ", which has ended");
+      tell_tracer(pipeline, message, trace::What::dropped, ", which has ended");
     } else if (is_invalid || std::ranges::binary_search(answer.left_out, i)) {
       const bool refuses = message.is_told && (answer.refuses || is_invalid);
       if (refuses) {
         reason = ReasonCode::quota_exceeded;
       } else {
-        ++loop_.stats.of(line.tenant).dropped_group_full;
-        loop_.workspace.most_affected.add(line.tenant, line.id);
+        ++loop_.stats.of(pipeline.tenant).dropped_group_full;
+        loop_.workspace.most_affected.add(pipeline.tenant, pipeline.id);
       }
-      tell_tracer(line, message, refuses ? trace::What::refused : trace::What::dropped,
+      tell_tracer(pipeline, message, refuses ? trace::What::refused : trace::What::dropped,
                   ", which has no room");
     }
     if (message.publish != 0) open_.answered(message.publish, reason);
@@ -286,25 +289,26 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
 
 /// Resumes paused publishers, oldest first, while the queue has room for one more message from
 /// each. A publisher whose wait has timed out is resumed even without room.
-void QueueAppends::release(Line& line) {
-  if (line.held.empty()) return;
-  for (std::uint64_t used = line.on_way; !line.held.empty(); line.held.pop_front()) {
-    const Held& held = line.held.front();
-    if (used >= line.room && held.until_ms > loop_.now_ms) return;
+void QueueAppends::release(Pipeline& pipeline) {
+  if (pipeline.held.empty()) return;
+  for (std::uint64_t used = pipeline.on_way; !pipeline.held.empty(); pipeline.held.pop_front()) {
+    const Held& held = pipeline.held.front();
+    if (used >= pipeline.room && held.until_ms > loop_.now_ms) return;
     used += held.bytes;
     if (session::Session* publisher = loop_.dispatch.find(held.session))
       loop_.dispatch.back_pressure().let_go(*publisher);
   }
-  std::erase(behind_, &line);
+  std::erase(behind_, &pipeline);
 }
 
 void QueueAppends::watch() {
-  for (Line* line : std::vector(behind_)) {
-    if (line->held.front().until_ms <= loop_.now_ms) release(*line);
-    if (line->calls > 0 || line->on_way > 0 || loop_.now_ms < line->heard_ms + kAskForRoomMs)
+  for (Pipeline* pipeline : std::vector(behind_)) {
+    if (pipeline->held.front().until_ms <= loop_.now_ms) release(*pipeline);
+    if (pipeline->calls > 0 || pipeline->on_way > 0 ||
+        loop_.now_ms < pipeline->heard_ms + kAskForRoomMs)
       continue;
-    line->append = begin(line->route);
-    submit(*line);
+    pipeline->append = begin(pipeline->route);
+    submit(*pipeline);
   }
   if (!behind_.empty()) loop_.ready.watch_throttle = true;
 }
@@ -316,22 +320,23 @@ void QueueAppends::tick() {
     for (Message& message : at->second.messages) {
       if (message.publish == 0 || !open_.give_up(message.publish)) continue;
       message.publish = 0;
-      tell_tracer(*at->second.line, message, trace::What::refused,
+      tell_tracer(*at->second.pipeline, message, trace::What::refused,
                   ", which does not answer: its range may have no leader");
     }
   }
   send_rest();
-  std::erase_if(lines_, [this](const auto& one) {
-    const Line& line = *one.second;
-    return line.calls == 0 && line.on_way == 0 && line.held.empty() &&
-           line.heard_ms + kForgetLineMs <= loop_.now_ms;
+  std::erase_if(pipelines_, [this](const auto& one) {
+    const Pipeline& pipeline = *one.second;
+    return pipeline.calls == 0 && pipeline.on_way == 0 && pipeline.held.empty() &&
+           pipeline.heard_ms + kForgetPipelineMs <= loop_.now_ms;
   });
 }
 
-void QueueAppends::tell_tracer(const Line& line, const Message& message, trace::What what,
+void QueueAppends::tell_tracer(const Pipeline& pipeline, const Message& message, trace::What what,
                                const char* words) {
   if (!message.traced) return;
-  loop_.tell_tracer(what, line.tenant, *message.traced, {}, "for the queue " + line.id + words);
+  loop_.tell_tracer(what, pipeline.tenant, *message.traced, {},
+                    "for the queue " + pipeline.id + words);
 }
 
 }  // namespace skald::broker

@@ -72,7 +72,7 @@ class QueueAppends final : public ReceiverKind {
     std::size_t bytes = 0;  // size of the publisher's last message
   };
   /// This loop's pending appends to one queue.
-  struct Line {
+  struct Pipeline {
     std::string tenant;
     std::string id;
     std::uint64_t route = 0;
@@ -95,38 +95,39 @@ class QueueAppends final : public ReceiverKind {
   struct Expected {
     Author author;
     std::size_t bytes = 0;
-    std::vector<Line*> lines;
+    std::vector<Pipeline*> pipelines;
   };
   struct Block {
-    Line* line = nullptr;
+    Pipeline* pipeline = nullptr;
     std::uint64_t route = 0;
     std::size_t bytes = 0;
     mqtt::TimeMs give_up_ms = 0;
     std::vector<Message> messages;
   };
 
-  Line& line_of(std::string_view tenant, const dist::QueueReceiver& queue);
+  Pipeline& pipeline_of(std::string_view tenant, const dist::QueueReceiver& queue);
   std::uint64_t own_part(std::uint64_t room) const;
-  void add(Line& line, const Outgoing& outgoing, std::size_t earlier);
+  void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   mqtt::PublicationView for_sink(const Outgoing& outgoing);
-  void count_on_way(Line& line, std::size_t bytes, session::Session* publisher);
+  void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
-  void submit(Line& line);
+  void submit(Pipeline& pipeline);
   void answered(const Block& block, const queue::Answer& answer);
-  void release(Line& line);
-  void tell_tracer(const Line& line, const Message& message, trace::What what, const char* words);
+  void release(Pipeline& pipeline);
+  void tell_tracer(const Pipeline& pipeline, const Message& message, trace::What what,
+                   const char* words);
 
   LoopState& loop_;
   QueueCalls& calls_;
   OpenPublishes& open_;
   StoredLimits& limits_;
   std::uint64_t group_bytes_ = 0;
-  // The state for each queue, by tenant and queue id. Each key points into its Line.
-  std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Line>> lines_;
+  // The state for each queue, by tenant and queue id. Each key points into its Pipeline.
+  std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Pipeline>> pipelines_;
   std::map<std::uint64_t, Expected> expected_;
-  std::vector<Line*> gathering_;
+  std::vector<Pipeline*> gathering_;
   std::size_t gathered_bytes_ = 0;
-  std::vector<Line*> behind_;              // queues that publishers are waiting for
+  std::vector<Pipeline*> behind_;          // queues that publishers are waiting for
   std::map<std::uint64_t, Block> blocks_;  // the Appends in flight, oldest first
   std::uint64_t last_block_ = 0;
   std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out

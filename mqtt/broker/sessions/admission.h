@@ -33,7 +33,7 @@ class Admission {
   /// Otherwise it is queued. `session` numbers must increase with time, because they order the
   /// queue.
   bool enter(RangeId range, std::uint64_t session, std::size_t bytes, mqtt::TimeMs now_ms);
-  void answered(RangeId range) { --lines_[range].open; }
+  void answered(RangeId range) { --queues_[range].open; }
   /// Removes a queued attach.
   void withdraw(RangeId range, std::uint64_t session);
   /// Returns the next session whose attach may be sent, and counts that attach as in flight.
@@ -46,12 +46,12 @@ class Admission {
     mqtt::TimeMs since_ms = 0;
     std::size_t bytes = 0;
   };
-  struct Line {
+  struct WaitQueue {
     std::size_t open = 0;
     std::map<std::uint64_t, Waiting> waiting;  // by session
   };
 
-  std::map<RangeId, Line> lines_;
+  std::map<RangeId, WaitQueue> queues_;
   std::size_t window_ = kWindow;
   std::size_t waiting_ = 0;
   std::size_t bytes_ = 0;

@@ -10,7 +10,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/presence/messages.h"
-#include "mqtt/inbox/duel.h"
+#include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
 
 namespace skald::broker {
@@ -65,7 +65,7 @@ void Attachments::attach(Connection& connection) {
                                .arrival = inbox::Arrival(loop_.now_ms),
                                .since_ms = loop_.now_ms,
                                .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
-  deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, id);
+  deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kTimeoutMs, id);
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
                               !has_presence(connection) &&
                               session.requested_expiry_s(session.limits()) == 0;
@@ -95,7 +95,7 @@ void Attachments::admit(bool is_busy) {
     attaching.connection->awaits_admission = false;
     // Start the takeover timeout only now, so that the time spent in the queue does not count.
     attaching.arrival = inbox::Arrival(loop_.now_ms);
-    deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kPatienceMs, *session);
+    deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kTimeoutMs, *session);
     is_connecting(*attaching.connection) ? submit(*attaching.connection, range)
                                          : admission_.answered(range);
   }
@@ -285,8 +285,8 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
   const auto found = attaching_.find(session);
   Connection& connection = *found->second.connection;
   const bool evicted = found->second.evicted;
-  if (connection.takeovers == inbox::kDuelTakeovers) {
-    loop_.node.journal.duel(loop_.now_ms, connection, found->second.rival);
+  if (connection.takeovers == inbox::kTakeoverLoopTakeovers) {
+    loop_.node.journal.takeover_loop(loop_.now_ms, connection, found->second.rival);
   }
   attaching_.erase(found);
   connection.granted(state);

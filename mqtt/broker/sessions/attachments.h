@@ -102,7 +102,7 @@ class Attachments {
   Admission admission_;
   std::vector<LivenessEpoch> lapsed_;
   std::vector<std::uint64_t> ask_again_;  // sessions whose state the next tick requests again
-  /// The deadline (Arrival::kPatienceMs) of each attaching session, oldest first.
+  /// The deadline (Arrival::kTimeoutMs) of each attaching session, oldest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;
 };
 

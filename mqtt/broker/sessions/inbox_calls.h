@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/sessions/durable_session.h"
+#include "mqtt/broker/sessions/persistent_session.h"
 #include "mqtt/inbox/client.h"
 
 namespace skald::broker {
@@ -85,10 +85,10 @@ class InboxCalls {
   /// Registers `wait`, and returns the token that identifies it. Several calls of insert() may
   /// share one token.
   std::uint64_t wait_for(Wait wait);
-  void insert(const mqtt::PublicationRef& publication, const inbox::Client::Manner& manner,
+  void insert(const mqtt::PublicationRef& publication, const inbox::Client::Options& options,
               std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
-    if (manner.retained_feed || manner.shares) loop_.linger.add_urgent();
-    client_.insert(publication, manner, std::move(targets), token);
+    if (options.retained_feed || options.shares) loop_.linger.add_urgent();
+    client_.insert(publication, options, std::move(targets), token);
   }
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped.
   bool pass(const mqtt::PublicationRef& publication, inbox::Insert::Target target) {

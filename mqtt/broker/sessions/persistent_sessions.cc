@@ -70,7 +70,7 @@ void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
 
 void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
-  inbox::Deliver::Leader& last = Connection::of(session).durable->leader;
+  inbox::Deliver::Leader& last = Connection::of(session).persistent->leader;
   if (delivery.leader.is_before(last) && SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
     ++loop_.stats.of(session.tenant()).traffic.dropped_qos0_slow;
     return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
@@ -86,7 +86,7 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
 
 void PersistentSessions::on_fetched(Connection& connection, const MessagesFetched& fetched) {
   Session* session = &connection.session();
-  const session::Stuck& stuck = connection.durable->stuck;
+  const session::Stuck& stuck = connection.persistent->stuck;
   for (const inbox::Message& message : fetched.messages) {
     if (message.seq == stuck.seq && stuck.is_proven() && set_aside(connection, message)) continue;
     mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);
@@ -114,7 +114,7 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
 /// Handles a message on which the client keeps disconnecting. Reports it to the operator, and drops
 /// it after `set_aside_after` disconnects. Returns true if the message was dropped.
 bool PersistentSessions::set_aside(Connection& connection, const inbox::Message& message) {
-  session::Stuck& stuck = connection.durable->stuck;
+  session::Stuck& stuck = connection.persistent->stuck;
   Session& session = connection.session();
   const std::uint32_t limit = session.limits().set_aside_after;
   const bool drops = limit != 0 && stuck.ends >= limit;
@@ -143,11 +143,11 @@ void PersistentSessions::collect(Connection& connection) {
   if (session.has_finished()) {
     const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
     for (const inbox::Seq seq : session.take_finished())
-      connection.durable->finished.push_back(seq);
+      connection.persistent->finished.push_back(seq);
     // Report sooner if the queue's limit is low. Otherwise finished messages would make the queue
     // look full.
     const std::size_t part = session.limits().max_queued_messages / 8;
-    if (is_urgent || connection.durable->finished.size() >= std::min(kFinishAt, part)) {
+    if (is_urgent || connection.persistent->finished.size() >= std::min(kFinishAt, part)) {
       tell(connection);
     } else {
       tell_sometime(connection);
@@ -165,7 +165,7 @@ void PersistentSessions::collect(Connection& connection) {
                     ReceivedWait{connection.session_id, seq});
     }
     for (const std::uint16_t packet_id : session.take_releases()) {
-      std::erase_if(connection.durable->handed_out,
+      std::erase_if(connection.persistent->handed_out,
                     [packet_id](const auto& one) { return one.first == packet_id; });
       if (!SKALD_GUARD(Guard::kReleaseCommitted)) {
         session.released(packet_id);
@@ -215,7 +215,7 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
 
 void PersistentSessions::handed_out(Connection& connection, const ClientPublish& publish) {
   if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
-  connection.durable->handed_out.push_back({publish.accepted, publish.sequence});
+  connection.persistent->handed_out.push_back({publish.accepted, publish.sequence});
   tell_sometime(connection);
 }
 
@@ -227,12 +227,13 @@ void PersistentSessions::tell_sometime(Connection& connection) {
 
 /// Sends the pending reports to the inbox, without waiting for answers.
 void PersistentSessions::tell(Connection& connection) {
-  DurableSession& durable = *connection.durable;
+  PersistentSession& persistent = *connection.persistent;
   const inbox::Name name = name_of(connection.session());
-  if (!durable.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
-    inbox_.submit(inbox::Finish{name, connection.incarnation, std::exchange(durable.finished, {})});
+  if (!persistent.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
+    inbox_.submit(
+        inbox::Finish{name, connection.incarnation, std::exchange(persistent.finished, {})});
   }
-  for (const auto& [packet_id, sequence] : std::exchange(durable.handed_out, {})) {
+  for (const auto& [packet_id, sequence] : std::exchange(persistent.handed_out, {})) {
     inbox_.submit(inbox::HandedOut{name, connection.incarnation, packet_id, sequence});
   }
 }
@@ -257,7 +258,7 @@ void PersistentSessions::leave(Connection& connection) {
   const Session& session = connection.session();
   if (by_server(session.end())) return;  // a close by the server does not indicate a stuck message
   const inbox::Seq behind = session.ended_clean() ? 0 : session.first_unacknowledged();
-  loop_.node.shared.ended_behind(name_of(session), connection.durable->birth, behind);
+  loop_.node.shared.ended_behind(name_of(session), connection.persistent->birth, behind);
 }
 
 void PersistentSessions::drop(Connection& connection) {

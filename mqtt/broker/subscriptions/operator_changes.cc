@@ -40,12 +40,13 @@ void Subscriptions::change(const AwaySession& session, OperatorChange wanted) {
   pending = {.unsubscribe = !wanted.qos,
              .reasons = {static_cast<ReasonCode>(qos)},
              .waiting = 1,
-             .durable = std::make_shared<DurableSession>(),
+             .persistent = std::make_shared<PersistentSession>(),
              .name = session.name,
              .incarnation = session.incarnation,
              .to_operator = std::move(wanted.done)};
-  pending.durable->user = session.user;
-  if (session.subscription) pending.durable->subscriptions[wanted.filter] = *session.subscription;
+  pending.persistent->user = session.user;
+  if (session.subscription)
+    pending.persistent->subscriptions[wanted.filter] = *session.subscription;
   enqueue_change(pending, wanted.filter,
                  {.ack = {last_pending_, 0},
                   .remove = !wanted.qos,

@@ -73,7 +73,7 @@ RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox) : loop_(loop), 
 bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& live) {
   const std::size_t matching =
       session.persistent()
-          ? count_matching(Connection::of(session).durable->subscriptions, live.topic)
+          ? count_matching(Connection::of(session).persistent->subscriptions, live.topic)
       : session.subscriptions() != nullptr ? count_matching(*session.subscriptions(), live.topic)
                                            : 0;
   RetainedOrder::Verdict verdict = order_.judge(session.number, live, matching);
@@ -91,7 +91,7 @@ bool RetainedFeeds::is_overtaken(const Session& session, const mqtt::Publication
   if (!order_.is_overtaken(session.number, fed.topic)) return false;
   const bool may_be_live =
       inbox::may_be_will(fed.info) &&
-      std::ranges::any_of(Connection::of(session).durable->subscriptions,
+      std::ranges::any_of(Connection::of(session).persistent->subscriptions,
                           [](const auto& one) { return one.second.options.retain_as_published; });
   return !may_be_live;
 }
@@ -101,7 +101,7 @@ bool RetainedFeeds::is_overtaken(const Session& session, const mqtt::Publication
 bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter) const {
   if (session.persistent()) {
     const auto* connection = &Connection::of(session);
-    return connection->durable->subscriptions.contains(filter);
+    return connection->persistent->subscriptions.contains(filter);
   }
   const Session::Subscriptions* subscriptions = session.subscriptions();
   if (subscriptions == nullptr) return false;
@@ -151,7 +151,7 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
 }
 
 void RetainedFeeds::resume(Connection& connection) {
-  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+  for (const auto& [filter, subscription] : connection.persistent->subscriptions) {
     if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;
     const std::uint64_t since_us = subscription.incarnation >> inbox::kIncarnationBits;
     const retain::Feed::Wanted wanted{.filter = filter,
@@ -168,8 +168,8 @@ void RetainedFeeds::resume(Connection& connection) {
 /// Tells the inbox that all retained messages for the filter have been sent to the queue.
 void RetainedFeeds::tell_fed(Session& session, const std::string& filter) {
   auto& connection = Connection::of(session);
-  const auto subscription = connection.durable->subscriptions.find(filter);
-  if (subscription == connection.durable->subscriptions.end()) return;
+  const auto subscription = connection.persistent->subscriptions.find(filter);
+  if (subscription == connection.persistent->subscriptions.end()) return;
   inbox_.submit(inbox::Fed{{connection.identity()->tenant, session.client_id()},
                            connection.incarnation,
                            filter,
@@ -254,7 +254,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   retain::Feed& feed = owed.feed;
   std::size_t steps = kFeedStepsPerRound;
   auto& connection = Connection::of(session);
-  if (session.persistent() && connection.durable->feeding) return false;
+  if (session.persistent() && connection.persistent->feeding) return false;
   // Keep live messages from starving retained ones. When the feed finds the session full, it
   // records the backlog in `owed.behind`. Once that backlog is sent, retained QoS 1 and 2 messages
   // get one turn, even if the session has filled up again.
@@ -287,7 +287,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
     }
     if (session.persistent() && qos != codec::QoS::at_most_once) {
       if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id});
-      connection.durable->feeding = true;
+      connection.persistent->feeding = true;
       queue(connection, *message, wanted, token);
     } else {
       give(session, *message, wanted);
@@ -364,8 +364,8 @@ void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& me
   target.name = {connection.identity()->tenant, connection.session().client_id()};
   target.qos = std::min(wanted.qos, message->info().qos);
   target.retain = true;
-  const auto subscription = connection.durable->subscriptions.find(wanted.filter);
-  if (subscription != connection.durable->subscriptions.end()) {
+  const auto subscription = connection.persistent->subscriptions.find(wanted.filter);
+  if (subscription != connection.persistent->subscriptions.end()) {
     target.route = subscription->second.incarnation;
   }
   if (wanted.subscription_id != 0) target.subscription_ids.push_back(wanted.subscription_id);
@@ -377,7 +377,7 @@ void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& me
 void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
   Session* session = loop_.dispatch.find(wait.session);
   if (session == nullptr) return;
-  Connection::of(*session).durable->feeding = false;
+  Connection::of(*session).persistent->feeding = false;
   ready(wait.session);
 }
 

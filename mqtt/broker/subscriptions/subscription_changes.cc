@@ -35,10 +35,10 @@ topic::Filter parsed_again(std::string_view filter) { return topic::parse_filter
 /// Requires: for a removal, the subscription exists or an earlier change is pending.
 bool Subscriptions::enqueue_change(const PendingAck& pending, const std::string& filter,
                                    const SubscriptionChange& change) {
-  auto& changes = pending.durable->changes;
-  if (!changes) changes = std::make_unique<DurableSession::Changes>();
+  auto& changes = pending.persistent->changes;
+  if (!changes) changes = std::make_unique<PersistentSession::Changes>();
   std::deque<SubscriptionChange>& line = (*changes)[filter];
-  if (line.size() >= DurableSession::kMaxChanges) return false;
+  if (line.size() >= PersistentSession::kMaxChanges) return false;
   line.push_back(change);
   if (line.size() == 1 || !SKALD_GUARD(Guard::kChangesInOrder)) {
     begin_change(pending, filter, change);
@@ -56,8 +56,8 @@ bool Subscriptions::begin_change(const PendingAck& pending, const std::string& f
 }
 
 /// Call when the filter's first queued change is done. Begins the next one.
-void Subscriptions::next_change(DurableSession& durable, const std::string& filter) {
-  const auto found = durable.changes->find(filter);
+void Subscriptions::next_change(PersistentSession& persistent, const std::string& filter) {
+  const auto found = persistent.changes->find(filter);
   std::deque<SubscriptionChange>& line = found->second;
   for (line.pop_front(); !line.empty(); line.pop_front()) {
     const SubscriptionChange change = line.front();
@@ -66,8 +66,8 @@ void Subscriptions::next_change(DurableSession& durable, const std::string& filt
     pending.reasons[change.ack.entry] = ReasonCode::no_subscription_existed;
     settle(change.ack.pending);
   }
-  durable.changes->erase(found);
-  if (durable.changes->empty()) durable.changes.reset();
+  persistent.changes->erase(found);
+  if (persistent.changes->empty()) persistent.changes.reset();
 }
 
 // -- subscribing
@@ -96,7 +96,7 @@ dist::InboxReceiver Subscriptions::route_of(const PendingAck& pending,
           .retain_as_published = subscription.options.retain_as_published,
           .no_local = subscription.options.no_local,
           .subscription_id = subscription.id,
-          .user = pending.durable->user};
+          .user = pending.persistent->user};
 }
 
 void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wait) {
@@ -143,8 +143,8 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   }
   const inbox::Subscription subscription{wait.subscription.options, wait.subscription.id,
                                          result.incarnation};
-  const bool had = pending.durable->subscriptions.contains(wait.filter);
-  pending.durable->subscriptions[wait.filter] = subscription;
+  const bool had = pending.persistent->subscriptions.contains(wait.filter);
+  pending.persistent->subscriptions[wait.filter] = subscription;
   const topic::Filter parsed = parsed_again(wait.filter);
   if (parsed.shared()) {
     return parts_.consumers.join(
@@ -169,9 +169,9 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
 
 ReasonCode Subscriptions::unsubscribe_kept(Connection& from, const std::string& filter,
                                            AckEntry ack, PendingAck& pending) {
-  const DurableSession& durable = *pending.durable;
-  const bool changes = durable.changes && durable.changes->contains(filter);
-  if (!changes && !durable.subscriptions.contains(filter)) {
+  const PersistentSession& persistent = *pending.persistent;
+  const bool changes = persistent.changes && persistent.changes->contains(filter);
+  if (!changes && !persistent.subscriptions.contains(filter)) {
     return ReasonCode::no_subscription_existed;
   }
   if (!enqueue_change(pending, filter, {.ack = ack, .remove = true})) {
@@ -186,10 +186,10 @@ ReasonCode Subscriptions::unsubscribe_kept(Connection& from, const std::string& 
 /// such subscription.
 bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& filter,
                                   AckEntry ack) {
-  const auto found = pending.durable->subscriptions.find(filter);
-  if (found == pending.durable->subscriptions.end()) return false;
+  const auto found = pending.persistent->subscriptions.find(filter);
+  if (found == pending.persistent->subscriptions.end()) return false;
   const inbox::Subscription subscription = found->second;
-  pending.durable->subscriptions.erase(found);
+  pending.persistent->subscriptions.erase(found);
   parts_.feeds.cancel(pending.session, filter);
   if (topic::is_shared(filter)) {
     const auto left = [this, token = Token{.ack = ack, .filter = filter, .inbox = true}] {

@@ -112,7 +112,7 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
   const Session& session = from.session();
   PendingAck pending{.session = session.number, .packet_id = packet_id, .unsubscribe = unsubscribe};
   if (!session.persistent()) return pending;
-  pending.durable = from.durable;
+  pending.persistent = from.persistent;
   pending.name = {from.identity()->tenant, session.client_id()};
   pending.of_bridge = from.identity()->kind == auth::ClientKind::bridge;
   pending.incarnation = from.incarnation;
@@ -122,7 +122,7 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
 
 void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAck pending) {
   if ((pending.waiting == 0 && !awaits_lease(key, pending)) ||
-      (!pending.durable && !SKALD_GUARD(Guard::kSubackVisible))) {
+      (!pending.persistent && !SKALD_GUARD(Guard::kSubackVisible))) {
     acknowledge(session, std::move(pending));
     return;
   }
@@ -132,7 +132,7 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
     session.set_subscribing(true);
   }
   // If the connection closes, keep the session attached until these changes are done.
-  if (pending.durable) parts_.departures.hold(pending.session);
+  if (pending.persistent) parts_.departures.hold(pending.session);
   pending_.emplace(key, std::move(pending));
 }
 
@@ -354,14 +354,14 @@ ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter,
   Session& session = from.session();
   // Look the filter up before validating it. Older releases could store filters that are now
   // invalid, such as `$queue/#`.
-  if (from.durable && from.durable->subscriptions.contains(filter)) {
+  if (from.persistent && from.persistent->subscriptions.contains(filter)) {
     return unsubscribe_kept(from, filter, ack, pending);
   }
   if (topic::parse_filter(filter).refusal == topic::Refusal::queue_without_filter) {
     const std::size_t size = filter.size();
-    if (from.durable) add_queue_filter(filter, from.durable->subscriptions);
-    if (filter.size() == size && from.durable && from.durable->changes)
-      add_queue_filter(filter, *from.durable->changes);
+    if (from.persistent) add_queue_filter(filter, from.persistent->subscriptions);
+    if (filter.size() == size && from.persistent && from.persistent->changes)
+      add_queue_filter(filter, *from.persistent->changes);
     if (session.subscriptions() != nullptr) add_queue_filter(filter, *session.subscriptions());
     if (filter.size() == size) return ReasonCode::no_subscription_existed;
   }
@@ -439,7 +439,7 @@ void Subscriptions::routed(const Token& done, dispatch::SubscribeOutcome outcome
 /// filter.
 void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome) {
   PendingAck& pending = pending_.at(done.ack.pending);
-  const std::shared_ptr<DurableSession> durable = pending.durable;
+  const std::shared_ptr<PersistentSession> persistent = pending.persistent;
   const bool failed =
       outcome == dispatch::SubscribeOutcome::failed || outcome == dispatch::SubscribeOutcome::full;
   if (failed) {
@@ -448,10 +448,10 @@ void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome
     const bool there = session != nullptr && session->subscriptions() != nullptr &&
                        session->subscriptions()->contains(done.filter);
     if (there && !pending.unsubscribe) drop(*session, done.filter);
-    if (durable && !pending.unsubscribe) durable->subscriptions.erase(done.filter);
+    if (persistent && !pending.unsubscribe) persistent->subscriptions.erase(done.filter);
   }
   settle(done.ack.pending);
-  if (durable) next_change(*durable, done.filter);
+  if (persistent) next_change(*persistent, done.filter);
 }
 
 void Subscriptions::settle(std::uint64_t key) {
@@ -460,7 +460,7 @@ void Subscriptions::settle(std::uint64_t key) {
   PendingAck complete = std::move(found->second);
   pending_.erase(found);
   const std::uint64_t number = complete.session;
-  const bool kept = complete.durable != nullptr;
+  const bool kept = complete.persistent != nullptr;
   if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {
     ++Connection::of(*session).owed.answered;
     const bool subscribed = !complete.unsubscribe;

@@ -22,8 +22,8 @@
 #include "mqtt/broker/messages.h"
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/sessions/departures.h"
-#include "mqtt/broker/sessions/durable_session.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/sessions/persistent_session.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
 #include "mqtt/topic/topic.h"
@@ -89,7 +89,7 @@ class Subscriptions {
     // the retain lease.
     std::size_t waiting = 0;
     // Persistent sessions only:
-    std::shared_ptr<DurableSession> durable{};
+    std::shared_ptr<PersistentSession> persistent{};
     inbox::Name name{};
     inbox::Incarnation incarnation = 0;
     std::uint32_t max_group_members = 0;
@@ -144,7 +144,7 @@ class Subscriptions {
                       const SubscriptionChange& change);
   bool begin_change(const PendingAck& pending, const std::string& filter,
                     const SubscriptionChange& change);
-  void next_change(DurableSession& durable, const std::string& filter);
+  void next_change(PersistentSession& persistent, const std::string& filter);
   void submit_subscribe(const PendingAck& pending, SubscribeWait wait);
   bool try_again(const SubscribeWait& wait);
   bool begin_removal(const PendingAck& pending, const std::string& filter, AckEntry ack);

@@ -16,14 +16,14 @@ void SysFeed::join(Session& session, std::string_view filter,
 }
 
 void SysFeed::resume(Connection& connection) {
-  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+  for (const auto& [filter, subscription] : connection.persistent->subscriptions) {
     if (is_sys(filter)) join(connection.session(), filter, subscription, false);
   }
 }
 
 void SysFeed::leave(Connection& connection) {
-  if (connection.durable == nullptr) return;
-  for (const auto& [filter, subscription] : connection.durable->subscriptions) {
+  if (connection.persistent == nullptr) return;
+  for (const auto& [filter, subscription] : connection.persistent->subscriptions) {
     if (is_sys(filter)) loop_.dispatch.unsubscribe(connection.session(), filter);
   }
 }

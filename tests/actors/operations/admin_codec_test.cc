@@ -12,16 +12,16 @@
 namespace skald::admin::admin_codec_test {
 namespace {
 
-Picture example() {
-  Picture picture;
-  picture.self = NodeId{0xa1};
-  picture.version = "0.1.0";
-  picture.uptime_s = 75;
-  picture.cluster = ClusterId{0xc1};
-  picture.waits = {"waiting for 10.0.0.2:7880"};
-  picture.nodes = {{NodeId{0xa1}, "node1", "10.0.0.1:7880", true, 0, EpochNumber{86'400'000}},
-                   {NodeId{0xa2}, "node2", "10.0.0.2:7880", false, 12'000, {}}};
-  RangeSeen range;
+ClusterStatus example() {
+  ClusterStatus status;
+  status.self = NodeId{0xa1};
+  status.version = "0.1.0";
+  status.uptime_s = 75;
+  status.cluster = ClusterId{0xc1};
+  status.waits = {"waiting for 10.0.0.2:7880"};
+  status.nodes = {{NodeId{0xa1}, "node1", "10.0.0.1:7880", true, 0, EpochNumber{86'400'000}},
+                  {NodeId{0xa2}, "node2", "10.0.0.2:7880", false, 12'000, {}}};
+  RangeInfo range;
   range.store = "inbox";
   range.id = RangeId{0xe1};
   range.conf_ver = 3;
@@ -32,9 +32,9 @@ Picture example() {
   range.applied = 41;
   range.last = 42;
   range.bytes = 2048;
-  picture.ranges = {range};
-  picture.balancers_off = {"inbox.range_leader"};
-  return picture;
+  status.ranges = {range};
+  status.balancers_off = {"inbox.range_leader"};
+  return status;
 }
 
 void set(schema::Value::Builder value, std::string_view name, std::uint64_t number) {
@@ -58,15 +58,16 @@ BOOST_AUTO_TEST_SUITE(admin_codec)
 
 BOOST_AUTO_TEST_CASE(answers_come_back_as_they_were) {
   const std::string bytes = encode(Answer(example()));
-  const Result<Answer> back = decode_answer(bytes, Look{});
+  const Result<Answer> back = decode_answer(bytes, ShowStatus{});
   BOOST_REQUIRE(back.ok());
   BOOST_TEST(json_of(*back) == json_of(Answer(example())));
-  const Picture& picture = std::get<Picture>(*back);
-  BOOST_TEST(picture.nodes.at(1).silent_ms == 12'000U);
-  BOOST_TEST((picture.ranges.at(0).voters == std::vector{NodeId{0xa1}, NodeId{0xa2}}));
-  BOOST_TEST(std::get<Refused>(*decode_answer(encode(Answer(Refused{"no"})), Look{})).reason ==
-             "no");
-  BOOST_TEST(decode_question(encode(Question(Look{}))).ok());
+  const ClusterStatus& status = std::get<ClusterStatus>(*back);
+  BOOST_TEST(status.nodes.at(1).silent_ms == 12'000U);
+  BOOST_TEST((status.ranges.at(0).voters == std::vector{NodeId{0xa1}, NodeId{0xa2}}));
+  BOOST_TEST(
+      std::get<Refused>(*decode_answer(encode(Answer(Refused{"no"})), ShowStatus{})).reason ==
+      "no");
+  BOOST_TEST(decode_question(encode(Question(ShowStatus{}))).ok());
 }
 
 BOOST_AUTO_TEST_CASE(each_question_comes_back_with_all_its_parameters) {
@@ -97,9 +98,9 @@ BOOST_AUTO_TEST_CASE(each_question_comes_back_with_all_its_parameters) {
 BOOST_AUTO_TEST_CASE(damaged_bytes_are_refused) {
   const std::string bytes = encode(Answer(example()));
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    BOOST_TEST(!decode_answer(std::string_view(bytes).substr(0, size), Look{}).ok());
+    BOOST_TEST(!decode_answer(std::string_view(bytes).substr(0, size), ShowStatus{}).ok());
   }
-  BOOST_TEST(!decode_answer(bytes + "x", Look{}).ok());
+  BOOST_TEST(!decode_answer(bytes + "x", ShowStatus{}).ok());
   BOOST_TEST(decode_question("what?").error().message.starts_with("the message cannot be decoded"));
 }
 
@@ -135,10 +136,10 @@ BOOST_AUTO_TEST_CASE(json_has_ids_as_in_the_log) {
   const std::string text = json_of(example().nodes);
   BOOST_TEST(text.find(R"("id": "00000000000000a1")") != std::string::npos);
   BOOST_TEST(text.find(R"("epoch": 86400000)") != std::string::npos);
-  Picture picture;
-  picture.waits = {"\xff"};  // invalid UTF-8, which a peer could send
-  BOOST_TEST(json_of(Answer(picture)).find("not UTF-8") != std::string::npos);
-  BOOST_TEST(json_of(Answer(picture)).find(R"("cluster": null)") != std::string::npos);
+  ClusterStatus status;
+  status.waits = {"\xff"};  // invalid UTF-8, which a peer could send
+  BOOST_TEST(json_of(Answer(status)).find("not UTF-8") != std::string::npos);
+  BOOST_TEST(json_of(Answer(status)).find(R"("cluster": null)") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(answers_to_commands_of_the_command_line_have_a_view) {
   for (const Descriptor& one : descriptors()) {
     // Traces are shown by trace_view.h.
     if (!one.is_typed() || std::holds_alternative<Trace>(one.answer)) continue;
-    BOOST_TEST(one.view(one.answer, Picture{}).ends_with("\n"), one.name);
+    BOOST_TEST(one.view(one.answer, ClusterStatus{}).ends_with("\n"), one.name);
   }
 }
 
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(the_node_completes_and_checks_a_question) {
 
 BOOST_AUTO_TEST_CASE(rates_of_queues_are_differences_of_their_counts) {
   Queues before;
-  QueueSeen& jobs = before.queues.emplace_back();
+  QueueInfo& jobs = before.queues.emplace_back();
   jobs.tenant = "red";
   jobs.name = "jobs";
   jobs.counts = {.appended = 10, .settled = 4, .returned = 9};

@@ -11,8 +11,8 @@ namespace {
 
 constexpr NodeId kSelf{0xa1}, kOther{0xa2}, kThird{0xa3};
 
-ClientSeen client(const std::string& id, bool connected) {
-  ClientSeen seen;
+ClientInfo client(const std::string& id, bool connected) {
+  ClientInfo seen;
   seen.name = {"default", id};
   seen.connected = connected;
   if (connected) seen.node = kSelf;
@@ -27,7 +27,7 @@ Clients clients(std::initializer_list<const char*> ids, bool connected = true) {
 
 std::string ids_of(const Answer& answer) {
   std::string ids;
-  for (const ClientSeen& one : std::get<Clients>(answer).clients) ids += one.name.id;
+  for (const ClientInfo& one : std::get<Clients>(answer).clients) ids += one.name.id;
   return ids;
 }
 
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_connection_and_its_inbox_are_one_client) {
   stored.clients[0].persistent = true;
   const Answer whole = gathered(first(10), {stored, clients({"a"})});
   BOOST_TEST(ids_of(whole) == "ab");
-  const ClientSeen& a = std::get<Clients>(whole).clients[0];
+  const ClientInfo& a = std::get<Clients>(whole).clients[0];
   BOOST_TEST(a.connected);
   BOOST_TEST((a.node == kSelf));
   BOOST_TEST(a.queued == 7U);

@@ -10,15 +10,15 @@ constexpr NodeId kOne{1}, kTwo{2};
 // The conf_ver of a range after its first recovery.
 constexpr std::uint64_t kRecovered = std::uint64_t{1} << 32;
 
-RangeSeen lost(std::uint64_t id) {
-  RangeSeen range;
+RangeInfo lost(std::uint64_t id) {
+  RangeInfo range;
   range.store = "inbox";
   range.id = RangeId{id};
   return range;
 }
 
-CopySeen copy(NodeId node, std::uint64_t term, std::uint64_t last) {
-  CopySeen seen;
+CopyInfo copy(NodeId node, std::uint64_t term, std::uint64_t last) {
+  CopyInfo seen;
   seen.node = node;
   seen.range = RangeId{7};
   seen.term = term;
@@ -26,7 +26,7 @@ CopySeen copy(NodeId node, std::uint64_t term, std::uint64_t last) {
   return seen;
 }
 
-NodeId chosen(std::vector<CopySeen> copies) {
+NodeId chosen(std::vector<CopyInfo> copies) {
   const std::vector<RecoverRange> all = copies_to_go_on({lost(7), lost(8)}, copies);
   BOOST_REQUIRE(all.size() < 2);
   return all.empty() ? NodeId{} : all.front().node;
@@ -42,11 +42,11 @@ BOOST_AUTO_TEST_CASE(the_copy_with_most_goes_on) {
 }
 
 BOOST_AUTO_TEST_CASE(a_range_that_goes_on_is_left_alone) {
-  CopySeen leads = copy(kOne, 3, 90);
+  CopyInfo leads = copy(kOne, 3, 90);
   leads.led = true;
   BOOST_CHECK(chosen({leads, copy(kTwo, 9, 99)}) == NodeId{});
   // This copy has already been recovered, and its node has restarted since.
-  CopySeen recovered = copy(kOne, 3, 90);
+  CopyInfo recovered = copy(kOne, 3, 90);
   recovered.conf_ver = kRecovered;
   BOOST_CHECK(chosen({recovered, copy(kTwo, 9, 99)}) == kOne);
 }

@@ -26,15 +26,16 @@ class World {
     char place[] = "/tmp/skald-admin-XXXXXX";
     folder = mkdtemp(place);
     listener = *Socket::listen_in(folder);
-    socket.emplace(base, listener, counters, [this](std::uint64_t asker, const std::string& text) {
-      if (text == "mine") {
-        const int fd = socket->hand_over(asker, text);
-        BOOST_REQUIRE(fd >= 0);
-        clients.push_back(fd);
-        return;
-      }
-      if (text != "never") socket->answer(asker, text);
-    });
+    socket.emplace(base, listener, counters,
+                   [this](std::uint64_t requester, const std::string& text) {
+                     if (text == "mine") {
+                       const int fd = socket->hand_over(requester, text);
+                       BOOST_REQUIRE(fd >= 0);
+                       clients.push_back(fd);
+                       return;
+                     }
+                     if (text != "never") socket->answer(requester, text);
+                   });
   }
   ~World() {
     for (const int client : clients) close(client);
@@ -117,12 +118,12 @@ BOOST_FIXTURE_TEST_CASE(a_question_gets_its_answer, World) {
 }
 
 BOOST_FIXTURE_TEST_CASE(a_connection_is_given_away_with_its_answer, World) {
-  const int asker = ask(framed("mine"));
+  const int requester = ask(framed("mine"));
   const int given = clients.back();
-  BOOST_TEST(given != asker);
+  BOOST_TEST(given != requester);
   BOOST_TEST(socket->connections() == 0U);
   BOOST_TEST(send(given, "more", 4, MSG_NOSIGNAL) == 4);
-  const auto [text, closed] = got(asker);
+  const auto [text, closed] = got(requester);
   BOOST_TEST(text == framed("mine") + "more");
   BOOST_TEST(!closed);
   BOOST_TEST(socket->hand_over(1, "again") == -1);

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "kv/host/maintenance.h"
 #include "kv/host/requests.h"
-#include "kv/host/upkeep.h"
 #include "kv/store/memory_engine.h"
 #include "kv/timing.h"
 
@@ -32,7 +32,7 @@ struct Asking {
     ready.clear();
     requests.flush(ready);
     std::vector<std::uint64_t> ids;
-    for (const auto& [asker, replies] : ready.replies) {
+    for (const auto& [requester, replies] : ready.replies) {
       for (const auto& [id, reply] : replies) ids.push_back(id);
     }
     return ids;
@@ -84,21 +84,21 @@ BOOST_FIXTURE_TEST_CASE(only_the_requests_of_a_frame_that_cannot_leave_are_lost,
 BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_never_twice_at_once) {
   const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
   Ready ready;
-  Upkeep upkeep(*data, ready, 150 << 10);
+  Maintenance maintenance(*data, ready, 150 << 10);
   store::WriteSet set;
   set.replicas.emplace_back().entries.emplace_back().data = std::string(100 << 10, 'x');
   const auto flushes_at = [&](std::uint64_t now_ms) {
     ready.clear();
-    upkeep.tick(now_ms, false);
+    maintenance.tick(now_ms, false);
     return ready.flush;
   };
-  upkeep.logged(set, 0);
+  maintenance.logged(set, 0);
   BOOST_TEST(!flushes_at(timing::kQuietMs - 1));
   BOOST_TEST(flushes_at(timing::kQuietMs));
-  upkeep.logged(set, timing::kQuietMs);
-  upkeep.logged(set, timing::kQuietMs);
+  maintenance.logged(set, timing::kQuietMs);
+  maintenance.logged(set, timing::kQuietMs);
   BOOST_TEST(!flushes_at(timing::kQuietMs + 1));
-  upkeep.flushed();
+  maintenance.flushed();
   BOOST_TEST(flushes_at(timing::kQuietMs + 2));
 }
 
@@ -115,18 +115,18 @@ BOOST_AUTO_TEST_CASE(small_ranges_are_compacted_together_but_not_across_much_gar
   }
   BOOST_REQUIRE(data->write(batch).ok());
   Ready ready;
-  Upkeep upkeep(*data, ready, 1000);
-  upkeep.applied(batch);
-  upkeep.tick(0, true);
+  Maintenance maintenance(*data, ready, 1000);
+  maintenance.applied(batch);
+  maintenance.tick(0, true);
   for (const std::size_t first : {4U, 0U}) {
     BOOST_REQUIRE(ready.tidy && ready.tidy->through);
     BOOST_TEST(ready.tidy->compact->space == batch.replicas[first].extents.front().space);
     BOOST_TEST(ready.tidy->through->space == batch.replicas[first + 3].local_space);
     BOOST_TEST(tidy(*data, *ready.tidy).ok());
-    upkeep.tidied({}, 10);
-    upkeep.tidy_more(10, true);
+    maintenance.tidied({}, 10);
+    maintenance.tidy_more(10, true);
   }
-  BOOST_TEST(!upkeep.is_busy());
+  BOOST_TEST(!maintenance.is_busy());
 }
 
 /// Unlike LevelDB, the in-memory engine frees erased records at once. So the test erases them only
@@ -138,24 +138,24 @@ BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
   for (char n = '1'; n <= '9'; ++n) batch.put(space, {'q', n}, std::string(1000, 'x'));
   BOOST_REQUIRE(data->write(batch).ok());
   Ready ready;
-  Upkeep upkeep(*data, ready, 1000);
+  Maintenance maintenance(*data, ready, 1000);
   const auto compacts = [&](const char* erased, std::uint64_t now_ms) {
     ready.clear();
-    upkeep.erased_bulk({space, erased, std::nullopt}, "q");
-    upkeep.tick(now_ms, false);
+    maintenance.erased_bulk({space, erased, std::nullopt}, "q");
+    maintenance.tick(now_ms, false);
     return ready.tidy.has_value();
   };
   BOOST_TEST(!compacts("q2", 0));
   BOOST_REQUIRE(compacts("q3", 0));
   BOOST_CHECK((ready.tidy->compact == store::Garbage{space, {"q", "q3"}}));
-  upkeep.tidied({}, 10);  // the compaction has freed nothing
+  maintenance.tidied({}, 10);  // the compaction has freed nothing
   BOOST_TEST(!compacts("q4", 109));
   BOOST_REQUIRE(compacts("q1", 110));
   BOOST_CHECK(ready.tidy->compact->interval.end == "q4");
   batch = {};
   for (const char* key : {"q1", "q2", "q3"}) batch.erase(space, key);
   BOOST_REQUIRE(data->write(batch).ok());
-  upkeep.tidied({}, 120);
+  maintenance.tidied({}, 120);
   BOOST_TEST(!compacts("q8", 129));
   BOOST_TEST(compacts("q9", 130));
 }

@@ -30,7 +30,7 @@ StoreAnnouncement announcement(std::uint64_t store, std::uint64_t version, const
   return a;
 }
 
-BOOST_AUTO_TEST_CASE(any_order_one_picture) {
+BOOST_AUTO_TEST_CASE(any_order_one_landscape) {
   const Descriptor left = descriptor(1, 3, {"", "m"}, 2);
   const Descriptor right = descriptor(2, 3, {"m", std::nullopt}, 2);
   std::vector<StoreAnnouncement> all = {

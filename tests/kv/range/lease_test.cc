@@ -14,8 +14,8 @@ constexpr ReplicaId kReplica{2};
 
 /// Simulates a leader that gets a command every 20 ms, and one replica behind a link with a fixed
 /// delay.
-struct Line {
-  explicit Line(std::uint64_t one_way_ms) : one_way_us(one_way_ms * kMs) {}
+struct DelayedLink {
+  explicit DelayedLink(std::uint64_t one_way_ms) : one_way_us(one_way_ms * kMs) {}
 
   void step(std::uint64_t now_us) {
     if (now_us % (20 * kMs) == 0) held.push_back({now_us, ++last});
@@ -40,7 +40,7 @@ struct Line {
   /// Imitates Range::tick_serve.
   void tick(std::uint64_t now_us) {
     for (const auto& [since_us, index] : held) {
-      if (now_us - since_us >= granter.patience_us()) granter.raise(index);
+      if (now_us - since_us >= granter.timeout_us()) granter.raise(index);
     }
     if (asked) {
       const std::uint64_t duration = granter.on_report(kReplica, *asked, now_us, now_us);
@@ -69,7 +69,7 @@ struct Line {
 
 /// Returns the total time for which the replica is unable to serve. Measures for 10 s, after a
 /// warm-up of 3 s.
-std::uint64_t out_of_service_ms(Line& line) {
+std::uint64_t out_of_service_ms(DelayedLink& line) {
   std::uint64_t out = 0;
   for (std::uint64_t now_us = kMs; now_us < 13'000 * kMs; now_us += kMs) {
     line.step(now_us);
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_SUITE(serve_leases)
 
 BOOST_AUTO_TEST_CASE(a_replica_behind_a_slow_link_serves) {
   for (const std::uint64_t one_way_ms : {1, 50, 120, 150}) {
-    Line line(one_way_ms);
+    DelayedLink line(one_way_ms);
     BOOST_TEST_CONTEXT(one_way_ms << " ms one way") {
       BOOST_TEST(out_of_service_ms(line) == 0U);
       BOOST_TEST(line.longest_us < 500 * kMs);
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(a_replica_behind_a_slow_link_serves) {
 }
 
 BOOST_AUTO_TEST_CASE(nobody_waits_for_long_for_a_replica_that_is_far_behind) {
-  Line line(900);
+  DelayedLink line(900);
   out_of_service_ms(line);
   BOOST_TEST(line.longest_us <= 1'600 * kMs);
   line.longest_us = 0;

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "mqtt/auth/admission.h"
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 #include "tests/mqtt/auth/rights_of.h"
 
 namespace skald::auth::directory_test {
@@ -292,13 +292,13 @@ BOOST_AUTO_TEST_CASE(whose_rules_count) {
   list.everyone.publish = {{"all"}};
   list.anonymous.publish = {{"news"}};
   const RuleSet own{.publish = {{"own"}}};
-  Judge judge;
-  const auto may = [&judge](const Identity& who, std::string_view topic) {
+  Authorizer authorizer;
+  const auto may = [&authorizer](const Identity& who, std::string_view topic) {
     Access access{.identity = std::make_shared<const Identity>(who), .rights = nullptr};
-    const bool once = allows(judge, access, Action::publish, "c1", topic);
+    const bool once = allows(authorizer, access, Action::publish, "c1", topic);
     // The second check is answered from the cache.
-    BOOST_TEST(allows(judge, access, Action::publish, "c1", topic) == once);
-    const Decision away = judge.decide(who, Action::publish, "c1", topic);
+    BOOST_TEST(allows(authorizer, access, Action::publish, "c1", topic) == once);
+    const Decision away = authorizer.decide(who, Action::publish, "c1", topic);
     BOOST_TEST((away == Decision::allowed) == once);
     return once;
   };
@@ -307,13 +307,14 @@ BOOST_AUTO_TEST_CASE(whose_rules_count) {
   const Identity gone{.tenant = "acme", .user = "bob"};
   const Identity anonymous{.tenant = "default", .user = {}};
   BOOST_TEST(!may(bob, "all"));  // no directory: nobody may do anything
-  judge.set_directory(directory_of({.accounts = {account("bob"), account("eve")}, .version = 1}));
+  authorizer.set_directory(
+      directory_of({.accounts = {account("bob"), account("eve")}, .version = 1}));
   BOOST_TEST(may(bob, "anything"));
   BOOST_TEST(may(anonymous, "anything"));
   BOOST_TEST(!may(gone, "anything"));
-  judge.set_directory(directory_of({.accounts = {account("bob"), account("eve", "x", "", own)},
-                                    .access_list = list,
-                                    .version = 2}));
+  authorizer.set_directory(directory_of({.accounts = {account("bob"), account("eve", "x", "", own)},
+                                         .access_list = list,
+                                         .version = 2}));
   BOOST_TEST(may(bob, "bob/x"));
   BOOST_TEST(may(bob, "all"));
   BOOST_TEST(!may(bob, "news"));
@@ -330,26 +331,26 @@ BOOST_AUTO_TEST_CASE(new_rules_hold_at_once_and_rights_are_shared) {
     return directory_of({.accounts = {account("bob", "x", "", RuleSet{.publish = {{filter}}})},
                          .version = version});
   };
-  Judge judge;
-  judge.set_directory(with("a", 1));
-  const IdentityRef bob = judge.directory()->by_login("bob")->identity;
+  Authorizer authorizer;
+  authorizer.set_directory(with("a", 1));
+  const IdentityRef bob = authorizer.directory()->by_login("bob")->identity;
   Access one{bob, nullptr};
   Access two{bob, nullptr};
   for (int i = 0; i < 100; ++i) {
-    BOOST_TEST(allows(judge, one, Action::publish, "c1", "a"));
-    BOOST_TEST(allows(judge, two, Action::publish, "c2", "a"));
+    BOOST_TEST(allows(authorizer, one, Action::publish, "c1", "a"));
+    BOOST_TEST(allows(authorizer, two, Action::publish, "c2", "a"));
   }
-  BOOST_TEST(judge.counters().compiled == 1U);
-  BOOST_TEST(judge.counters().judged == 1U);
-  judge.set_directory(with("b", 2));
-  BOOST_TEST(!allows(judge, one, Action::publish, "c1", "a"));
-  BOOST_TEST(allows(judge, two, Action::publish, "c2", "b"));
-  judge.set_directory(with("dev/%c", 3));
-  BOOST_TEST(allows(judge, one, Action::publish, "c1", "dev/c1"));
-  BOOST_TEST(!allows(judge, two, Action::publish, "c2", "dev/c1"));
-  BOOST_TEST(allows(judge, two, Action::publish, "c2", "dev/c2"));
-  const std::string deep = "dev/" + std::string(Judge::kMaxCachedTopic, 'x');
-  BOOST_TEST(!allows(judge, two, Action::publish, "c2", deep));
+  BOOST_TEST(authorizer.counters().compiled == 1U);
+  BOOST_TEST(authorizer.counters().judged == 1U);
+  authorizer.set_directory(with("b", 2));
+  BOOST_TEST(!allows(authorizer, one, Action::publish, "c1", "a"));
+  BOOST_TEST(allows(authorizer, two, Action::publish, "c2", "b"));
+  authorizer.set_directory(with("dev/%c", 3));
+  BOOST_TEST(allows(authorizer, one, Action::publish, "c1", "dev/c1"));
+  BOOST_TEST(!allows(authorizer, two, Action::publish, "c2", "dev/c1"));
+  BOOST_TEST(allows(authorizer, two, Action::publish, "c2", "dev/c2"));
+  const std::string deep = "dev/" + std::string(Authorizer::kMaxCachedTopic, 'x');
+  BOOST_TEST(!allows(authorizer, two, Action::publish, "c2", deep));
 }
 
 BOOST_AUTO_TEST_CASE(unknown_names_cost_what_known_ones_do) {
@@ -390,11 +391,11 @@ BOOST_AUTO_TEST_CASE(acl_lines_find_their_user_in_either_spelling) {
                                 account("eve", "x", "", RuleSet{})};
   const DirectoryRef directory =
       directory_of({.accounts = std::move(accounts), .access_list = list});
-  Judge judge;
-  judge.set_directory(directory);
+  Authorizer authorizer;
+  authorizer.set_directory(directory);
   const auto may = [&](const char* login, const char* topic) {
     Access access{directory->by_login(login)->identity, nullptr};
-    return allows(judge, access, Action::publish, "c1", topic);
+    return allows(authorizer, access, Action::publish, "c1", topic);
   };
   BOOST_TEST(!may("bob", "a"));
   BOOST_TEST(!may("bob", "b"));
@@ -409,15 +410,15 @@ BOOST_AUTO_TEST_CASE(acl_lines_find_their_user_in_either_spelling) {
 BOOST_AUTO_TEST_CASE(a_client_with_a_wildcard_does_not_share_its_users_rights) {
   AccessList list;
   list.everyone = {.dialect = Dialect::pattern_lines, .publish = {{"all", false}}};
-  Judge judge;
-  judge.set_directory(directory_of({.accounts = {account("bob")}, .access_list = list}));
-  const IdentityRef bob = judge.directory()->by_login("bob")->identity;
+  Authorizer authorizer;
+  authorizer.set_directory(directory_of({.accounts = {account("bob")}, .access_list = list}));
+  const IdentityRef bob = authorizer.directory()->by_login("bob")->identity;
   for (const bool again : {false, true}) {
     Access plain{bob, nullptr};
     Access wild{bob, nullptr};
-    BOOST_TEST(allows(judge, plain, Action::publish, "c1", "all"));
-    BOOST_TEST(!allows(judge, wild, Action::publish, "c+", "all"));
-    BOOST_TEST(judge.counters().compiled == (again ? 3U : 2U));
+    BOOST_TEST(allows(authorizer, plain, Action::publish, "c1", "all"));
+    BOOST_TEST(!allows(authorizer, wild, Action::publish, "c+", "all"));
+    BOOST_TEST(authorizer.counters().compiled == (again ? 3U : 2U));
   }
 }
 

@@ -13,7 +13,7 @@ const LoginScheduler::Options kOptions{.max_failures_user = 20,
                                        .max_failures_address = 10,
                                        .queue_max = 1000,
                                        .remember_ms = 60'000,
-                                       .patience_ms = 10'000};
+                                       .timeout_ms = 10'000};
 
 struct Scene {
   explicit Scene(const LoginScheduler::Options& options = kOptions)
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(tenants_take_turns) {
 }
 
 BOOST_AUTO_TEST_CASE(a_full_queue_gives_way_to_tenants_that_have_less) {
-  Scene scene({.queue_max = 10, .patience_ms = 10'000});
+  Scene scene({.queue_max = 10, .timeout_ms = 10'000});
   std::uint64_t red = 0;
   for (int i = 0; i < 10; ++i) red = scene.take("red/u" + std::to_string(i));
   BOOST_TEST(scene.is(scene.take("red/more"), LoginResult::busy));
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(what_was_compared_is_remembered) {
   BOOST_TEST(scene.is(scene.take("t/nobody"), LoginResult::no));
   scene.now += 60'000;
   BOOST_TEST(!scene.told.contains(scene.take("t/kim")));
-  scene.scheduler.set_options({.queue_max = 10, .remember_ms = 0, .patience_ms = 10'000});
+  scene.scheduler.set_options({.queue_max = 10, .remember_ms = 0, .timeout_ms = 10'000});
   scene.compare();
   BOOST_TEST(!scene.told.contains(scene.take("t/kim")));
 }

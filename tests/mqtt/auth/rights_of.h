@@ -5,13 +5,13 @@
 #include <boost/test/unit_test.hpp>
 #include <string_view>
 
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 
 namespace skald::auth {
 
-inline bool allows(Judge& judge, Access& access, Action action, std::string_view client_id,
-                   std::string_view topic) {
-  const Decision decision = judge.decide(access, action, client_id, topic, 0);
+inline bool allows(Authorizer& authorizer, Access& access, Action action,
+                   std::string_view client_id, std::string_view topic) {
+  const Decision decision = authorizer.decide(access, action, client_id, topic, 0);
   BOOST_TEST((decision != Decision::unknown));
   return decision == Decision::allowed;
 }

@@ -36,7 +36,7 @@ struct Asking {
 BOOST_FIXTURE_TEST_CASE(a_packet_asks_again_and_then_gives_up, Asking) {
   const std::vector<TopicUse> uses = {{Action::publish, "a"}};
   const std::uint64_t began = now;
-  for (; now < began + ServiceRights::kPatienceMs; now += ServiceRights::kRetryMs) {
+  for (; now < began + ServiceRights::kTimeoutMs; now += ServiceRights::kRetryMs) {
     BOOST_TEST((rights.await(uses, now) == Wait::goes_on));
     BOOST_TEST(answer(ServiceResult::failed) == 1U);
     BOOST_TEST((rights.await(uses, now) == Wait::goes_on));

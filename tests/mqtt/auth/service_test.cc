@@ -3,8 +3,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/auth/answer_memory.h"
+#include "mqtt/auth/authorizer.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/auth/judge.h"
 #include "tests/mqtt/auth/rights_of.h"
 
 namespace skald::auth::service_test {
@@ -89,10 +89,10 @@ BOOST_AUTO_TEST_CASE(what_an_answer_gives) {
   BOOST_TEST(answer.identity->user == "other/bob");  // "other/" is not read as a tenant
   BOOST_TEST(answer.lasts_ms == 60'000U);
   const auto may = [](const IdentityRef& identity, std::string_view topic) {
-    Judge judge;
-    judge.set_directory(*Directory::make({.login_service = true, .version = 1}));
+    Authorizer authorizer;
+    authorizer.set_directory(*Directory::make({.login_service = true, .version = 1}));
     Access access{.identity = identity, .rights = {}};
-    return allows(judge, access, Action::publish, "c", topic);
+    return allows(authorizer, access, Action::publish, "c", topic);
   };
   BOOST_TEST(may(answer.identity, "up"));
   BOOST_TEST(!may(answer.identity, "down"));

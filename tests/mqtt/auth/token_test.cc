@@ -5,10 +5,10 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/auth/admission.h"
+#include "mqtt/auth/authorizer.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/json.h"
-#include "mqtt/auth/judge.h"
 #include "mqtt/auth/jwks_cache.h"
 #include "tests/mqtt/auth/rights_of.h"
 
@@ -329,13 +329,13 @@ BOOST_AUTO_TEST_CASE(tokens_in_a_directory) {
 
 bool may(const std::string& acl, Action action, std::string_view topic,
          std::optional<AccessList> list = std::nullopt) {
-  Judge judge;
-  judge.set_directory(
+  Authorizer authorizer;
+  authorizer.set_directory(
       *Directory::make({.access_list = std::move(list), .tokens = rules(kSecret), .version = 1}));
   const std::string claims = R"({"sub": "bob", "acl": )" + acl + "}";
   Access access{.identity = verdict_on(rules(kSecret), sign(claims)).identity, .rights = {}};
   BOOST_REQUIRE(access.identity != nullptr);
-  return allows(judge, access, action, "dev1", topic);
+  return allows(authorizer, access, action, "dev1", topic);
 }
 
 BOOST_AUTO_TEST_CASE(permissions_as_lists) {

@@ -149,7 +149,7 @@ BOOST_AUTO_TEST_CASE(a_silent_broker_is_given_up) {
   bridge.connected(Side::remote, 0);
   bridge.tick(Bridge::kAnswerMs);
   BOOST_TEST(!bridge.wants(Side::remote));
-  const std::vector<Line> lines = bridge.take_lines();
+  const std::vector<LogLine> lines = bridge.take_lines();
   BOOST_REQUIRE_EQUAL(lines.size(), 1);
   BOOST_TEST(lines[0].text == "Bridge cloud: down: the other broker does not answer");
   BOOST_TEST(bridge.address() == "second:1883");

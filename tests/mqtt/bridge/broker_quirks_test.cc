@@ -194,7 +194,7 @@ BOOST_AUTO_TEST_CASE(a_filter_or_a_state_that_ends_each_connection_is_set_aside)
   BOOST_TEST(has_trouble(world, "the other broker refuses the subscription to \"secret\""));
 
   remote.closes_at_filter.clear();
-  world.pass(Watch::kAsideMs);
+  world.pass(PendingRequests::kAsideMs);
   world.cut(Side::remote);
   world.pass(60'000);
   BOOST_TEST(remote.subscriptions.size() == 3U);

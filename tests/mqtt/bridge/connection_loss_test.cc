@@ -64,7 +64,7 @@ void check(QoS qos, Accident accident, int cuts, std::size_t between, std::uint6
     BOOST_TEST_INFO_SCOPE("side " << static_cast<int>(side) << ", accident "
                                   << static_cast<int>(accident) << ", between " << between
                                   << ", seed " << seed);
-    for (const Line& line : world.lines) BOOST_TEST_INFO_SCOPE(line.text);
+    for (const LogLine& line : world.lines) BOOST_TEST_INFO_SCOPE(line.text);
     BOOST_REQUIRE(broker.idle());
     if (qos == QoS::at_least_once) {
       std::sort(got.begin(), got.end());

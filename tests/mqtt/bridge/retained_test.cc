@@ -113,11 +113,11 @@ BOOST_AUTO_TEST_CASE(a_value_in_flight_is_recognised_by_its_whole_topic) {
   const std::string start(200, 't');  // a Request keeps only 200 bytes of a topic, for logging
   Request request = Request::of(Request::Kind::message, 1, start + "a");
   request.retains = true;
-  Watch watch(5);
-  watch.sent(request, 0);
-  BOOST_TEST(watch.retains(start + "a"));
-  BOOST_TEST(!watch.retains(start + "b"));
-  BOOST_TEST(!watch.retains(start));
+  PendingRequests pending(5);
+  pending.sent(request, 0);
+  BOOST_TEST(pending.retains(start + "a"));
+  BOOST_TEST(!pending.retains(start + "b"));
+  BOOST_TEST(!pending.retains(start));
 }
 
 BOOST_AUTO_TEST_CASE(a_new_connection_does_not_repeat_those_of_qos_1_and_2) {

@@ -120,7 +120,7 @@ bool World::move(Side side) {
 
 bool World::step() {
   for (const Side side : {Side::remote, Side::local}) connect_or_close(side);
-  for (Line& line : bridge_->take_lines()) lines.push_back(std::move(line));
+  for (LogLine& line : bridge_->take_lines()) lines.push_back(std::move(line));
   const Side first = random_.one_in(2) ? Side::local : Side::remote;
   if (move(first) || move(other(first))) {
     idle_ = 0;
@@ -141,7 +141,7 @@ void World::pass(std::uint64_t ms) {
 
 bool World::logged(const std::string& part) const {
   return std::ranges::any_of(
-      lines, [&part](const Line& line) { return line.text.find(part) != std::string::npos; });
+      lines, [&part](const LogLine& line) { return line.text.find(part) != std::string::npos; });
 }
 
 void World::settle() {

@@ -35,7 +35,7 @@ class World {
   bool link_works = true;  // set to false to make the remote broker unreachable
   std::uint64_t now_ms = 1'000'000;
   Both<FakeBroker> brokers;
-  std::vector<Line> lines;
+  std::vector<LogLine> lines;
 
  private:
   void connect_or_close(Side side);

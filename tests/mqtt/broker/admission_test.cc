@@ -12,8 +12,8 @@ constexpr RangeId kRange{1};
 
 /// A fixture whose range has already admitted the maximum of kWindow sessions. Sessions 101, 102
 /// and 103 are waiting for their turn.
-struct Line {
-  Line() {
+struct FullWindow {
+  FullWindow() {
     for (std::uint64_t i = 0; i < Admission::kWindow; ++i) admission.enter(kRange, i, 0, 0);
     for (const std::uint64_t session : {101U, 102U, 103U}) admission.enter(kRange, session, 10, 0);
   }
@@ -25,7 +25,7 @@ struct Line {
   Admission admission;
 };
 
-BOOST_FIXTURE_TEST_SUITE(admission_line, Line)
+BOOST_FIXTURE_TEST_SUITE(admission_line, FullWindow)
 
 BOOST_AUTO_TEST_CASE(the_oldest_goes_first_unless_it_has_waited_for_long) {
   BOOST_TEST(next_after_an_answer(Admission::kLongMs - 1) == 101U);
@@ -58,7 +58,7 @@ struct Storm {
   std::vector<std::size_t> round(mqtt::TimeMs now_ms) {
     return line.end_round(now_ms, [this](std::size_t socket) { return gone.erase(socket) > 0; });
   }
-  HandshakeLine<std::size_t> line{kPerRound};
+  HandshakeQueue<std::size_t> line{kPerRound};
   std::set<std::size_t> gone;  // sockets whose client has left, but that are not closed yet
 };
 

@@ -12,18 +12,18 @@ const std::string kTopic(500, 't');  // a long topic makes the messages large
 constexpr int kBurst = 60;
 
 struct Pair {
-  Pair(std::uint16_t loops, std::uint64_t seed, std::uint32_t patience_ms)
-      : world(options(loops, patience_ms), seed) {
+  Pair(std::uint16_t loops, std::uint64_t seed, std::uint32_t timeout_ms)
+      : world(options(loops, timeout_ms), seed) {
     world.subscribe(sink, kTopic, QoS::at_most_once);
   }
-  static sim::MqttNodeOptions options(std::uint16_t loops, std::uint32_t patience_ms) {
+  static sim::MqttNodeOptions options(std::uint16_t loops, std::uint32_t timeout_ms) {
     sim::MqttNodeOptions options;
     options.loops = loops;
     options.socket_bytes = 1000;
     options.config.mqtt.write_buffer_low = 2000;
     options.config.mqtt.write_buffer_high = 64'000;
     options.config.mqtt.publisher_credit = 4000;
-    options.config.mqtt.slow_receiver_timeout_ms = patience_ms;
+    options.config.mqtt.slow_receiver_timeout_ms = timeout_ms;
     return options;
   }
   /// Publishes one message at a time. This keeps each of the broker's reads much smaller than
@@ -42,11 +42,11 @@ struct Pair {
   MqttConnection& sink = world.connect("sink");
 };
 
-void on_all_loops(std::uint32_t patience_ms, const std::function<void(Pair&)>& test) {
+void on_all_loops(std::uint32_t timeout_ms, const std::function<void(Pair&)>& test) {
   for (const std::uint16_t loops : {std::uint16_t{1}, std::uint16_t{2}}) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
       BOOST_TEST_CONTEXT(loops << " loops, seed " << seed) {
-        Pair pair(loops, seed, patience_ms);
+        Pair pair(loops, seed, timeout_ms);
         test(pair);
       }
     }

@@ -118,9 +118,9 @@ BOOST_AUTO_TEST_CASE(refusals_ends_and_silence_are_told) {
   cut.task.closed("has closed the connection");
   BOOST_TEST(cut.result() == "error: the node: has closed the connection");
   Run silent(OperatorTask::EndSession{"a"});
-  BOOST_TEST(silent.task.tick(OperatorTask::kPatienceMs - 1));
+  BOOST_TEST(silent.task.tick(OperatorTask::kTimeoutMs - 1));
   BOOST_TEST(silent.result() == "none");
-  BOOST_TEST(!silent.task.tick(OperatorTask::kPatienceMs));
+  BOOST_TEST(!silent.task.tick(OperatorTask::kTimeoutMs));
   BOOST_TEST(silent.result() == "error: the node does not answer");
 }
 
@@ -135,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_view_shows_messages_and_keeps_its_connection_alive) {
   run.receive(bytes.substr(10));
   BOOST_TEST((shown == std::vector<std::string>{"one", "two"}));
   run.task.tick(0);
-  run.task.tick(OperatorTask::kPatienceMs);
+  run.task.tick(OperatorTask::kTimeoutMs);
   BOOST_TEST(run.sent(PacketType::pingreq));
   BOOST_TEST(run.result() == "none");
 }

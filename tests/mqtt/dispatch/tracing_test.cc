@@ -27,7 +27,7 @@ struct Follower {
     const trace::Tracer::Answer answer = tracer.read(subject, after);
     after = answer.last;
     Lines lines;
-    for (const trace::Line& line : answer.lines) {
+    for (const trace::Record& line : answer.lines) {
       std::string text = trace::name(line.what);
       if (line.packet != codec::PacketType::reserved) text += std::string(" ") + name(line.packet);
       lines.push_back(text + (line.reason.empty() ? "" : ": " + line.reason));

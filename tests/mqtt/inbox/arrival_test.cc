@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/inbox/duel.h"
+#include "mqtt/inbox/takeover_loop.h"
 #include "tests/mqtt/inbox/harness.h"
 
 namespace skald::inbox::arrival_test {
@@ -13,7 +13,7 @@ namespace {
 using Next = Arrival::Next;
 
 constexpr mqtt::TimeMs kNow = 1000;
-constexpr mqtt::TimeMs kLate = kNow + Arrival::kPatienceMs;
+constexpr mqtt::TimeMs kLate = kNow + Arrival::kTimeoutMs;
 
 OperationResult done(bool unsettled = false) {
   return {.result = Result::done, .previous = std::nullopt, .unsettled = unsettled};
@@ -99,15 +99,15 @@ BOOST_AUTO_TEST_CASE(time_runs_out_while_an_answer_is_on_its_way) {
   BOOST_TEST((arrival.attached(done()) == Next::enter));
 }
 
-BOOST_AUTO_TEST_CASE(a_duel_is_told_once) {
+BOOST_AUTO_TEST_CASE(a_takeover_loop_is_told_once) {
   std::uint16_t takeovers = 0;
   int told = 0;
   for (int i = 0; i < 100'000; ++i) {
     takeovers = takeovers_in_a_row(takeovers, 1000);
-    told += takeovers == kDuelTakeovers ? 1 : 0;
+    told += takeovers == kTakeoverLoopTakeovers ? 1 : 0;
   }
   BOOST_TEST(told == 1);
-  BOOST_TEST(takeovers_in_a_row(takeovers, kDuelUs + 1) == 1);
+  BOOST_TEST(takeovers_in_a_row(takeovers, kTakeoverLoopUs + 1) == 1);
 }
 
 }  // namespace

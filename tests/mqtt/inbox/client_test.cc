@@ -315,13 +315,13 @@ BOOST_AUTO_TEST_CASE(a_command_that_is_refused_for_its_size_is_told) {
 BOOST_AUTO_TEST_CASE(what_was_held_back_goes_first) {
   World world;
   // Such a small queue allows only one insert in flight.
-  const Client::Manner manner{.queue = {.messages = 4}};
-  world.client.insert(publication("1"), manner, {to("c")}, 1);
+  const Client::Options options{.queue = {.messages = 4}};
+  world.client.insert(publication("1"), options, {to("c")}, 1);
   world.take();
   OperationResult pressed;
   pressed.result = Result::pressed;
   world.answer({{pressed}});
-  world.client.insert(publication("2"), manner, {to("c")}, 2);
+  world.client.insert(publication("2"), options, {to("c")}, 2);
   BOOST_REQUIRE(world.client.is_held(2));
   for (std::uint64_t now_us = 1; world.client.is_held(2); now_us += InsertThrottle::kTickUs) {
     world.client.tick(now_us);

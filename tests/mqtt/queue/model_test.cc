@@ -137,7 +137,7 @@ class Script {
   Append some_append(const Model& model) {
     Append append{.route = model.birth() - (random_.one_in(20) ? 1 : 0),
                   .group_bytes = some_limit(),
-                  .patience_ms = 2000};
+                  .timeout_ms = 2000};
     for (std::uint32_t i = 0, count = below(10); i < count; ++i) {
       const codec::QoS qos = some_qos();
       add_numbered(append, ++last_, qos, below<std::uint8_t>(5));

@@ -12,7 +12,7 @@ using Result = Answer::Result;
 /// A fixture with a single queue. It applies each operation as a separate command, and identifies
 /// consumers by number.
 struct OneQueue : Replica {
-  static constexpr std::uint32_t kPatienceMs = 2000;
+  static constexpr std::uint32_t kTimeoutMs = 2000;
 
   Answer run(const Operation& operation) {
     Answer answer;
@@ -24,7 +24,7 @@ struct OneQueue : Replica {
   }
   /// Appends one message for each letter of `topics`, with that letter as its topic.
   Answer append(std::string_view topics, QoS qos = QoS::at_least_once) {
-    Append block{last_number, bytes_of(group_limit), kPatienceMs, room};
+    Append block{last_number, bytes_of(group_limit), kTimeoutMs, room};
     for (const char topic : topics) add_numbered(block, 0, qos, static_cast<std::uint8_t>(topic));
     return run(block);
   }
@@ -279,7 +279,7 @@ BOOST_AUTO_TEST_CASE(above_half_a_group_admits_what_it_settles_while_it_settles)
   settle_all(consumer(1));
   BOOST_TEST(append(0).amount == bytes_of(5));
   BOOST_TEST(append(6).amount == 0U);
-  wait(kPatienceMs - 1);
+  wait(kTimeoutMs - 1);
   BOOST_TEST(append(0).amount == 0U);
   wait(1);
   BOOST_TEST(append(0).amount > 0U);

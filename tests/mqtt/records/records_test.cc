@@ -4,7 +4,7 @@
 
 #include "mqtt/auth/account_editor.h"
 #include "mqtt/auth/admission.h"
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 #include "mqtt/records/state.h"
 #include "tests/mqtt/broker/world.h"
 
@@ -36,10 +36,10 @@ struct Fixture {
     return plan([&](Editor& editor) { return editor.set_user(edit, Editor::Exists::maybe); });
   }
   bool may_publish(const char* topic) const {
-    auth::Judge judge;
-    judge.set_directory(users());
-    return judge.decide(auth::stored_identity("default", "bob"), auth::Action::publish, "id",
-                        topic) == auth::Decision::allowed;
+    auth::Authorizer authorizer;
+    authorizer.set_directory(users());
+    return authorizer.decide(auth::stored_identity("default", "bob"), auth::Action::publish, "id",
+                             topic) == auth::Decision::allowed;
   }
 
   config::Options options;

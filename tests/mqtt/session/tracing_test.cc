@@ -19,7 +19,7 @@ struct Traced {
     const trace::Tracer::Answer answer = tracer.read(subject, after);
     after = answer.last;
     Lines lines;
-    for (const trace::Line& line : answer.lines) {
+    for (const trace::Record& line : answer.lines) {
       std::string text = trace::name(line.what);
       if (line.packet != PacketType::reserved) text += std::string(" ") + name(line.packet);
       if (line.packet_id != 0) text += " " + std::to_string(line.packet_id);

@@ -30,7 +30,7 @@ struct Published {
 
 std::string filter_of(std::uint64_t i) { return "a/" + std::to_string(i) + "/+"; }
 
-class Board {
+class Slot {
  public:
   void publish(std::shared_ptr<const Published> next) {
     const std::lock_guard lock(mutex_);
@@ -55,11 +55,11 @@ bool check(const Published& published, std::uint64_t i) {
 
 /// A reader thread. It also copies and drops handles, so that readers and the writer change
 /// reference counts concurrently.
-void read(Board& board, std::uint64_t seed, std::atomic<bool>& stop, std::atomic<int>& wrong) {
+void read(Slot& slot, std::uint64_t seed, std::atomic<bool>& stop, std::atomic<int>& wrong) {
   Random random(seed);
   std::vector<Published> kept;
   while (!stop.load()) {
-    const std::shared_ptr<const Published> now = board.take();
+    const std::shared_ptr<const Published> now = slot.take();
     if (!check(*now, random.below(kFilters))) ++wrong;
     if (random.one_in(4)) kept.push_back(*now);
     if (!kept.empty()) {
@@ -71,14 +71,14 @@ void read(Board& board, std::uint64_t seed, std::atomic<bool>& stop, std::atomic
 }
 
 int run() {
-  Board board;
+  Slot slot;
   Published state{Tries(7), std::vector<std::uint64_t>(kFilters)};
-  board.publish(std::make_shared<const Published>(state));
+  slot.publish(std::make_shared<const Published>(state));
   std::atomic<bool> stop{false};
   std::atomic<int> wrong{0};
   std::vector<std::thread> readers;
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    readers.emplace_back([&board, seed, &stop, &wrong] { read(board, seed, stop, wrong); });
+    readers.emplace_back([&slot, seed, &stop, &wrong] { read(slot, seed, stop, wrong); });
   }
   Random random(1);
   for (std::uint64_t step = 1; step <= kSteps; ++step) {
@@ -90,7 +90,7 @@ int run() {
       state.tries.change("t", filter_of(i)) = step;
       state.values[i] = step;
     }
-    if (random.one_in(3)) board.publish(std::make_shared<const Published>(state));
+    if (random.one_in(3)) slot.publish(std::make_shared<const Published>(state));
   }
   stop = true;
   for (std::thread& reader : readers) reader.join();

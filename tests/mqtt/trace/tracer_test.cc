@@ -23,7 +23,7 @@ struct World {
     after = answer.last;
     left_out = answer.left_out;
     std::string topics;
-    for (const Line& line : answer.lines) topics += (topics.empty() ? "" : " ") + line.topic;
+    for (const Record& line : answer.lines) topics += (topics.empty() ? "" : " ") + line.topic;
     return topics;
   }
   std::uint64_t left_out = 0;
@@ -94,7 +94,7 @@ BOOST_AUTO_TEST_CASE(long_topics_take_no_more_memory) {
   for (bool more = true; more;) {
     const Tracer::Answer answer = world.tracer.read(kClient, after);
     BOOST_TEST(answer.lines.size() == 1U);
-    for (const Line& line : answer.lines) bytes += line.size_bytes();
+    for (const Record& line : answer.lines) bytes += line.size_bytes();
     after = answer.last;
     more = answer.more;
   }

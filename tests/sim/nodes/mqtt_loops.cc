@@ -74,7 +74,7 @@ void MqttNode::read_trace(Loop& loop) {
   for (bool more = !options_.traced.empty(); more;) {
     const trace::Tracer::Answer answer = loop.broker->read_trace(
         {std::string(auth::kDefaultTenant), {}, options_.traced}, loop.traced);
-    for (const trace::Line& line : answer.lines) {
+    for (const trace::Record& line : answer.lines) {
       // The checker knows by itself which messages may have expired.
       if (line.what != trace::What::dropped || line.reason == session::kExpired.words) continue;
       const std::string loser = line.client.empty() ? full_queue_in(line.reason) : line.client;
@@ -166,12 +166,12 @@ void MqttNode::carry_out(Loop& loop) {
   }
 }
 
-void MqttNode::ask_inboxes(Actor asker, broker::InboxRequest inbox_request) {
+void MqttNode::ask_inboxes(Actor requester, broker::InboxRequest inbox_request) {
   store(StoreKind::inbox)
-      .tell([asker = asker + epochs_ * kAskersOfEpoch,
+      .tell([requester = requester + epochs_ * kRequestersOfEpoch,
              inbox_request = std::move(inbox_request)](stores::Service& service) {
         if (const auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
-          service.store().request(asker, *requests);
+          service.store().request(requester, *requests);
         } else if (const auto* state = std::get_if<broker::SessionStateWanted>(&inbox_request)) {
           service.sessions()->ask(*state);
         } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&inbox_request)) {

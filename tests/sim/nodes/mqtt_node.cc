@@ -415,7 +415,8 @@ void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
     }
   }
   tell_loops(ready);
-  for (auto& [asker, replies] : ready.replies) send_replies(kind, asker, std::move(replies));
+  for (auto& [requester, replies] : ready.replies)
+    send_replies(kind, requester, std::move(replies));
 }
 
 void MqttNode::tell_loops(stores::Ready& ready) {
@@ -443,19 +444,22 @@ void MqttNode::tell_loops(stores::Ready& ready) {
   }
 }
 
-void MqttNode::send_replies(StoreKind of, Actor asker, broker::Replies replies) {
+void MqttNode::send_replies(StoreKind of, Actor requester, broker::Replies replies) {
   const auto shared = std::make_shared<const broker::Replies>(std::move(replies));
-  if (asker / kAskersOfEpoch != epochs_) return;
-  asker %= kAskersOfEpoch;
-  if (asker == kKeeper) return tell_keeper([shared](auto& keeper) { keeper.on_replies(*shared); });
-  tell(static_cast<std::uint16_t>(asker), [of, shared](broker::Broker& broker) {
+  if (requester / kRequestersOfEpoch != epochs_) return;
+  requester %= kRequestersOfEpoch;
+  if (requester == kKeeper)
+    return tell_keeper([shared](auto& keeper) { keeper.on_replies(*shared); });
+  tell(static_cast<std::uint16_t>(requester), [of, shared](broker::Broker& broker) {
     of == StoreKind::retain ? broker.on_retain_replies(*shared) : broker.on_inbox_replies(*shared);
   });
 }
 
-void MqttNode::request(StoreKind of, Actor asker, broker::Requests requests) {
-  store(of).tell([asker = asker + epochs_ * kAskersOfEpoch, requests = std::move(requests)](
-                     stores::Service& service) { service.store().request(asker, requests); });
+void MqttNode::request(StoreKind of, Actor requester, broker::Requests requests) {
+  store(of).tell([requester = requester + epochs_ * kRequestersOfEpoch,
+                  requests = std::move(requests)](stores::Service& service) {
+    service.store().request(requester, requests);
+  });
 }
 
 void MqttNode::tell_keeper(std::function<void(broker::RouteKeeper&)> what) {

@@ -259,7 +259,7 @@ class MqttNode final : private broker::Shared {
   static constexpr Actor kControl = 102;
   // Stores address their replies by the requester's id. Each new liveness epoch shifts these ids by
   // this amount, so that no id is reused across epochs.
-  static constexpr Actor kAskersOfEpoch = 1000;
+  static constexpr Actor kRequestersOfEpoch = 1000;
   static constexpr Actor kStores = 200;  // a store's actor id is kStores plus its StoreKind
   StoreShell& store(StoreKind kind) const { return *stores_[static_cast<std::size_t>(kind) - 1]; }
 
@@ -285,10 +285,10 @@ class MqttNode final : private broker::Shared {
   void start_loops();
   void end_loops();
   void tell_keeper(std::function<void(broker::RouteKeeper&)> what);
-  void request(StoreKind of, Actor asker, broker::Requests requests);
+  void request(StoreKind of, Actor requester, broker::Requests requests);
   void carry_out(StoreKind kind, stores::Ready& ready);
   void tell_loops(stores::Ready& ready);
-  void send_replies(StoreKind of, Actor asker, broker::Replies replies);
+  void send_replies(StoreKind of, Actor requester, broker::Replies replies);
 
   // mqtt_loops.cc
   void tick_loops();
@@ -304,7 +304,7 @@ class MqttNode final : private broker::Shared {
   void carry_out(Loop& loop);
   void send_to_nodes(broker::Ready& ready);
   void answer_for_earlier_epoch(const wire::DeliveryBatch& batch);
-  void ask_inboxes(Actor asker, broker::InboxRequest ask);
+  void ask_inboxes(Actor requester, broker::InboxRequest ask);
 
   const NodeId id_;
   const MqttNodeOptions options_;

@@ -19,7 +19,7 @@ class MqttNode::Journal final : public broker::Journal {
              std::uint32_t, bool dropped) override {
     if (dropped && node.on_drop) node.on_drop(connection.session().client_id(), message.payload());
   }
-  void duel(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
+  void takeover_loop(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
   bool wants_details() const override { return false; }
 
   MqttNode& node;

@@ -284,7 +284,7 @@ Script device(MqttStage& stage, std::size_t i) {
     // Before CONNACK, the broker waits a limited time for the client's earlier connections to end
     // (design.md section 5). Record whether CONNACK came within that time. If not, an old will may
     // legitimately arrive after our "online" message.
-    online.in_time &= stage.now() < began + inbox::Arrival::kPatienceMs * kMillisecond;
+    online.in_time &= stage.now() < began + inbox::Arrival::kTimeoutMs * kMillisecond;
     if (connection.is_closed()) {
       co_await stage.pass_up_to(50 * kMillisecond);
       continue;

@@ -17,7 +17,7 @@ namespace skald::sim {
 namespace {
 
 /// The time allowed for all pending work to finish after the last fault.
-constexpr Micros kPatience = 60 * kSecond;
+constexpr Micros kTimeout = 60 * kSecond;
 /// The time allowed for clients to read their queued messages. For example, 40,000 messages take
 /// 2,000 s with a window of one and a round trip of 50 ms.
 constexpr Micros kReading = 3600 * kSecond;
@@ -194,7 +194,7 @@ class MqttWorld {
     // Wait twice as long if the workload fills queues, because the state that throttles their
     // publishers lingers for a minute (mqtt/inbox/insert_throttle.h).
     const Micros end =
-        scheduler_.now() + (options_.node.traced == kOfFullQueues ? 2 : 1) * kPatience;
+        scheduler_.now() + (options_.node.traced == kOfFullQueues ? 2 : 1) * kTimeout;
     std::string why;
     do {
       if (scheduler_.now() >= end + (reads() ? kReading : 0)) return {"liveness", why};

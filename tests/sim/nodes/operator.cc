@@ -189,8 +189,8 @@ void Operator::pass(Micros time) {
 }
 
 void Operator::await(const std::string& checker, const std::function<std::string()>& why_not,
-                     Micros patience) {
-  for (const Micros end = scheduler_.now() + patience; violation_.none();) {
+                     Micros timeout) {
+  for (const Micros end = scheduler_.now() + timeout; violation_.none();) {
     std::string why = why_not();
     if (why.empty()) return;
     if (scheduler_.now() >= end) return fail({checker, std::move(why)});
@@ -206,9 +206,9 @@ void Operator::await_ready(const MqttNode& node) {
   await("readiness", [&] { return node.is_ready() ? "" : title(node) + " is not ready"; });
 }
 
-void Operator::await_balance(Micros patience) {
+void Operator::await_balance(Micros timeout) {
   await(
-      "balance", [this] { return imbalance(); }, patience);
+      "balance", [this] { return imbalance(); }, timeout);
 }
 
 std::vector<MqttNode*> Operator::members() const { return cluster_.in_use(); }

@@ -52,12 +52,12 @@ class Operator {
   void pass(Micros time);
   /// Waits until `why_not`, which describes the unmet condition, returns an empty string.
   void await(const std::string& checker, const std::function<std::string()>& why_not,
-             Micros patience = 60 * kSecond);
+             Micros timeout = 60 * kSecond);
   void await_ready(const MqttNode& node);
   /// Waits until all nodes are ready and the ranges are balanced. Each range must have enough
   /// voters, all on current members and spread over the zones. No outdated replica may remain on a
   /// member.
-  void await_balance(Micros patience = 90 * kSecond);
+  void await_balance(Micros timeout = 90 * kSecond);
   void fail(Violation violation);
 
   const Violation& violation() const { return violation_; }

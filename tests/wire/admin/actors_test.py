@@ -6,7 +6,7 @@ import sys
 from tests.wire.admin.ctl_commands_test import ask, away, node
 from tests.wire.admin.ctl_test import READY
 from tests.wire.harness import brokers, main, memory
-from tests.wire.sessions.durable_test import send
+from tests.wire.sessions.resumption_test import send
 from tools.testbed import Cluster, elapse, equal, until
 
 OWN = brokers(None)

@@ -5,7 +5,7 @@ import sys
 
 from tests.wire.admin.ctl_test import READY
 from tests.wire.harness import brokers, have, main, preloaded
-from tests.wire.sessions.durable_test import durable
+from tests.wire.sessions.resumption_test import durable
 from tools.testbed import Cluster, elapse, equal, until
 from tools.testbed.links import Links
 

@@ -5,7 +5,7 @@ import time
 
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.harness import brokers, folder, main, memory
-from tests.wire.sessions.durable_test import durable, send
+from tests.wire.sessions.resumption_test import durable, send
 from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)

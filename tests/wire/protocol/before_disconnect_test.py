@@ -6,7 +6,7 @@ import time
 
 from tests.wire.harness import brokers, main
 from tests.wire.retained.helpers import retain, retained_now
-from tests.wire.sessions.durable_test import clear, durable, keeps, leave, send
+from tests.wire.sessions.resumption_test import clear, durable, keeps, leave, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, Node, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, connect, disconnect, puback, pubcomp, publish, pubrec,

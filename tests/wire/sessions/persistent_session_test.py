@@ -6,7 +6,7 @@ import time
 from tests.wire.harness import brokers, main
 from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retain, silent
-from tests.wire.sessions.durable_test import clear, durable, leave, quiet, send
+from tests.wire.sessions.resumption_test import clear, durable, leave, quiet, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import (disconnect, prop, puback, pubcomp, publish, pubrec, pubrel,

@@ -35,7 +35,7 @@ struct SubscriptionChange {
   session::Session::Subscription subscription{};  // unused in a removal
 };
 
-struct DurableSession {
+struct PersistentSession {
   std::string user;  // the user who owns the session; empty if anonymous
   inbox::Incarnation birth = 0;
   inbox::Deliver::Leader leader;  // the inbox leader that sent the last QoS 0 message

@@ -1,8 +1,8 @@
 // The port of `skald console`: accepts a limited number of TLS connections to CAF's middleman.
 //
 // CAF's own doorman accepts every connection, keeps silent ones open, and makes a TLS context for
-// each. This class allows kGuestsMax connections. A further connection evicts the oldest that has
-// not shown a certificate yet, or is refused if all have. New connections are rate-limited.
+// each. This class allows kConnectionsMax connections. A further connection evicts the oldest that
+// has not shown a certificate yet, or is refused if all have. New connections are rate-limited.
 //
 // Runs on the thread of the middleman.
 #pragma once
@@ -16,17 +16,17 @@
 
 namespace skald::actors {
 
-class ConsoleDoor {
+class ConsoleListener {
  public:
-  static constexpr std::size_t kGuestsMax = 8;
+  static constexpr std::size_t kConnectionsMax = 8;
   static constexpr std::uint32_t kStrangersPerSecond = 20;
 
   /// Requires: `system` has the middleman and the OpenSSL module, with a certificate. `counters`
   /// must outlive this object.
-  ConsoleDoor(caf::actor_system& system, admin::SocketCounters& counters);
-  ~ConsoleDoor();
-  ConsoleDoor(const ConsoleDoor&) = delete;
-  ConsoleDoor& operator=(const ConsoleDoor&) = delete;
+  ConsoleListener(caf::actor_system& system, admin::SocketCounters& counters);
+  ~ConsoleListener();
+  ConsoleListener(const ConsoleListener&) = delete;
+  ConsoleListener& operator=(const ConsoleListener&) = delete;
 
   /// Publishes `actor` to consoles on a free port of 127.0.0.1, and returns that port.
   Result<std::uint16_t> open(const caf::actor& actor);

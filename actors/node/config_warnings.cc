@@ -1,4 +1,4 @@
-#include "actors/node/node_lines.h"
+#include "actors/node/config_warnings.h"
 
 #include <spdlog/spdlog.h>
 

@@ -16,10 +16,10 @@
 
 namespace skald::actors {
 
-class TenantNews {
+class UsageExchange {
  public:
   /// `usage` must outlive this object.
-  explicit TenantNews(TenantUsage& usage) : usage_(usage) {}
+  explicit UsageExchange(TenantUsage& usage) : usage_(usage) {}
 
   /// Announces this node's usage if it has changed since the last call.
   void tell(gossip::Gossip& gossip, std::uint64_t now_ms);

@@ -1,4 +1,4 @@
-#include "actors/broker/loop_survey.h"
+#include "actors/broker/loop_queries.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -21,7 +21,7 @@ using session::Session;
 constexpr mqtt::TimeMs kLongMs = 1000;  // shorter waits are not reported
 
 bool is_connected(const broker::Connection& connection) {
-  return connection.session().state() == Session::State::connected && !connection.buried;
+  return connection.session().state() == Session::State::connected && !connection.closed;
 }
 
 bool is_called(const broker::Connection& connection, const admin::ClientName& name) {
@@ -72,50 +72,50 @@ admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
 /// Iterates backwards, so that no connection is missed if another closes between calls. Closing
 /// moves the last connection into the freed slot, and we have already visited the last one.
 template <class Visit>
-std::string LoopSurvey::each(const std::string& resume, Visit visit) {
+std::string LoopQueries::each(const std::string& resume, Visit visit) {
   broker::Connections& all = broker_.connections();
   std::size_t left = all.size();
   if (!resume.empty()) left = std::min<std::size_t>(left, std::strtoull(resume.c_str(), {}, 10));
-  for (std::size_t seen = 0; seen < kAtOnce && left > 0; ++seen) visit(all.at(--left));
+  for (std::size_t visited = 0; visited < kAtOnce && left > 0; ++visited) visit(all.at(--left));
   return left == 0 ? std::string() : std::to_string(left);
 }
 
-admin::ClientSeen LoopSurvey::describe(const broker::Connection& connection) const {
+admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) const {
   const Session& session = connection.session();
   const mqtt::TimeMs now_ms = broker_.now_ms();
-  admin::ClientSeen seen;
-  seen.name = {std::string(session.tenant()), session.client_id()};
-  if (connection.identity()) seen.user = connection.identity()->user;
-  seen.connected = true;
-  seen.node = node_.epoch.node;
-  seen.address = text_of(connection.peer());
-  seen.listener = connection.peer().local_port;
-  seen.since_ms = (connection.incarnation >> inbox::kIncarnationBits) / 1000;
-  seen.version = session.is_v5() ? "5" : codec::name(session.version());
-  seen.keep_alive_s = session.keep_alive_s();
-  seen.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
-  seen.unsent_bytes = session.output().size();
-  seen.in_flight = session.in_flight();
-  seen.state = state_of(session);
-  seen.persistent = session.persistent();
-  seen.expires_s = session.session_expiry_s();
-  seen.queued = session.queued();
-  seen.queued_bytes = session.queued_bytes();
-  if (connection.durable) {
-    seen.subscriptions = connection.durable->subscriptions.size();
+  admin::ClientInfo info;
+  info.name = {std::string(session.tenant()), session.client_id()};
+  if (connection.identity()) info.user = connection.identity()->user;
+  info.connected = true;
+  info.node = node_.epoch.node;
+  info.address = text_of(connection.peer());
+  info.listener = connection.peer().local_port;
+  info.since_ms = (connection.incarnation >> inbox::kIncarnationBits) / 1000;
+  info.version = session.is_v5() ? "5" : codec::name(session.version());
+  info.keep_alive_s = session.keep_alive_s();
+  info.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
+  info.unsent_bytes = session.output().size();
+  info.in_flight = session.in_flight();
+  info.state = state_of(session);
+  info.persistent = session.persistent();
+  info.expires_s = session.session_expiry_s();
+  info.queued = session.queued();
+  info.queued_bytes = session.queued_bytes();
+  if (connection.persistent) {
+    info.subscriptions = connection.persistent->subscriptions.size();
   } else if (session.subscriptions() != nullptr) {
-    seen.subscriptions = session.subscriptions()->size();
+    info.subscriptions = session.subscriptions()->size();
   }
-  return seen;
+  return info;
 }
 
 template <class Question>
-admin::Part LoopSurvey::part(const Question&, const std::string&) {
+admin::Part LoopQueries::part(const Question&, const std::string&) {
   return {admin::Refused{}, {}};
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::ListClients& question, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::ListClients& question, const std::string& resume) {
   admin::Clients found;
   if (question.state == "away") return {std::move(found), {}};
   std::string next = each(resume, [&](const broker::Connection& connection) {
@@ -136,7 +136,7 @@ admin::Part LoopSurvey::part(const admin::ListClients& question, const std::stri
 /// Reports 0 waiting and handled messages for each session, because connection actors are driven by
 /// socket events, not by their mailboxes.
 template <>
-admin::Part LoopSurvey::part(const admin::ListSessions& question, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::ListSessions& question, const std::string& resume) {
   admin::Actors found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_connected(connection)) return;
@@ -150,7 +150,7 @@ admin::Part LoopSurvey::part(const admin::ListSessions& question, const std::str
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::ShowClient& question, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::ShowClient& question, const std::string& resume) {
   admin::ClientDetail found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name)) return;
@@ -167,7 +167,7 @@ admin::Part LoopSurvey::part(const admin::ShowClient& question, const std::strin
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::ShowQueue& question, const std::string& resume) {
   admin::Queue found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name) || connection.session().persistent()) return;
@@ -189,7 +189,7 @@ admin::Part LoopSurvey::part(const admin::ShowQueue& question, const std::string
 /// Lists this loop's transient sessions that have a subscription matching the topic. Persistent
 /// sessions are listed by the admin actor of the node that the operator asked.
 template <>
-admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string&) {
+admin::Part LoopQueries::part(const admin::ShowRoute& question, const std::string&) {
   admin::Route found;
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
@@ -228,7 +228,7 @@ admin::Part LoopSurvey::part(const admin::ShowRoute& question, const std::string
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::ListWaits& question, const std::string& resume) {
   admin::Waits found;
   const mqtt::TimeMs now_ms = broker_.now_ms();
   std::string next = each(resume, [&](const broker::Connection& connection) {
@@ -236,7 +236,7 @@ admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string
     const mqtt::TimeMs since_ms =
         session.publish_blocked() ? session.blocked_ms() : session.last_received_ms();
     const mqtt::TimeMs waits_ms = now_ms - std::min(now_ms, since_ms);
-    if (connection.buried || waits_ms < kLongMs ||
+    if (connection.closed || waits_ms < kLongMs ||
         found.waits.size() >= admin::rows_of(question.limit)) {
       return;
     }
@@ -257,7 +257,7 @@ admin::Part LoopSurvey::part(const admin::ListWaits& question, const std::string
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::Kick& command, const std::string& resume) {
   const auth::Account* account = broker_.authority().directory().by_login(command.name);
   const std::string user = account == nullptr
                                ? auth::spelled_out(command.name)
@@ -278,7 +278,7 @@ admin::Part LoopSurvey::part(const admin::Kick& command, const std::string& resu
 /// Redirects this loop's share of `command.count` clients. If the count does not divide evenly, the
 /// loops take turns with the remainder, so that it does not always fall to a loop without clients.
 template <>
-admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::string&) {
+admin::Part LoopQueries::part(const admin::MoveClients& command, const std::string&) {
   const std::size_t loops = node_.connections.size();
   const std::size_t turn = (loop_ + broker_.now_ms() / 1000) % loops;
   const auto [closed, left] = broker_.move_clients((command.count + turn) / loops, command.to);
@@ -291,7 +291,7 @@ admin::Part LoopSurvey::part(const admin::MoveClients& command, const std::strin
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string& resume) {
+admin::Part LoopQueries::part(const admin::Disconnect& command, const std::string& resume) {
   admin::Answer answer = admin::Refused{};
   std::string next = each(resume, [&](broker::Connection& connection) {
     if (!is_called(connection, command.name)) return;
@@ -303,7 +303,7 @@ admin::Part LoopSurvey::part(const admin::Disconnect& command, const std::string
 }
 
 template <>
-admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string&) {
+admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::string&) {
   const NodeId node = node_.epoch.node;
   trace::Tracer::Answer read =
       broker_.read_trace({question.name.tenant, question.name.id, question.filter},
@@ -316,7 +316,7 @@ admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string
                      .next = mark.text(),
                      .more = read.more,
                      .busy = read.refused};
-  for (trace::Line& line : read.lines) {
+  for (trace::Record& line : read.lines) {
     const bool has_packet = line.packet != codec::PacketType::reserved;
     found.lines.push_back({.at_ms = line.at_ms,
                            .node = node,
@@ -332,7 +332,7 @@ admin::Part LoopSurvey::part(const admin::ReadTrace& question, const std::string
   return {std::move(found), {}};
 }
 
-void LoopSurvey::obey(const admin::Question& command, std::function<void(admin::Answer)> done) {
+void LoopQueries::obey(const admin::Question& command, std::function<void(admin::Answer)> done) {
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };
@@ -361,7 +361,7 @@ subscription_change(const admin::Question& question) {
   return std::nullopt;
 }
 
-void LoopSurvey::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
+void LoopQueries::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
   auto change = subscription_change(*wanted.what);
   if (!change)
     return done(

@@ -1,10 +1,10 @@
-#include "actors/store/queue_survey.h"
+#include "actors/store/queue_queries.h"
 
 #include <algorithm>
 #include <set>
 #include <tuple>
 
-#include "actors/broker/loop_survey.h"
+#include "actors/broker/loop_queries.h"
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
 #include "config/queues.h"
@@ -66,10 +66,10 @@ std::string each_queue(host::Store& store, const std::string& resume,
   return {};
 }
 
-admin::QueueSeen describe_queue(host::Store& store, const LedQueue& one) {
+admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
   const queue::Settings& settings = one.state->header().settings;
   const queue::Backlog& backlog = one.state->backlog();
-  admin::QueueSeen seen{
+  admin::QueueInfo info{
       .tenant = *one.tenant,
       .name = std::string(one.name()),
       .filter = std::string(one.parsed().filter),
@@ -88,13 +88,13 @@ admin::QueueSeen describe_queue(host::Store& store, const LedQueue& one) {
       .dropped = drops_of(one.state->header().counters)};
   queue::Offset oldest = backlog.oldest().value_or(UINT64_MAX);
   for (const auto& [id, consumer] : one.state->consumers()) {
-    if (consumer.stage == queue::Stage::active) ++seen.consumers;
+    if (consumer.stage == queue::Stage::active) ++info.consumers;
     for (const queue::Claim& claim : consumer.claims) oldest = std::min(oldest, claim.offset);
   }
-  if (oldest == UINT64_MAX) return seen;
+  if (oldest == UINT64_MAX) return info;
   const std::uint64_t now_ms = store.wall_ms();
-  seen.oldest_age_s = (now_ms - std::min(now_ms, backlog.segments().appended_ms(oldest))) / 1000;
-  return seen;
+  info.oldest_age_s = (now_ms - std::min(now_ms, backlog.segments().appended_ms(oldest))) / 1000;
+  return info;
 }
 
 /// The client ids of the queue's members that have a persistent session, but are not consuming now.
@@ -110,14 +110,14 @@ std::vector<std::string> away_members(const queue::Queue& state) {
   return away;
 }
 
-std::vector<admin::ConsumerSeen> consumers_of(const queue::Queue& state) {
-  std::vector<admin::ConsumerSeen> all;
+std::vector<admin::ConsumerInfo> consumers_of(const queue::Queue& state) {
+  std::vector<admin::ConsumerInfo> all;
   for (const auto& [id, one] : state.consumers()) {
     all.push_back({one.member.client_id, kStageWords[static_cast<std::size_t>(one.stage)],
                    id.epoch.node, static_cast<std::uint64_t>(one.qos), one.claims.size(),
                    one.credit});
   }
-  std::ranges::stable_sort(all, std::greater(), &admin::ConsumerSeen::claims);
+  std::ranges::stable_sort(all, std::greater(), &admin::ConsumerInfo::claims);
   for (std::string& client : away_members(state)) all.push_back({std::move(client), "away"});
   if (all.size() > admin::kRowsMax) all.resize(admin::kRowsMax);
   return all;
@@ -175,12 +175,12 @@ admin::Part part(host::Store& store, const admin::ListSinks&, const std::string&
   admin::Sinks found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (!one.name().starts_with(config::kSinkQueue)) return;
-    const admin::QueueSeen seen = describe_queue(store, one);
-    found.sinks.push_back({.name = seen.name.substr(config::kSinkQueue.size()),
-                           .tenant = seen.tenant,
+    const admin::QueueInfo info = describe_queue(store, one);
+    found.sinks.push_back({.name = info.name.substr(config::kSinkQueue.size()),
+                           .tenant = info.tenant,
                            .state = "removed",
-                           .lag_messages = seen.waiting + seen.claimed,
-                           .lag_s = seen.oldest_age_s});
+                           .lag_messages = info.waiting + info.claimed,
+                           .lag_s = info.oldest_age_s});
   });
   return {std::move(found), std::move(next)};
 }

@@ -1,4 +1,4 @@
-#include "actors/rpc/line.h"
+#include "actors/rpc/send_queue.h"
 
 #include <caf/send.hpp>
 #include <utility>
@@ -15,25 +15,25 @@ constexpr std::size_t kFrameOverhead = 32;
 
 }  // namespace
 
-bool Line::send(Channel channel, Port port, std::string frame) {
-  const std::shared_ptr<Line> way = this->way();
+bool SendQueue::send(Channel channel, Port port, std::string frame) {
+  const std::shared_ptr<SendQueue> way = this->way();
   if (way == nullptr) return pass_on(channel, port, std::move(frame), {}, {});
   return way->pass_on(channel, port, std::move(frame), node_, {});
 }
 
-bool Line::send_soon(Port port, std::string frame) {
-  const std::shared_ptr<Line> way = this->way();
-  Line& line = way == nullptr ? *this : *way;
-  return line.add(Channel::control,
-                  {port, std::move(frame), way == nullptr ? NodeId{} : node_, {}, true});
+bool SendQueue::send_soon(Port port, std::string frame) {
+  const std::shared_ptr<SendQueue> way = this->way();
+  SendQueue& send_queue = way == nullptr ? *this : *way;
+  return send_queue.add(Channel::control,
+                        {port, std::move(frame), way == nullptr ? NodeId{} : node_, {}, true});
 }
 
-std::shared_ptr<Line> Line::way() const {
+std::shared_ptr<SendQueue> SendQueue::way() const {
   const std::lock_guard lock(mutex_);
   return way_;
 }
 
-bool Line::add(Channel channel, Waiting waiting) {
+bool SendQueue::add(Channel channel, Waiting waiting) {
   caf::actor notify;
   const bool wakes = !waiting.soon;
   {
@@ -55,29 +55,29 @@ bool Line::add(Channel channel, Waiting waiting) {
   return true;
 }
 
-bool Line::is_connected() const {
+bool SendQueue::is_connected() const {
   const std::lock_guard lock(mutex_);
   return connected_;
 }
 
-bool Line::is_reached() const {
+bool SendQueue::is_reached() const {
   const std::lock_guard lock(mutex_);
   return connected_ || way_ != nullptr;
 }
 
-PeerStats Line::stats() const {
+PeerStats SendQueue::stats() const {
   const std::lock_guard lock(mutex_);
   PeerStats stats{node_, name_, connected_, way_ != nullptr, connects_, round_trip_us_, {}};
   for (std::size_t i = 0; i < kChannels; ++i) stats.channels[i] = queues_[i].stats;
   return stats;
 }
 
-void Line::set_peer(caf::actor peer) {
+void SendQueue::set_peer(caf::actor peer) {
   const std::lock_guard lock(mutex_);
   peer_ = std::move(peer);
 }
 
-void Line::set_connected(bool connected, const std::string& name) {
+void SendQueue::set_connected(bool connected, const std::string& name) {
   const std::lock_guard lock(mutex_);
   connected_ = connected;
   name_ = name;
@@ -93,24 +93,24 @@ void Line::set_connected(bool connected, const std::string& name) {
   }
 }
 
-bool Line::set_way(std::shared_ptr<Line> way) {
+bool SendQueue::set_way(std::shared_ptr<SendQueue> way) {
   const std::lock_guard lock(mutex_);
   if (connected_ || way_ == way) return false;
   way_ = std::move(way);
   return true;
 }
 
-void Line::set_round_trip(std::uint64_t us) {
+void SendQueue::set_round_trip(std::uint64_t us) {
   const std::lock_guard lock(mutex_);
   round_trip_us_ = round_trip_us_ == 0 ? us : (round_trip_us_ * 7 + us) / 8;
 }
 
-void Line::noticed() {
+void SendQueue::noticed() {
   const std::lock_guard lock(mutex_);
   notified_ = false;
 }
 
-std::vector<Line::Piece> Line::take(Channel channel, std::size_t max_bytes) {
+std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes) {
   std::vector<Piece> taken;
   const std::lock_guard lock(mutex_);
   Queue& from = queue(channel);
@@ -137,12 +137,12 @@ std::vector<Line::Piece> Line::take(Channel channel, std::size_t max_bytes) {
   return taken;
 }
 
-void Line::answered(Channel channel, std::uint64_t bytes) {
+void SendQueue::answered(Channel channel, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   queue(channel).stats.waiting_bytes -= bytes;
 }
 
-void Line::received(Channel channel, std::uint64_t frames, std::uint64_t bytes) {
+void SendQueue::received(Channel channel, std::uint64_t frames, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   ChannelStats& stats = queue(channel).stats;
   stats.frames_received += frames;

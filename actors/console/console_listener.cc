@@ -1,4 +1,4 @@
-#include "actors/console/console_door.h"
+#include "actors/console/console_listener.h"
 
 #include <sys/socket.h>
 #include <unistd.h>
@@ -32,10 +32,10 @@ using caf::openssl::session_ptr;
 
 constexpr std::uint64_t kSecondUs = 1'000'000;
 
-class Guest;
+class ConsoleConnection;
 
 /// The open connections, oldest first.
-using Guests = std::list<Guest*>;
+using Guests = std::list<ConsoleConnection*>;
 
 /// The policy class that CAF uses to read and write a TLS connection.
 class Tls {
@@ -57,15 +57,16 @@ class Tls {
 };
 
 /// One TLS connection to the console port.
-class Guest final : public caf::io::scribe {
+class ConsoleConnection final : public caf::io::scribe {
  public:
-  Guest(Poller& poller, int fd, session_ptr session, std::shared_ptr<Guests> guests)
+  ConsoleConnection(Poller& poller, int fd, session_ptr session,
+                    std::shared_ptr<Guests> connections)
       : scribe(network::conn_hdl_from_socket(fd)),
         stream_(poller, fd, std::move(session)),
-        guests_(std::move(guests)) {
-    guests_->push_back(this);
+        connections_(std::move(connections)) {
+    connections_->push_back(this);
   }
-  ~Guest() override { guests_->remove(this); }
+  ~ConsoleConnection() override { connections_->remove(this); }
 
   bool is_stranger() const { return is_stranger_; }
   /// Shuts the socket down. The poller then notices that the connection has ended.
@@ -104,7 +105,7 @@ class Guest final : public caf::io::scribe {
 
  private:
   network::stream_impl<Tls> stream_;
-  std::shared_ptr<Guests> guests_;
+  std::shared_ptr<Guests> connections_;
   bool is_started_ = false;
   bool is_stranger_ = true;
 };
@@ -123,9 +124,10 @@ class Doorman final : public network::doorman_impl {
       ::close(fd);
       return true;
     }
-    auto guest = caf::make_counted<Guest>(acceptor_.backend(), fd, std::move(session), guests_);
-    const caf::io::connection_handle handle = guest->hdl();
-    parent()->add_scribe(std::move(guest));
+    auto connection = caf::make_counted<ConsoleConnection>(acceptor_.backend(), fd,
+                                                           std::move(session), connections_);
+    const caf::io::connection_handle handle = connection->hdl();
+    parent()->add_scribe(std::move(connection));
     return doorman::new_connection(&acceptor_.backend(), handle);
   }
 
@@ -138,11 +140,11 @@ class Doorman final : public network::doorman_impl {
       second_us_ = now_us;
       strangers_ = 0;
     }
-    if (++strangers_ > ConsoleDoor::kStrangersPerSecond) return false;
-    if (guests_->size() < ConsoleDoor::kGuestsMax) return true;
-    const auto oldest =
-        std::ranges::find_if(*guests_, [](const Guest* one) { return one->is_stranger(); });
-    if (oldest == guests_->end()) return false;
+    if (++strangers_ > ConsoleListener::kStrangersPerSecond) return false;
+    if (connections_->size() < ConsoleListener::kConnectionsMax) return true;
+    const auto oldest = std::ranges::find_if(
+        *connections_, [](const ConsoleConnection* one) { return one->is_stranger(); });
+    if (oldest == connections_->end()) return false;
     ++counters_.displaced;
     (*oldest)->turn_out();
     return true;
@@ -158,7 +160,7 @@ class Doorman final : public network::doorman_impl {
   }
 
   admin::SocketCounters& counters_;
-  std::shared_ptr<Guests> guests_ = std::make_shared<Guests>();
+  std::shared_ptr<Guests> connections_ = std::make_shared<Guests>();
   std::uint64_t second_us_ = 0;
   std::uint32_t strangers_ = 0;  // connection attempts in the second that began at second_us_
 };
@@ -183,20 +185,20 @@ class Middleman final : public caf::io::middleman_actor_impl {
 
 }  // namespace
 
-ConsoleDoor::ConsoleDoor(caf::actor_system& system, admin::SocketCounters& counters)
+ConsoleListener::ConsoleListener(caf::actor_system& system, admin::SocketCounters& counters)
     : system_(system) {
   const caf::actor basp = system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
   middleman_ = caf::actor_cast<caf::strong_actor_ptr>(
       system.spawn<Middleman, caf::detached + caf::hidden>(basp, &counters));
 }
 
-ConsoleDoor::~ConsoleDoor() {
+ConsoleListener::~ConsoleListener() {
   caf::scoped_actor self(system_, true);
   self->send_exit(middleman_, caf::exit_reason::kill);
   self->wait_for(caf::actor_cast<caf::actor>(middleman_));
 }
 
-Result<std::uint16_t> ConsoleDoor::open(const caf::actor& actor) {
+Result<std::uint16_t> ConsoleListener::open(const caf::actor& actor) {
   auto ask = caf::make_function_view(caf::actor_cast<caf::io::middleman_actor>(middleman_));
   auto port =
       ask(caf::publish_atom::value, std::uint16_t{0}, caf::actor_cast<caf::strong_actor_ptr>(actor),

@@ -2,9 +2,9 @@
 // all login methods.
 //
 // Owned by the loop; does no I/O. Unrestricted clients take an inline fast path. For other clients,
-// the judge tries a cache of kVerdicts recent results before it evaluates the rules. Clients of the
-// same file-based account share their compiled rules. Rules that contain the client id, or that
-// came with the login, are compiled per client.
+// the authorizer tries a cache of kVerdicts recent results before it evaluates the rules. Clients
+// of the same file-based account share their compiled rules. Rules that contain the client id, or
+// that came with the login, are compiled per client.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -24,14 +24,14 @@ namespace skald::auth {
 /// A client's identity and permissions; its connection keeps them.
 struct Access {
   IdentityRef identity;
-  // The client's compiled permissions. The judge recompiles them when the rules have changed.
+  // The client's compiled permissions. The authorizer recompiles them when the rules have changed.
   RightsRef rights;
   /// The HTTP service's cached decisions on this client's topics. Null if no service decides on
   /// them.
   std::shared_ptr<ServiceRights> service{};
 };
 
-class Judge {
+class Authorizer {
  public:
   static constexpr std::size_t kVerdicts = 1024;
   static constexpr std::size_t kMaxCachedTopic = 256;  // in bytes; longer topics are not cached

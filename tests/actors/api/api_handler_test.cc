@@ -1,21 +1,21 @@
 // Tests the HTTP API's table of operations, and the role that a token needs for each operation.
-#include "actors/api/desk.h"
+#include "actors/api/api_handler.h"
 
 #include <boost/test/unit_test.hpp>
 
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
 
-namespace skald::api::desk_test {
+namespace skald::api::api_handler_test {
 namespace {
 
 const std::string kReader = "skald_reader";
 const std::string kWatcher = "skald_watcher";
 const std::string kOperator = "skald_operator";
 
-Desk desk_with_tokens() {
-  return Desk({"grafana read " + hash_of(kReader), "support watch " + hash_of(kWatcher),
-               "ops operate " + hash_of(kOperator)});
+ApiHandler handler_with_tokens() {
+  return ApiHandler({"grafana read " + hash_of(kReader), "support watch " + hash_of(kWatcher),
+                     "ops operate " + hash_of(kOperator)});
 }
 
 Request request(std::string method, std::string path, const std::string& token = {}) {
@@ -44,9 +44,11 @@ std::string arguments_of(const admin::Descriptor& operation) {
   return query;
 }
 
-int status_of(const Desk::Reply& reply) { return reply.response ? reply.response->status : 0; }
+int status_of(const ApiHandler::Reply& reply) {
+  return reply.response ? reply.response->status : 0;
+}
 
-BOOST_AUTO_TEST_SUITE(desk)
+BOOST_AUTO_TEST_SUITE(handler)
 
 /// The HTTP API leaves out seven questions that are meant only for programs on the node's machine.
 /// In particular, `fail` must not be reachable from the network.
@@ -56,14 +58,14 @@ BOOST_AUTO_TEST_CASE(all_questions_but_seven_are_operations) {
        {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
-      BOOST_TEST(status_of(desk_with_tokens().take(request(method, "/api/" + name, kOperator))) ==
-                 404);
+      BOOST_TEST(
+          status_of(handler_with_tokens().take(request(method, "/api/" + name, kOperator))) == 404);
     }
   }
 }
 
 BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
-  const Desk desk = desk_with_tokens();
+  const ApiHandler handler = handler_with_tokens();
   for (const admin::Descriptor& one : operations()) {
     const std::string method(one.method());
     const std::string path = "/api/" + std::string(one.name);
@@ -71,34 +73,34 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     const auto asked = [&](const std::string& token) {
       Request full = request(method, path, token);
       full.query = arguments_of(one);
-      return desk.take(full);
+      return handler.take(full);
     };
     BOOST_TEST(status_of(asked({})) == 401, one.name);
     BOOST_TEST(status_of(asked("skald_wrong")) == 401, one.name);
     BOOST_TEST(status_of(asked(kReader)) == (is_question && path != "/api/messages" ? 0 : 403),
                one.name);
     BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.name);
-    const Desk::Reply reply = asked(kOperator);
+    const ApiHandler::Reply reply = asked(kOperator);
     BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.name);
     BOOST_TEST(reply.question->index() == one.question.index());
     BOOST_TEST(reply.token->name == "ops");
     const Request wrong = request(is_question ? "POST" : "GET", path, kOperator);
-    BOOST_TEST(status_of(desk.take(wrong)) == 405, one.name);
+    BOOST_TEST(status_of(handler.take(wrong)) == 405, one.name);
   }
 }
 
 BOOST_AUTO_TEST_CASE(without_tokens_the_answer_says_how_to_make_one) {
-  const Desk desk({});
-  const Desk::Reply reply = desk.take(request("GET", "/api/status", kReader));
+  const ApiHandler handler({});
+  const ApiHandler::Reply reply = handler.take(request("GET", "/api/status", kReader));
   BOOST_REQUIRE_EQUAL(status_of(reply), 403);
   BOOST_TEST(reply.response->text->find("`skald token`") != std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(tokens_change_with_a_reload) {
-  Desk desk = desk_with_tokens();
-  BOOST_TEST(status_of(desk.take(request("GET", "/api/status", kReader))) == 0);
-  desk.set_tokens({"ops operate " + hash_of(kOperator)});
-  BOOST_TEST(status_of(desk.take(request("GET", "/api/status", kReader))) == 401);
+  ApiHandler handler = handler_with_tokens();
+  BOOST_TEST(status_of(handler.take(request("GET", "/api/status", kReader))) == 0);
+  handler.set_tokens({"ops operate " + hash_of(kOperator)});
+  BOOST_TEST(status_of(handler.take(request("GET", "/api/status", kReader))) == 401);
 }
 
 BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
@@ -106,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
   publish.query = "topic=a";
   publish.content_type = "application/octet-stream";
   publish.body = std::string("\0\xff", 2);
-  const Desk::Reply reply = desk_with_tokens().take(publish);
+  const ApiHandler::Reply reply = handler_with_tokens().take(publish);
   BOOST_REQUIRE(reply.question.has_value());
   BOOST_TEST(std::get<admin::Publish>(*reply.question).payload == publish.body);
 }
@@ -157,4 +159,4 @@ BOOST_AUTO_TEST_CASE(the_document_has_every_operation) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace skald::api::desk_test
+}  // namespace skald::api::api_handler_test

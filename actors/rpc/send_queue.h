@@ -1,7 +1,7 @@
 // The thread-safe part of a peer: the frame queues for one other node, and their stats.
 //
-// While there is no direct connection, frames are queued on the Line of a third node, which relays
-// them (gossip/relay_path.h).
+// While there is no direct connection, frames are queued on the SendQueue of a third node, which
+// relays them (gossip/relay_path.h).
 //
 // Each channel has a window that limits the bytes queued or not yet acknowledged. Frames beyond the
 // window are refused, because Cap'n Proto itself would queue without a limit.
@@ -26,7 +26,7 @@ namespace skald::actors {
 /// a piece of a snapshot.
 inline constexpr std::size_t kMaxFrameBytes = 300 << 20;
 
-class Line {
+class SendQueue {
  public:
   /// A frame, or a part of a large one.
   struct Piece {
@@ -38,7 +38,7 @@ class Line {
     bool soon = false;     ///< not urgent; see Network::send_soon()
   };
 
-  Line(NodeId node, const std::array<std::uint64_t, kChannels>& windows)
+  SendQueue(NodeId node, const std::array<std::uint64_t, kChannels>& windows)
       : node_(node), windows_(windows) {}
 
   // Any thread may call the following functions.
@@ -66,9 +66,9 @@ class Line {
   /// Records whether the node is connected directly, and clears the relay. A disconnect drops the
   /// queued frames.
   void set_connected(bool connected, const std::string& name);
-  /// Routes this Line's frames through `way`, the Line of a relay node. Null means no relay.
-  /// Returns true if the relay has changed.
-  bool set_way(std::shared_ptr<Line> way);
+  /// Routes this SendQueue's frames through `way`, the SendQueue of a relay node. Null means no
+  /// relay. Returns true if the relay has changed.
+  bool set_way(std::shared_ptr<SendQueue> way);
   void set_heard(std::uint64_t awake_us) { heard_us_.store(awake_us, std::memory_order_relaxed); }
   void set_round_trip(std::uint64_t us);
   /// The peer actor calls this on receiving FramesWait, so that the next send() wakes it again.
@@ -94,7 +94,7 @@ class Line {
     ChannelStats stats;
   };
 
-  std::shared_ptr<Line> way() const;
+  std::shared_ptr<SendQueue> way() const;
   bool add(Channel channel, Waiting waiting);
   Queue& queue(Channel channel) { return queues_[static_cast<std::size_t>(channel)]; }
 
@@ -104,7 +104,7 @@ class Line {
   mutable std::mutex mutex_;                // guards all members below
   std::array<Queue, kChannels> queues_;
   caf::actor peer_;
-  std::shared_ptr<Line> way_;  // the relay node's Line; null while connected directly
+  std::shared_ptr<SendQueue> way_;  // the relay node's SendQueue; null while connected directly
   std::string name_;
   bool connected_ = false;
   bool notified_ = false;

@@ -1,4 +1,4 @@
-// The state that the node's threads share with the RPC thread: the send queues (Line) for each
+// The state that the node's threads share with the RPC thread: the send queues (SendQueue) for each
 // other node, and the actor that listens on each port.
 #pragma once
 
@@ -15,28 +15,28 @@
 #include <utility>
 #include <vector>
 
-#include "actors/rpc/line.h"
+#include "actors/rpc/send_queue.h"
 #include "actors/state/network.h"
 
 namespace skald::actors {
 
-class Lines {
+class SendQueues {
  public:
   /// The maximum number of other nodes. Any further nodes are refused.
   static constexpr std::size_t kMaxNodes = 1000;
 
-  explicit Lines(const std::array<std::uint64_t, kChannels>& windows) : windows_(windows) {}
+  explicit SendQueues(const std::array<std::uint64_t, kChannels>& windows) : windows_(windows) {}
 
   // Any thread may call the following functions.
 
-  /// Returns null if there is no Line for the node.
-  std::shared_ptr<Line> find(NodeId node) const;
+  /// Returns null if there is no SendQueue for the node.
+  std::shared_ptr<SendQueue> find(NodeId node) const;
   void listen(Port port, caf::actor actor, bool lazily = false);
   /// See Network::collect().
   std::vector<PeerFrames> collect(Port port);
-  /// Like find(), but creates a missing Line, which makes the RPC thread look for a way to reach
-  /// the node.
-  std::shared_ptr<Line> want(NodeId node);
+  /// Like find(), but creates a missing SendQueue, which makes the RPC thread look for a way to
+  /// reach the node.
+  std::shared_ptr<SendQueue> want(NodeId node);
   std::vector<PeerStats> stats() const;
   std::string refusal() const;
   bool is_own(const std::string& endpoint) const;
@@ -46,21 +46,21 @@ class Lines {
 
   // Only the RPC thread may call the following functions.
 
-  /// Returns the node's Line, creating it if necessary. Returns null if there are too many nodes,
-  /// or if forget() was called for this node.
-  std::shared_ptr<Line> make(NodeId node);
+  /// Returns the node's SendQueue, creating it if necessary. Returns null if there are too many
+  /// nodes, or if forget() was called for this node.
+  std::shared_ptr<SendQueue> make(NodeId node);
   /// Passes frames to the port's listener, or drops them if there is none. With `may_wait`, a
   /// listener that polls collect() is not woken.
   void deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait = false);
-  /// Updates the line and notifies all listeners.
-  void set_connected(Line& line, const PeerChanged& change, const std::string& name);
+  /// Updates the queue and notifies all listeners.
+  void set_connected(SendQueue& send_queue, const PeerChanged& change, const std::string& name);
   /// Makes `via` the relay for `node`; 0 means no relay. If the relay has changed, notifies all
   /// listeners and returns true.
   bool set_way(NodeId node, NodeId via);
   /// Called when the relay to `node` has lost frames. Notifies all listeners as if the relay had
   /// changed.
   void renew_way(NodeId node);
-  std::vector<std::pair<NodeId, std::shared_ptr<Line>>> all() const;
+  std::vector<std::pair<NodeId, std::shared_ptr<SendQueue>>> all() const;
   void release_listeners();
   /// Forgets the node, including its stats.
   void forget(NodeId node);
@@ -70,14 +70,14 @@ class Lines {
 
  private:
   /// Frames that wait for a lazy listener, which is an actor that polls collect().
-  struct Pile {
+  struct Backlog {
     std::mutex mutex;
     std::vector<PeerFrames> frames;
     bool told = false;  // the listener has been woken for these frames
   };
   struct Listener {
     caf::actor actor;
-    std::shared_ptr<Pile> pile;  // null unless the listener polls collect()
+    std::shared_ptr<Backlog> backlog;  // null unless the listener polls collect()
   };
 
   Listener listener(Port port) const;
@@ -87,7 +87,7 @@ class Lines {
       std::make_shared<std::atomic<std::uint64_t>>(0);
   std::atomic<bool> is_removed_{false};
   mutable std::shared_mutex mutex_;  // guards all members below
-  std::map<NodeId, std::shared_ptr<Line>> lines_;
+  std::map<NodeId, std::shared_ptr<SendQueue>> send_queues_;
   std::set<NodeId> forgotten_;
   std::map<Port, Listener> listeners_;
   std::set<std::string> own_;  // endpoints that lead to this node

@@ -22,7 +22,7 @@ using actors::http::Response;
 
 inline constexpr std::string_view kRoot = "/api/";
 
-class Desk {
+class ApiHandler {
  public:
   struct Reply {
     /// The response to send at once. If unset, the caller responds when `question` is answered.
@@ -33,7 +33,7 @@ class Desk {
   };
 
   /// Requires: `tokens` are valid entries of `[admin] tokens`.
-  explicit Desk(const std::vector<std::string>& tokens) { set_tokens(tokens); }
+  explicit ApiHandler(const std::vector<std::string>& tokens) { set_tokens(tokens); }
   void set_tokens(const std::vector<std::string>& tokens);
   /// Loads the API tokens from `table`. If `is_current` is false, the table may still list revoked
   /// tokens, so its tokens get only the role `read`.

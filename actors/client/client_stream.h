@@ -22,13 +22,13 @@
 
 namespace skald::actors {
 
-class Plug {
+class ClientStream {
  public:
   /// `on_event` is called when the socket is readable or writable, or its state changes.
-  Plug(event_base* base, std::function<void()> on_event);
-  ~Plug() { close(); }
-  Plug(const Plug&) = delete;
-  Plug& operator=(const Plug&) = delete;
+  ClientStream(event_base* base, std::function<void()> on_event);
+  ~ClientStream() { close(); }
+  ClientStream(const ClientStream&) = delete;
+  ClientStream& operator=(const ClientStream&) = delete;
 
   enum class State : std::uint8_t { closed, connecting, open, failed };
 

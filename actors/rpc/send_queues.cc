@@ -1,4 +1,4 @@
-#include "actors/rpc/lines.h"
+#include "actors/rpc/send_queues.h"
 
 #include <caf/send.hpp>
 #include <chrono>
@@ -32,25 +32,25 @@ struct Receipt {
 
 }  // namespace
 
-std::shared_ptr<Line> Lines::find(NodeId node) const {
+std::shared_ptr<SendQueue> SendQueues::find(NodeId node) const {
   const std::shared_lock lock(mutex_);
-  const auto found = lines_.find(node);
-  return found == lines_.end() ? nullptr : found->second;
+  const auto found = send_queues_.find(node);
+  return found == send_queues_.end() ? nullptr : found->second;
 }
 
-void Lines::listen(Port port, caf::actor actor, bool lazily) {
+void SendQueues::listen(Port port, caf::actor actor, bool lazily) {
   const std::unique_lock lock(mutex_);
-  for (const auto& [node, line] : lines_) {
-    if (line->is_reached()) caf::anon_send(actor, PeerChanged{node, true});
+  for (const auto& [node, send_queue] : send_queues_) {
+    if (send_queue->is_reached()) caf::anon_send(actor, PeerChanged{node, true});
   }
-  listeners_[port] = {std::move(actor), lazily ? std::make_shared<Pile>() : nullptr};
+  listeners_[port] = {std::move(actor), lazily ? std::make_shared<Backlog>() : nullptr};
 }
 
-std::vector<PeerStats> Lines::stats() const {
+std::vector<PeerStats> SendQueues::stats() const {
   const std::shared_lock lock(mutex_);
   std::vector<PeerStats> all;
-  for (const auto& [node, line] : lines_) {
-    PeerStats stats = line->stats();
+  for (const auto& [node, send_queue] : send_queues_) {
+    PeerStats stats = send_queue->stats();
     if (stats.connects > 0) all.push_back(std::move(stats));
   }
   // Make names unique, because they are metric labels. The first connected node keeps the plain
@@ -63,57 +63,57 @@ std::vector<PeerStats> Lines::stats() const {
   return all;
 }
 
-std::string Lines::refusal() const {
+std::string SendQueues::refusal() const {
   const std::shared_lock lock(mutex_);
   return refusal_;
 }
 
-void Lines::set_refusal(std::string reason) {
+void SendQueues::set_refusal(std::string reason) {
   const std::unique_lock lock(mutex_);
   refusal_ = std::move(reason);
 }
 
-bool Lines::is_own(const std::string& endpoint) const {
+bool SendQueues::is_own(const std::string& endpoint) const {
   const std::shared_lock lock(mutex_);
   return own_.contains(endpoint);
 }
 
-void Lines::add_own(const std::string& endpoint) {
+void SendQueues::add_own(const std::string& endpoint) {
   const std::unique_lock lock(mutex_);
   own_.insert(endpoint);
 }
 
-void Lines::forget(NodeId node) {
+void SendQueues::forget(NodeId node) {
   const std::unique_lock lock(mutex_);
-  lines_.erase(node);
+  send_queues_.erase(node);
   forgotten_.insert(node);
 }
 
-std::shared_ptr<Line> Lines::want(NodeId node) {
-  if (std::shared_ptr<Line> line = find(node)) return line;
+std::shared_ptr<SendQueue> SendQueues::want(NodeId node) {
+  if (std::shared_ptr<SendQueue> send_queue = find(node)) return send_queue;
   return make(node);
 }
 
-std::vector<std::pair<NodeId, std::shared_ptr<Line>>> Lines::all() const {
+std::vector<std::pair<NodeId, std::shared_ptr<SendQueue>>> SendQueues::all() const {
   const std::shared_lock lock(mutex_);
-  return {lines_.begin(), lines_.end()};
+  return {send_queues_.begin(), send_queues_.end()};
 }
 
-std::shared_ptr<Line> Lines::make(NodeId node) {
+std::shared_ptr<SendQueue> SendQueues::make(NodeId node) {
   const std::unique_lock lock(mutex_);
-  const auto found = lines_.find(node);
-  if (found != lines_.end()) return found->second;
-  if (lines_.size() >= kMaxNodes || forgotten_.contains(node)) return nullptr;
-  return lines_[node] = std::make_shared<Line>(node, windows_);
+  const auto found = send_queues_.find(node);
+  if (found != send_queues_.end()) return found->second;
+  if (send_queues_.size() >= kMaxNodes || forgotten_.contains(node)) return nullptr;
+  return send_queues_[node] = std::make_shared<SendQueue>(node, windows_);
 }
 
-Lines::Listener Lines::listener(Port port) const {
+SendQueues::Listener SendQueues::listener(Port port) const {
   const std::shared_lock lock(mutex_);
   const auto found = listeners_.find(port);
   return found == listeners_.end() ? Listener{} : found->second;
 }
 
-void Lines::deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait) {
+void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait) {
   const Listener to = listener(port);
   if (!to.actor) return;
   std::uint64_t bytes = 0;
@@ -124,31 +124,32 @@ void Lines::deliver(NodeId from, Port port, std::vector<std::string> frames, boo
     caf::delayed_anon_send(to.actor, std::chrono::milliseconds(late_ms), std::move(message));
     return;
   }
-  if (to.pile) {
-    const std::lock_guard lock(to.pile->mutex);
-    to.pile->frames.push_back(std::move(message));
-    may_wait = may_wait && to.pile->frames.size() < kMaxPiled;
-    if (may_wait || std::exchange(to.pile->told, true)) return;
+  if (to.backlog) {
+    const std::lock_guard lock(to.backlog->mutex);
+    to.backlog->frames.push_back(std::move(message));
+    may_wait = may_wait && to.backlog->frames.size() < kMaxPiled;
+    if (may_wait || std::exchange(to.backlog->told, true)) return;
     message = {from, port, {}};
   }
   // Send without an execution unit, so that the actor does not run on the RPC thread.
   caf::anon_send(to.actor, std::move(message));
 }
 
-std::vector<PeerFrames> Lines::collect(Port port) {
-  const std::shared_ptr<Pile> pile = listener(port).pile;
-  if (!pile) return {};
-  const std::lock_guard lock(pile->mutex);
-  pile->told = false;
-  return std::exchange(pile->frames, {});
+std::vector<PeerFrames> SendQueues::collect(Port port) {
+  const std::shared_ptr<Backlog> backlog = listener(port).backlog;
+  if (!backlog) return {};
+  const std::lock_guard lock(backlog->mutex);
+  backlog->told = false;
+  return std::exchange(backlog->frames, {});
 }
 
-void Lines::set_connected(Line& line, const PeerChanged& change, const std::string& name) {
+void SendQueues::set_connected(SendQueue& send_queue, const PeerChanged& change,
+                               const std::string& name) {
   // Notify under the lock, so that an actor that starts listening concurrently is told exactly
   // once.
   const std::unique_lock lock(mutex_);
-  const bool had_relay = change.connected && line.is_reached();
-  line.set_connected(change.connected, name);
+  const bool had_relay = change.connected && send_queue.is_reached();
+  send_queue.set_connected(change.connected, name);
   for (const auto& [port, listener] : listeners_) {
     // When a direct connection replaces a relay, report a disconnect first, so that listeners
     // resend their frames. This is needed because new frames may overtake those still at the relay,
@@ -158,14 +159,14 @@ void Lines::set_connected(Line& line, const PeerChanged& change, const std::stri
   }
 }
 
-bool Lines::set_way(NodeId node, NodeId via) {
+bool SendQueues::set_way(NodeId node, NodeId via) {
   const std::unique_lock lock(mutex_);
-  const auto line = lines_.find(node);
-  const auto way = lines_.find(via);
-  if (line == lines_.end()) return false;
-  const bool was_reached = line->second->is_reached();
-  if (!line->second->set_way(way == lines_.end() ? nullptr : way->second)) return false;
-  const bool is_reached = line->second->is_reached();
+  const auto send_queue = send_queues_.find(node);
+  const auto way = send_queues_.find(via);
+  if (send_queue == send_queues_.end()) return false;
+  const bool was_reached = send_queue->second->is_reached();
+  if (!send_queue->second->set_way(way == send_queues_.end() ? nullptr : way->second)) return false;
+  const bool is_reached = send_queue->second->is_reached();
   for (const auto& [port, listener] : listeners_) {
     if (was_reached) caf::anon_send(listener.actor, PeerChanged{node, false});
     if (is_reached) caf::anon_send(listener.actor, PeerChanged{node, true});
@@ -173,17 +174,19 @@ bool Lines::set_way(NodeId node, NodeId via) {
   return true;
 }
 
-void Lines::renew_way(NodeId node) {
+void SendQueues::renew_way(NodeId node) {
   const std::unique_lock lock(mutex_);
-  const auto line = lines_.find(node);
-  if (line == lines_.end() || line->second->is_connected() || !line->second->is_reached()) return;
+  const auto send_queue = send_queues_.find(node);
+  if (send_queue == send_queues_.end() || send_queue->second->is_connected() ||
+      !send_queue->second->is_reached())
+    return;
   for (const auto& [port, listener] : listeners_) {
     caf::anon_send(listener.actor, PeerChanged{node, false});
     caf::anon_send(listener.actor, PeerChanged{node, true});
   }
 }
 
-void Lines::release_listeners() {
+void SendQueues::release_listeners() {
   const std::unique_lock lock(mutex_);
   listeners_.clear();
 }

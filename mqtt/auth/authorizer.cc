@@ -1,4 +1,4 @@
-#include "mqtt/auth/judge.h"
+#include "mqtt/auth/authorizer.h"
 
 #include <absl/hash/hash.h>
 
@@ -7,14 +7,14 @@
 
 namespace skald::auth {
 
-void Judge::set_directory(DirectoryRef directory) {
+void Authorizer::set_directory(DirectoryRef directory) {
   directory_ = std::move(directory);
   version_ = directory_ ? directory_->version() : 0;
   by_user_.clear();
   verdicts_.clear();
 }
 
-RightsRef Judge::compile(const Identity& identity, std::string_view client_id) {
+RightsRef Authorizer::compile(const Identity& identity, std::string_view client_id) {
   const std::vector<const RuleSet*> rules =
       directory_ ? directory_->rules_of(identity) : std::vector<const RuleSet*>{};
   const bool own = std::any_of(rules.begin(), rules.end(), [client_id](const RuleSet* set) {
@@ -37,15 +37,15 @@ RightsRef Judge::compile(const Identity& identity, std::string_view client_id) {
   return shared;
 }
 
-const Rights& Judge::rights_of(Access& access, std::string_view client_id) {
+const Rights& Authorizer::rights_of(Access& access, std::string_view client_id) {
   if (!access.rights || access.rights->version() != version_) {
     access.rights = compile(*access.identity, client_id);
   }
   return *access.rights;
 }
 
-bool Judge::look_up(Access& access, Action action, std::string_view client_id,
-                    std::string_view topic) {
+bool Authorizer::look_up(Access& access, Action action, std::string_view client_id,
+                         std::string_view topic) {
   const Rights& rights = rights_of(access, client_id);
   if (rights.everything()) return true;
   if (topic.size() > kMaxCachedTopic) {
@@ -66,20 +66,20 @@ bool Judge::look_up(Access& access, Action action, std::string_view client_id,
   return verdict.allowed;
 }
 
-Decision Judge::decide_slowly(Access& access, Action action, std::string_view client_id,
-                              std::string_view topic, std::uint64_t now_ms) {
+Decision Authorizer::decide_slowly(Access& access, Action action, std::string_view client_id,
+                                   std::string_view topic, std::uint64_t now_ms) {
   const auto by_rules = [&] { return look_up(access, action, client_id, topic); };
   if (access.service) return access.service->decide(action, topic, now_ms, by_rules);
   return by_rules() ? Decision::allowed : Decision::denied;
 }
 
-Decision Judge::decide(const Identity& identity, Action action, std::string_view client_id,
-                       std::string_view topic) {
+Decision Authorizer::decide(const Identity& identity, Action action, std::string_view client_id,
+                            std::string_view topic) {
   if (!knows_absent_clients()) return Decision::unknown;
   return compile(identity, client_id)->allows(action, topic) ? Decision::allowed : Decision::denied;
 }
 
-bool Judge::knows_absent_clients() const {
+bool Authorizer::knows_absent_clients() const {
   return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service());
 }
 

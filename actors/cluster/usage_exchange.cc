@@ -1,4 +1,4 @@
-#include "actors/cluster/tenant_news.h"
+#include "actors/cluster/usage_exchange.h"
 
 #include <spdlog/spdlog.h>
 
@@ -12,11 +12,11 @@ constexpr std::string_view kTenants = "tenants";
 
 }  // namespace
 
-void TenantNews::tell(gossip::Gossip& gossip, std::uint64_t now_ms) {
+void UsageExchange::tell(gossip::Gossip& gossip, std::uint64_t now_ms) {
   if (const auto news = usage_.news(now_ms)) gossip.set(kTenants, tenant::encode(*news));
 }
 
-void TenantNews::learn(const gossip::Registry& registry, const gossip::Nodes& heard) {
+void UsageExchange::learn(const gossip::Registry& registry, const gossip::Nodes& heard) {
   std::map<NodeId, gossip::Version> now;
   for (const NodeId node : heard) {
     const gossip::Entry* says = registry.find(node, kTenants);

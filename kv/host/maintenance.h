@@ -21,11 +21,11 @@ namespace skald::host {
 /// and worth compacting.
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece);
 
-class Upkeep {
+class Maintenance {
  public:
   /// The data is flushed once `flush_bytes` have been logged since the last flush. Until then,
   /// those log entries stay in memory, and would have to be replayed after a restart.
-  Upkeep(store::DataStore& data, Ready& ready, std::size_t flush_bytes)
+  Maintenance(store::DataStore& data, Ready& ready, std::size_t flush_bytes)
       : data_(data), ready_(ready), flush_bytes_(flush_bytes) {}
 
   /// Called when the store has opened its data. `host` has the log that must be replayed.

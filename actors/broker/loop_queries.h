@@ -21,11 +21,11 @@ namespace skald::actors {
 std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
 subscription_change(const admin::Question& question);
 
-class LoopSurvey {
+class LoopQueries {
  public:
   static constexpr std::size_t kAtOnce = 200;
 
-  LoopSurvey(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
+  LoopQueries(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
       : broker_(broker), node_(node), loop_(loop) {}
 
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before look()
@@ -39,7 +39,7 @@ class LoopSurvey {
   /// Calls visit(broker::Connection&) for the next batch of connections; returns where to resume.
   template <class Visit>
   std::string each(const std::string& resume, Visit visit);
-  admin::ClientSeen describe(const broker::Connection& connection) const;
+  admin::ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (admin::Handler::loops).
   template <class Question>

@@ -1,4 +1,4 @@
-#include "kv/host/upkeep.h"
+#include "kv/host/maintenance.h"
 
 #include <algorithm>
 #include <tuple>
@@ -55,7 +55,7 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
   return std::move(step->emptied);
 }
 
-void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
+void Maintenance::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   logged_ms_ = flushed_ms_ = began_ms_ = now_ms;
   // Start at the trim threshold, so that the memory freed during startup is returned to the system
   // once the store is quiet.
@@ -74,7 +74,7 @@ void Upkeep::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   }
 }
 
-void Upkeep::logged(const store::WriteSet& set, std::uint64_t now_ms) {
+void Maintenance::logged(const store::WriteSet& set, std::uint64_t now_ms) {
   std::size_t bytes = 0;
   for (const store::ReplicaWrite& write : set.replicas) {
     for (const store::LogEntry& entry : write.entries) bytes += entry.data.size() + kEntryBytes;
@@ -86,14 +86,14 @@ void Upkeep::logged(const store::WriteSet& set, std::uint64_t now_ms) {
   logged_ms_ = now_ms;
 }
 
-void Upkeep::applied(const store::DataBatch& batch) {
+void Maintenance::applied(const store::DataBatch& batch) {
   for (const store::DataWrite& write : batch.writes) erased_ += write.value ? 0 : 1;
 }
 
 /// Each prefix has a key interval that awaits compaction. This extends it to the key that was just
 /// erased. The interval starts at the prefix itself, so it also covers records erased before a
 /// restart.
-void Upkeep::erased_bulk(const store::DataWrite& write, std::string_view prefix) {
+void Maintenance::erased_bulk(const store::DataWrite& write, std::string_view prefix) {
   if (const auto found = bulk_.find(prefix); found != bulk_.end()) {
     found->second.space = write.space;
     if (found->second.interval.end < write.key) found->second.interval.end = write.key;
@@ -102,14 +102,14 @@ void Upkeep::erased_bulk(const store::DataWrite& write, std::string_view prefix)
   }
 }
 
-bool Upkeep::is_large(const store::Garbage& erased) {
+bool Maintenance::is_large(const store::Garbage& erased) {
   return data_.approximate_bytes({{erased.interval, erased.space}}) >= kBulkFlushes * flush_bytes_;
 }
 
 /// Returns the next key interval whose erased large records should be compacted away. Left alone,
 /// LevelDB never frees the space of messages already consumed from a busy queue. The usual trigger,
 /// kCompactAfterErased, comes too late: with large records, the disk would fill up first.
-std::optional<store::Garbage> Upkeep::next_bulk(std::uint64_t now_ms) {
+std::optional<store::Garbage> Maintenance::next_bulk(std::uint64_t now_ms) {
   while (now_ms >= bulk_not_before_ms_ && !bulk_.empty()) {
     // Go round-robin, so that a prefix that is always large does not starve the others.
     const auto next = bulk_.upper_bound(bulk_measured_);
@@ -120,11 +120,11 @@ std::optional<store::Garbage> Upkeep::next_bulk(std::uint64_t now_ms) {
   return std::nullopt;
 }
 
-bool Upkeep::is_quiet(std::uint64_t now_ms) const {
+bool Maintenance::is_quiet(std::uint64_t now_ms) const {
   return now_ms >= logged_ms_ + timing::kQuietMs;
 }
 
-void Upkeep::tick(std::uint64_t now_ms, bool disk_is_full) {
+void Maintenance::tick(std::uint64_t now_ms, bool disk_is_full) {
   const std::uint64_t cancelled_before = std::exchange(cancelled_, data_.cancelled_deletes());
   erased_ -= std::min(erased_, cancelled_ - cancelled_before);
   const bool is_modest = now_ms - flushed_ms_ >= timing::kQuietMs;
@@ -141,7 +141,7 @@ void Upkeep::tick(std::uint64_t now_ms, bool disk_is_full) {
   tidy_more(now_ms, disk_is_full);
 }
 
-bool Upkeep::tick_in_memory(std::uint64_t now_ms) {
+bool Maintenance::tick_in_memory(std::uint64_t now_ms) {
   const std::size_t bytes = std::exchange(unflushed_bytes_, 0);
   freed_bytes_ += bytes;
   maybe_trim(now_ms);
@@ -150,14 +150,14 @@ bool Upkeep::tick_in_memory(std::uint64_t now_ms) {
 
 /// Returns the memory of freed log entries to the OS, because the allocator would keep it. The
 /// entries are not freed until some time after a flush begins, so a quiet store waits for that.
-void Upkeep::maybe_trim(std::uint64_t now_ms) {
+void Maintenance::maybe_trim(std::uint64_t now_ms) {
   const bool is_cut = is_quiet(now_ms) && !is_flushing_ && now_ms >= flushed_ms_ + timing::kQuietMs;
   if (freed_bytes_ < (is_cut ? kTrimQuietBytes : kTrimBusyBytes)) return;
   freed_bytes_ = 0;
   ready_.trim_memory = true;
 }
 
-bool Upkeep::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
+bool Maintenance::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
   if (erased_ >= kCompactAfterErased) return true;
   if (disk_is_full) return erased_ > 0;
   if (!is_quiet(now_ms) || erased_ < kCompactQuietErased) return false;
@@ -170,7 +170,7 @@ bool Upkeep::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
 
 /// Joins neighbouring intervals into one piece, because LevelDB rewrites whole tables. Compacting
 /// each small interval by itself would rewrite the same tables many times.
-void Upkeep::plan_compaction() {
+void Maintenance::plan_compaction() {
   std::vector<store::Garbage> all;
   for (const store::ReplicaRecord& record : data_.replicas()) {
     all.push_back({record.local_space, {}});
@@ -188,7 +188,7 @@ void Upkeep::plan_compaction() {
   }
 }
 
-void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
+void Maintenance::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
   if (is_tidying_) return;
   if (to_compact_.empty() && now_ms >= compact_not_before_ms_ &&
       is_worth_compacting(now_ms, disk_is_full)) {
@@ -214,7 +214,7 @@ void Upkeep::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
   piece_began_ms_ = now_ms;
 }
 
-void Upkeep::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
+void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   is_tidying_ = false;
   if (verifies_) return;
   if (bulk_under_way_) {

@@ -1,4 +1,4 @@
-#include "mqtt/bridge/watch.h"
+#include "mqtt/bridge/pending_requests.h"
 
 #include <algorithm>
 #include <functional>
@@ -56,9 +56,9 @@ std::string Request::text() const {
 
 // -- connections
 
-void Watch::begin(std::uint64_t now_ms) { began_ms_ = now_ms; }
+void PendingRequests::begin(std::uint64_t now_ms) { began_ms_ = now_ms; }
 
-std::optional<Request> Watch::closed(std::uint64_t now_ms) {
+std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
   if (!began_ms_) return std::nullopt;
   std::optional<Request> aside;
   if (last_refused_ && now_ms - last_refused_->since_ms < kRefusesWithinMs) {
@@ -90,7 +90,7 @@ std::optional<Request> Watch::closed(std::uint64_t now_ms) {
   return aside;
 }
 
-void Watch::end() {
+void PendingRequests::end() {
   if (!began_ms_) return;
   if (const Request* waiting = oldest(); waiting != nullptr && !carried_) carried_ = *waiting;
   began_ms_.reset();
@@ -103,7 +103,7 @@ void Watch::end() {
   pings_ = pongs_;
 }
 
-void Watch::tick(std::uint64_t now_ms) {
+void PendingRequests::tick(std::uint64_t now_ms) {
   if (!began_ms_) return;
   settle_unconfirmed(now_ms);
   constexpr std::uint64_t kAsksWithinMs =
@@ -120,7 +120,7 @@ void Watch::tick(std::uint64_t now_ms) {
   if (std::ranges::none_of(open_, is_carried)) carried_.reset();
 }
 
-bool Watch::strike(const Request& request, std::uint64_t now_ms) {
+bool PendingRequests::strike(const Request& request, std::uint64_t now_ms) {
   if (suspects_.size() >= kSuspectsMax && !suspects_.contains(request.digest)) {
     suspects_.erase(std::ranges::min_element(suspects_, {},
                                              [](const auto& one) { return one.second.struck_ms; }));
@@ -133,18 +133,18 @@ bool Watch::strike(const Request& request, std::uint64_t now_ms) {
 
 // -- requests
 
-bool Watch::is_set_aside(const Request& request, std::uint64_t now_ms) const {
+bool PendingRequests::is_set_aside(const Request& request, std::uint64_t now_ms) const {
   const auto suspect = suspects_.find(request.digest);
   return limit_ != 0 && suspect != suspects_.end() && suspect->second.strikes >= limit_ &&
          now_ms - suspect->second.struck_ms < kAsideMs;
 }
 
-bool Watch::goes_alone(const Request& request) const {
+bool PendingRequests::goes_alone(const Request& request) const {
   const bool careful = is_message(request) ? careful_messages_ > 0 : careful_otherwise_;
   return careful || suspects_.contains(request.digest);
 }
 
-bool Watch::admits(const Request& request, std::uint64_t now_ms) {
+bool PendingRequests::admits(const Request& request, std::uint64_t now_ms) {
   if (alone_ || (next_ && next_->digest != request.digest)) return false;
   if (!goes_alone(request)) return true;
   if (!next_) next_ = Turn{request.digest};
@@ -161,7 +161,7 @@ bool Watch::admits(const Request& request, std::uint64_t now_ms) {
   return now_ms - *next_->idle_since_ms >= kLateCloseMs + proof_ms;
 }
 
-void Watch::sent(Request request, std::uint64_t now_ms) {
+void PendingRequests::sent(Request request, std::uint64_t now_ms) {
   alone_ |= goes_alone(request);
   if (next_ && next_->digest == request.digest) next_.reset();
   if (is_message(request) && careful_messages_ > 0) --careful_messages_;
@@ -181,14 +181,14 @@ void Watch::sent(Request request, std::uint64_t now_ms) {
   last_without_ack_ = std::move(request);
 }
 
-std::string Watch::answered(Request::Kind kind, std::uint16_t id) {
+std::string PendingRequests::answered(Request::Kind kind, std::uint16_t id) {
   auto found = open_.extract({kind, id});
   if (found.empty()) return {};
   clear(found.mapped());
   return std::move(found.mapped().name);
 }
 
-void Watch::refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms) {
+void PendingRequests::refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms) {
   if (const auto found = open_.find({kind, id}); found != open_.end()) {
     last_refused_ = found->second;
     last_refused_->since_ms = now_ms;
@@ -196,20 +196,20 @@ void Watch::refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms) 
   answered(kind, id);
 }
 
-void Watch::clear(const Request& request) {
+void PendingRequests::clear(const Request& request) {
   suspects_.erase(request.digest);
   if (carried_ && carried_->digest == request.digest) carried_.reset();
   if (is_idle()) alone_ = false;
 }
 
-bool Watch::retains(std::string_view topic) const {
+bool PendingRequests::retains(std::string_view topic) const {
   const std::size_t hash = std::hash<std::string_view>{}(topic);
   return std::ranges::any_of(open_, [hash](const auto& one) {
     return one.second.retains && one.second.name_hash == hash;
   });
 }
 
-const Request* Watch::oldest() const {
+const Request* PendingRequests::oldest() const {
   const auto found =
       std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since_ms; });
   return found == open_.end() ? nullptr : &found->second;
@@ -217,12 +217,12 @@ const Request* Watch::oldest() const {
 
 // -- requests without an ack
 
-std::uint64_t Watch::confirm(bool soon) {
+std::uint64_t PendingRequests::confirm(bool soon) {
   urgent_ |= soon;
   return confirming_pong_;
 }
 
-void Watch::ponged(std::uint64_t now_ms) {
+void PendingRequests::ponged(std::uint64_t now_ms) {
   if (pongs_ < pings_) ++pongs_;
   for (auto& [key, request] : open_) {
     if (request.overtaken_ms == 0 && pongs_ > request.pings) request.overtaken_ms = now_ms;
@@ -230,7 +230,7 @@ void Watch::ponged(std::uint64_t now_ms) {
   settle_unconfirmed(now_ms);
 }
 
-void Watch::settle_unconfirmed(std::uint64_t now_ms) {
+void PendingRequests::settle_unconfirmed(std::uint64_t now_ms) {
   if (unconfirmed_ == 0 || pongs_ < confirming_pong_) return;
   const Request& last = last_without_ack_;
   const bool doubted = last.kind == Request::Kind::state || suspects_.contains(last.digest);

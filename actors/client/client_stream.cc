@@ -1,4 +1,4 @@
-#include "actors/client/plug.h"
+#include "actors/client/client_stream.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -24,12 +24,12 @@ constexpr std::uint16_t kTlsPort = 8883;
 
 }  // namespace
 
-Plug::Plug(event_base* base, std::function<void()> on_event)
+ClientStream::ClientStream(event_base* base, std::function<void()> on_event)
     : base_(base), on_event_(std::move(on_event)) {}
 
 // -- connecting
 
-void Plug::connect(const config::BridgeOptions& options, const std::string& address) {
+void ClientStream::connect(const config::BridgeOptions& options, const std::string& address) {
   SKALD_ASSERT(state_ == State::closed);
   state_ = State::connecting;
   options_ = options;
@@ -48,7 +48,7 @@ void Plug::connect(const config::BridgeOptions& options, const std::string& addr
   lookup_.start(*to);
 }
 
-void Plug::connect(const caf::actor& acceptor, auth::IdentityRef identity) {
+void ClientStream::connect(const caf::actor& acceptor, auth::IdentityRef identity) {
   SKALD_ASSERT(state_ == State::closed);
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
@@ -59,7 +59,7 @@ void Plug::connect(const caf::actor& acceptor, auth::IdentityRef identity) {
   state_ = State::open;
 }
 
-void Plug::poll() {
+void ClientStream::poll() {
   if (state_ != State::connecting || !lookup_.running()) return;
   std::optional<Lookup::Answer> answer = lookup_.take();
   if (!answer) return;
@@ -70,7 +70,7 @@ void Plug::poll() {
   try_next();
 }
 
-void Plug::try_next() {
+void ClientStream::try_next() {
   while (!addresses_.empty()) {
     const SocketAddress to = addresses_.back();
     addresses_.pop_back();
@@ -86,7 +86,7 @@ void Plug::try_next() {
   fail(why_);
 }
 
-void Plug::on_connected() {
+void ClientStream::on_connected() {
   const int yes = 1;
   setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
   const int fd = std::exchange(fd_, -1);
@@ -105,7 +105,7 @@ void Plug::on_connected() {
 
 /// Advances the TLS handshake by reading. The read should yield no data, because a broker sends
 /// nothing before our CONNECT.
-void Plug::shake_hands() {
+void ClientStream::shake_hands() {
   char early = 0;
   const net::Io io = transport_->read(&early, 1);
   if (io.size > 0) return fail("sends data before CONNECT, so it is not an MQTT broker");
@@ -121,13 +121,13 @@ void Plug::shake_hands() {
   }
 }
 
-void Plug::fail(std::string why) {
+void ClientStream::fail(std::string why) {
   close();
   state_ = State::failed;
   why_ = std::move(why);
 }
 
-void Plug::close() {
+void ClientStream::close() {
   if (state_ == State::open) {
     flush();
     if (transport_) transport_->say_goodbye();
@@ -148,39 +148,40 @@ void Plug::close() {
 
 // -- events
 
-void Plug::await(short what) {
+void ClientStream::await(short what) {
   const int fd = transport_ ? transport_->fd() : fd_;
   if (event_ != nullptr && awaited_ == what && event_get_fd(event_) == fd) return;
   if (event_ != nullptr) event_free(std::exchange(event_, nullptr));
   awaited_ = what;
   if (what == 0) return;
-  event_ = event_new(base_, fd, static_cast<short>(what | EV_PERSIST), &Plug::on_socket, this);
+  event_ =
+      event_new(base_, fd, static_cast<short>(what | EV_PERSIST), &ClientStream::on_socket, this);
   SKALD_ASSERT(event_ != nullptr && event_add(event_, nullptr) == 0);
 }
 
-void Plug::on_socket(evutil_socket_t, short, void* self) noexcept {
-  auto* plug = static_cast<Plug*>(self);
-  if (plug->state_ == State::connecting && plug->transport_) {
-    plug->shake_hands();
-  } else if (plug->state_ == State::connecting) {
+void ClientStream::on_socket(evutil_socket_t, short, void* self) noexcept {
+  auto* stream = static_cast<ClientStream*>(self);
+  if (stream->state_ == State::connecting && stream->transport_) {
+    stream->shake_hands();
+  } else if (stream->state_ == State::connecting) {
     int error = 0;
     socklen_t size = sizeof error;
-    getsockopt(plug->fd_, SOL_SOCKET, SO_ERROR, &error, &size);
+    getsockopt(stream->fd_, SOL_SOCKET, SO_ERROR, &error, &size);
     if (error == 0) {
-      plug->on_connected();
+      stream->on_connected();
     } else {
-      plug->why_ = std::strerror(error);
-      event_free(std::exchange(plug->event_, nullptr));
-      ::close(std::exchange(plug->fd_, -1));
-      plug->try_next();
+      stream->why_ = std::strerror(error);
+      event_free(std::exchange(stream->event_, nullptr));
+      ::close(std::exchange(stream->fd_, -1));
+      stream->try_next();
     }
-  } else if (plug->state_ == State::open) {
-    plug->flush();
+  } else if (stream->state_ == State::open) {
+    stream->flush();
   }
-  plug->on_event_();
+  stream->on_event_();
 }
 
-void Plug::watch(bool reading) {
+void ClientStream::watch(bool reading) {
   if (state_ != State::open) return;
   const bool writing = unsent() > 0 || transport_->has_output();
   await(static_cast<short>((reading ? EV_READ : 0) | (writing ? EV_WRITE : 0)));
@@ -188,7 +189,7 @@ void Plug::watch(bool reading) {
 
 // -- reading and writing
 
-void Plug::read(std::string& in) {
+void ClientStream::read(std::string& in) {
   if (state_ != State::open) return;
   net::Io io;
   do {
@@ -204,7 +205,7 @@ void Plug::read(std::string& in) {
                                              : "the connection is broken");
 }
 
-void Plug::write(std::string& out) {
+void ClientStream::write(std::string& out) {
   if (state_ != State::open || unsent() > 0) return;
   sending_.clear();
   sent_ = 0;
@@ -212,7 +213,7 @@ void Plug::write(std::string& out) {
   flush();
 }
 
-void Plug::flush() {
+void ClientStream::flush() {
   while (unsent() > 0 || transport_->has_output()) {
     const iovec piece{sending_.data() + sent_, unsent()};
     const net::Io io = transport_->write(&piece, unsent() > 0 ? 1 : 0);

@@ -1,7 +1,7 @@
 // Stats of each long-lived actor of this process, as `skald ctl actors` shows them.
 //
-// Each long-lived actor has an ActorCard: stats that any thread can read without asking the actor,
-// so even a hung actor is listed. Connections have no card; their loop counts them.
+// Each long-lived actor has an ActorStats: stats that any thread can read without asking the actor,
+// so even a hung actor is listed. Connections have none; their loop counts them.
 #pragma once
 
 #include <algorithm>
@@ -18,13 +18,13 @@
 
 namespace skald::actors {
 
-class ActorCard {
+class ActorStats {
  public:
   /// `thread`: the display name of the thread that runs the actor.
-  explicit ActorCard(std::string thread);
-  ~ActorCard();
-  ActorCard(const ActorCard&) = delete;
-  ActorCard& operator=(const ActorCard&) = delete;
+  explicit ActorStats(std::string thread);
+  ~ActorStats();
+  ActorStats(const ActorStats&) = delete;
+  ActorStats& operator=(const ActorStats&) = delete;
 
   void queued() { queued_.fetch_add(1, std::memory_order_relaxed); }
   /// Records that the actor has run and that `waiting` messages are left.
@@ -36,8 +36,8 @@ class ActorCard {
   /// Sets a remark on the actor's state, for operators.
   void say(std::string state);
 
-  struct Seen {
-    std::uint64_t number = 0;  // the card's number, never reused
+  struct Info {
+    std::uint64_t number = 0;  // identifies the actor, never reused
     std::string kind;
     std::string thread;
     std::string state;
@@ -45,42 +45,42 @@ class ActorCard {
     std::uint64_t handled = 0;
   };
   /// The stats of all actors that have run.
-  static std::vector<Seen> all();
+  static std::vector<Info> all();
 
  private:
   const std::string thread_;
   std::atomic<const char*> kind_{nullptr};
   std::atomic<std::uint64_t> queued_{0};
   std::atomic<std::uint64_t> handled_{0};
-  std::string state_;  // the remark set by say(); guarded by the card registry's mutex
-  // Declared last, because its initializer registers the card, after which other threads may read
-  // the other members.
+  std::string state_;  // the remark set by say(); guarded by the registry's mutex
+  // Declared last, because its initializer registers this object, after which other threads may
+  // read the other members.
   const std::uint64_t number_;
 };
 
-/// Adds an ActorCard (stats for `skald ctl actors`) to the actor class `Base`.
+/// Adds an ActorStats (stats for `skald ctl actors`) to the actor class `Base`.
 template <class Base>
-class Carded : public Base {
+class WithStats : public Base {
  public:
-  explicit Carded(caf::actor_config& config, std::string thread = "worker")
-      : Base(config), card_(std::move(thread)) {}
+  explicit WithStats(caf::actor_config& config, std::string thread = "worker")
+      : Base(config), actor_stats_(std::move(thread)) {}
 
   using Base::enqueue;
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit* unit) override {
-    card_.queued();
+    actor_stats_.queued();
     Base::enqueue(std::move(element), unit);
   }
   caf::resumable::resume_result resume(caf::execution_unit* unit, std::size_t most) override {
     const auto result = Base::resume(unit, most);
     const bool has_more = result == caf::resumable::resume_later;
-    card_.ran(this->name(), has_more ? this->mailbox().size() : 0);
+    actor_stats_.ran(this->name(), has_more ? this->mailbox().size() : 0);
     return result;
   }
 
-  ActorCard& card() { return card_; }
+  ActorStats& actor_stats() { return actor_stats_; }
 
  private:
-  ActorCard card_;
+  ActorStats actor_stats_;
 };
 
 }  // namespace skald::actors

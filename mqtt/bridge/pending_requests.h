@@ -3,7 +3,7 @@
 //
 // In MQTT 3.1.1, a broker can refuse a message only by closing the connection, which looks like a
 // network failure. The message is resent after every reconnect, so it would block all later
-// messages for ever. Watch finds such a request as follows:
+// messages for ever. PendingRequests finds such a request as follows:
 //
 // * After a close, the next connection sends the unanswered requests one at a time.
 // * If the connection closes with only one request in flight, that request gets a *strike*. An
@@ -54,7 +54,7 @@ struct Request {
   std::uint64_t overtaken_ms = 0;  // when a later PINGREQ was answered; 0: none was
 };
 
-class Watch {
+class PendingRequests {
  public:
   static constexpr std::uint64_t kAsideMs = 600'000;
   static constexpr std::uint64_t kFlapsMs = 300'000;
@@ -64,7 +64,7 @@ class Watch {
 
   /// Once a request has been blamed for `limit` closed connections, it is not sent for kAsideMs. 0
   /// means no limit.
-  explicit Watch(unsigned limit) : limit_(limit) {}
+  explicit PendingRequests(unsigned limit) : limit_(limit) {}
 
   /// Forgets the unanswered request of earlier connections, because another process may have run
   /// the bridge meanwhile.

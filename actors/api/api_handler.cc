@@ -1,4 +1,4 @@
-#include "actors/api/desk.h"
+#include "actors/api/api_handler.h"
 
 #include <jansson.h>
 #include <openssl/crypto.h>
@@ -84,14 +84,14 @@ void drop_payloads(T& value) {
 
 }  // namespace
 
-void Desk::set_tokens(const std::vector<std::string>& tokens) {
+void ApiHandler::set_tokens(const std::vector<std::string>& tokens) {
   tokens_.clear();
   for (const std::string& entry : tokens) {
     if (auto token = config::read_api_token(entry)) tokens_.push_back(std::move(*token));
   }
 }
 
-void Desk::set_records(const records::Table& table, bool is_current) {
+void ApiHandler::set_records(const records::Table& table, bool is_current) {
   const std::pair as_of(records::revision_of(table), is_current);
   if (std::exchange(stored_as_of_, as_of) == as_of) return;
   stored_.clear();
@@ -103,7 +103,7 @@ void Desk::set_records(const records::Table& table, bool is_current) {
   }
 }
 
-const config::ApiToken* Desk::token_of(const Request& request) const {
+const config::ApiToken* ApiHandler::token_of(const Request& request) const {
   const std::string_view header = request.authorization;
   if (!equal_ignoring_case(header.substr(0, kBearer.size()), kBearer)) return nullptr;
   return find(hash_of(header.substr(kBearer.size())));
@@ -111,7 +111,7 @@ const config::ApiToken* Desk::token_of(const Request& request) const {
 
 /// Returns the token with this hash, or null. To resist timing attacks, it checks all tokens and
 /// compares hashes in constant time.
-const config::ApiToken* Desk::find(std::string_view hash) const {
+const config::ApiToken* ApiHandler::find(std::string_view hash) const {
   const config::ApiToken* found = nullptr;
   for (const auto* list : {&stored_, &tokens_}) {
     for (const config::ApiToken& token : *list) {
@@ -121,7 +121,7 @@ const config::ApiToken* Desk::find(std::string_view hash) const {
   return found;
 }
 
-Desk::Reply Desk::take(const Request& request) const {
+ApiHandler::Reply ApiHandler::take(const Request& request) const {
   const auto now = [](Response response, std::optional<config::ApiToken> token = std::nullopt) {
     return Reply{std::move(response), {}, nullptr, std::move(token)};
   };
@@ -164,7 +164,7 @@ Desk::Reply Desk::take(const Request& request) const {
   return {{}, std::move(*question), operation, *token};
 }
 
-bool Desk::grants(std::string_view hash, config::Role role) const {
+bool ApiHandler::grants(std::string_view hash, config::Role role) const {
   const config::ApiToken* const token = find(hash);
   return token != nullptr && token->role >= role;
 }

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "actors/broker/loop_survey.h"
-#include "actors/store/queue_survey.h"
+#include "actors/broker/loop_queries.h"
+#include "actors/store/queue_queries.h"
 #include "actors/store/store_admin.h"
 #include "config/base/hex.h"
 #include "mqtt/inbox/keys.h"
@@ -22,25 +22,25 @@ constexpr std::size_t kIdDigits = 16;
 constexpr std::uint64_t kLongWaitMs = 1000;
 constexpr std::uint32_t kFetchBytes = 1 << 20;
 
-admin::ClientSeen describe_stored(const inbox::Session& session) {
-  admin::ClientSeen seen;
+admin::ClientInfo describe_stored(const inbox::Session& session) {
+  admin::ClientInfo info;
   const inbox::Name name = inbox::name_of(session.key());
-  seen.name = {name.tenant, name.client_id};
-  seen.user = session.user();
-  seen.persistent = true;
-  seen.since_ms = session.online() ? 0 : session.left_ms;
-  seen.last_reason = inbox::word_for(session.reason);
-  seen.expires_s = session.expiry_s;
-  seen.subscriptions = session.inbox->subscriptions.size();
-  seen.queued = session.inbox->traffic().messages.size();
-  seen.queued_bytes = session.inbox->traffic().counted_bytes;
-  return seen;
+  info.name = {name.tenant, name.client_id};
+  info.user = session.user();
+  info.persistent = true;
+  info.since_ms = session.online() ? 0 : session.left_ms;
+  info.last_reason = inbox::word_for(session.reason);
+  info.expires_s = session.expiry_s;
+  info.subscriptions = session.inbox->subscriptions.size();
+  info.queued = session.inbox->traffic().messages.size();
+  info.queued_bytes = session.inbox->traffic().counted_bytes;
+  return info;
 }
 
-bool fits(const admin::ListClients& question, const admin::ClientSeen& seen) {
-  return (question.tenant.empty() || seen.name.tenant == question.tenant) &&
-         seen.name.id.starts_with(question.prefix) && seen.user.starts_with(question.user) &&
-         seen.name > question.after;
+bool fits(const admin::ListClients& question, const admin::ClientInfo& info) {
+  return (question.tenant.empty() || info.name.tenant == question.tenant) &&
+         info.name.id.starts_with(question.prefix) && info.user.starts_with(question.user) &&
+         info.name > question.after;
 }
 
 /// Lists the clients that have a persistent session in the ranges that this node leads. The scan
@@ -50,7 +50,7 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
   admin::Clients found;
   // A search by address finds nothing here, because offline clients have no address.
   if (!question.address.empty() || store.host() == nullptr) return {std::move(found), {}};
-  std::size_t seen = 0;
+  std::size_t visited = 0;
   for (const auto& [id, range] : store.host()->ranges()) {
     const std::string number = hex_id(id.value);
     const bool goes_on = resume.starts_with(number);
@@ -60,11 +60,11 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
     const std::string_view after =
         goes_on ? std::string_view(resume).substr(kIdDigits) : std::string_view();
     stores::inbox_of(*range).visit_sessions(after, [&](const inbox::Session& session) {
-      if (seen++ == kAtOnce) return false;
+      if (visited++ == kAtOnce) return false;
       last = session.key();
       if (session.inbox == nullptr || question.state == (session.online() ? "away" : "connected"))
         return true;
-      admin::ClientSeen one = describe_stored(session);
+      admin::ClientInfo one = describe_stored(session);
       // Normally the `connected` flag comes from the row that the client's event loop reports. That
       // row has no queue size, so it may miss the page when the list is sorted by queue size. In
       // that case, set the flag here too.
@@ -73,7 +73,7 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
       if (fits(question, one)) found.clients.push_back(std::move(one));
       return true;
     });
-    if (seen > kAtOnce) return {std::move(found), number + last};
+    if (visited > kAtOnce) return {std::move(found), number + last};
   }
   return {std::move(found), {}};
 }
@@ -178,8 +178,8 @@ void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
 
 }  // namespace
 
-admin::Part survey_store(host::Store& store, const std::string& node_name,
-                         const PartWanted& wanted) {
+admin::Part query_store(host::Store& store, const std::string& node_name,
+                        const PartWanted& wanted) {
   if (const auto* recover = std::get_if<admin::RecoverRange>(wanted.what.get())) {
     return {recover_range(store, *recover, node_name), {}};
   }
@@ -211,7 +211,7 @@ StoreReport report_of(stores::Service& service) {
   const store::DataCounters data = store.data().counters();
   report.load = {.asks = store.requests().size(),
                  .memory_bytes = store.data().memory_bytes(),
-                 .unflushed_bytes = store.upkeep().unflushed_bytes(),
+                 .unflushed_bytes = store.maintenance().unflushed_bytes(),
                  .batches_total = data.batches,
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,
