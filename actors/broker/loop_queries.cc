@@ -35,14 +35,14 @@ std::string text_of(const broker::Peer& peer) {
 }
 
 /// Describes what the session is waiting for. Empty if it waits only for its client.
-std::string wait_of(const Session& session) {
+std::string wait_of(const Session& session, broker::Broker& broker) {
   if (session.subscribing()) return "its subscription is not known to all nodes yet";
-  if (session.publish_blocked()) return "a receiver of its messages, or their storage, is slow";
-  return {};
+  const auto reason = broker.dispatch().back_pressure().why_paused(session);
+  return reason ? dispatch::describe(*reason) : "";
 }
 
-std::string state_of(const Session& session) {
-  std::string state = wait_of(session);
+std::string state_of(const Session& session, broker::Broker& broker) {
+  std::string state = wait_of(session, broker);
   if (session.slow()) return "takes messages too slowly: those of QoS 0 are dropped";
   if (session.behind()) return "behind with its messages";
   return state;
@@ -96,7 +96,7 @@ admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) co
   info.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
   info.unsent_bytes = session.output().size();
   info.in_flight = session.in_flight();
-  info.state = state_of(session);
+  info.state = state_of(session, broker_);
   info.persistent = session.persistent();
   info.expires_s = session.session_expiry_s();
   info.queued = session.queued();
@@ -240,7 +240,7 @@ admin::Part LoopQueries::part(const admin::ListWaits& question, const std::strin
         found.waits.size() >= admin::rows_of(question.limit)) {
       return;
     }
-    std::string name = session.client_id(), reason = wait_of(session);
+    std::string name = session.client_id(), reason = wait_of(session, broker_);
     if (session.state() == Session::State::connecting) {
       name = session.connect_packet().client_id;
       reason = connection.identity() == nullptr ? "its login is still being checked"

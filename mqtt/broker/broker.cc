@@ -491,12 +491,12 @@ std::uint64_t Broker::end_round(std::uint64_t now_us) {
   if (idle_mode_.take_owed_tick()) tick(now_us);
   if (review_due_) review_clients();
   inserts_.send_slices();
-  for (auto& [id, packet] : held_.take_due()) {
+  for (auto& [id, change] : held_.take_due()) {
     Session* session = loop_.dispatch.find(id);
     if (session == nullptr) continue;
-    loop_.workspace.control = std::move(packet);
+    loop_.workspace.control = std::move(change.packet);
     subscriptions_.change(Connection::of(*session));
-    loop_.dispatch.back_pressure().let_go(*session);
+    change.pause.reset();
   }
   do {
     flush_dirty();

@@ -49,6 +49,7 @@ class Connection;
 class Broker {
  public:
   Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms);
+  ~Broker() { loop_.dispatch.back_pressure().detach_pauses(); }
 
   // -- before any input ---------------------------------------------------------------------------
 

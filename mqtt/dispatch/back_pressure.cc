@@ -50,9 +50,15 @@ void BackPressure::wait(const RemotePublisher& publisher, Session& to, mqtt::Tim
 }
 
 void BackPressure::hear(Session& publisher, const Credit& credit) {
-  if (credit.news == Credit::News::delayed) return hold(publisher);
-  give_back(publisher, credit.bytes);
-  if (credit.news == Credit::News::returned_late) let_go(publisher);
+  if (credit.news != Credit::News::delayed) give_back(publisher, credit.bytes);
+  if (credit.news == Credit::News::returned) return;
+  PublisherState& state = publishers_[&publisher];
+  if (credit.news == Credit::News::delayed) {
+    ++state.delayed_batches;
+  } else if (state.delayed_batches > 0) {
+    --state.delayed_batches;
+  }
+  update(publisher, state);
 }
 
 void BackPressure::lend(Session& publisher, std::uint64_t bytes) {
@@ -71,17 +77,36 @@ void BackPressure::give_back(Session& publisher, std::uint64_t bytes) {
   update(publisher, found->second);
 }
 
-void BackPressure::hold(Session& publisher) {
+PausePtr BackPressure::pause(Session& publisher, PauseReason reason) {
+  if (publisher.state() == Session::State::closed) return nullptr;
   PublisherState& state = publishers_[&publisher];
-  ++state.holds;
+  PausePtr pause(new Pause(*this, publisher, reason, state.pauses.size()));
+  state.pauses.push_back(pause.get());
   update(publisher, state);
+  return pause;
 }
 
-void BackPressure::let_go(Session& publisher) {
+void BackPressure::end(const Pause& pause) {
+  PublisherState& state = publishers_.at(&pause.client_);
+  state.pauses.back()->index_ = pause.index_;
+  state.pauses[pause.index_] = state.pauses.back();
+  state.pauses.pop_back();
+  update(pause.client_, state);
+}
+
+std::optional<PauseReason> BackPressure::why_paused(const Session& publisher) const {
   const auto found = publishers_.find(&publisher);
-  if (found == publishers_.end()) return;
-  --found->second.holds;
-  update(publisher, found->second);
+  if (found == publishers_.end() || !publisher.publish_blocked()) return std::nullopt;
+  const PublisherState& state = found->second;
+  if (!state.pauses.empty()) return state.pauses.front()->reason_;
+  return state.waits() ? PauseReason::subscriber_behind : PauseReason::no_credit;
+}
+
+void BackPressure::detach_pauses() {
+  absl::erase_if(publishers_, [](const auto& one) {
+    for (Pause* pause : one.second.pauses) pause->owner_ = nullptr;
+    return true;
+  });
 }
 
 void BackPressure::resume(Session& session) {
@@ -96,11 +121,11 @@ bool BackPressure::is_over_credit(const PublisherState& state) const {
 
 /// Blocks or unblocks the publisher. Erases its state once it has nothing to wait for.
 void BackPressure::update(Session& publisher, const PublisherState& state) {
-  const bool blocked = !state.waits_for.empty() || is_over_credit(state) || state.holds > 0;
+  const bool blocked = state.waits() || is_over_credit(state);
   const bool was_blocked = publisher.publish_blocked();
   publisher.set_publish_blocked(blocked);
   if (was_blocked && !publisher.publish_blocked()) released_.push_back(&publisher);
-  if (state.is_free()) publishers_.erase(&publisher);
+  if (!state.waits() && state.lent_bytes == 0) publishers_.erase(&publisher);
 }
 
 void BackPressure::release(Session& to) {
@@ -152,6 +177,7 @@ void BackPressure::forget(Session& session) {
     for (Session* to : found->second.waits_for) {
       std::erase(receivers_.find(to)->second.publishers, &session);
     }
+    for (Pause* pause : found->second.pauses) pause->owner_ = nullptr;
     lent_bytes_ -= found->second.lent_bytes;
     publishers_.erase(found);
   }

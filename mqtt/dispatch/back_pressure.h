@@ -20,10 +20,12 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "mqtt/dispatch/pause.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
 
@@ -63,6 +65,9 @@ class BackPressure {
   static constexpr std::uint64_t kCreditsOfLoop = 8;
 
   explicit BackPressure(const Options& options) : options_(options) {}
+  BackPressure(const BackPressure&) = delete;
+  BackPressure& operator=(const BackPressure&) = delete;
+  ~BackPressure() { detach_pauses(); }
 
   /// Pauses a publisher on this loop until `receiver` has caught up. Has no effect if the receiver
   /// has already timed out and is marked as slow.
@@ -89,9 +94,13 @@ class BackPressure {
   /// Handles the Credit that another loop sends back for a batch of this publisher's messages.
   void hear(session::Session& publisher, const Credit& credit);
 
-  /// Pauses the publisher for a reason that only the caller knows. Each hold() needs one let_go().
-  void hold(session::Session& publisher);
-  void let_go(session::Session& publisher);
+  /// Pauses the publisher until the result is destroyed. Returns null if its session is closed.
+  [[nodiscard]] PausePtr pause(session::Session& publisher, PauseReason reason);
+  /// One of the reasons why the publisher is paused, if it is.
+  std::optional<PauseReason> why_paused(const session::Session& publisher) const;
+  /// Makes the destruction of all existing pauses harmless. Call it before a loop is destroyed,
+  /// because its sessions may be gone without forget().
+  void detach_pauses();
   /// Adds the session to take_released() unless it is still blocked. Call this when the session has
   /// finished waiting for something outside this class, such as a SUBSCRIBE.
   void resume(session::Session& session);
@@ -118,6 +127,8 @@ class BackPressure {
   std::uint64_t slow_receivers_total() const { return slow_total_; }
 
  private:
+  friend class Pause;
+
   /// A batch of another loop that waits for some receivers.
   struct RemoteWait {
     Credit credit;
@@ -133,9 +144,10 @@ class BackPressure {
   struct PublisherState {
     std::vector<session::Session*> waits_for;
     std::uint64_t lent_bytes = 0;
-    std::uint32_t holds = 0;
+    std::uint32_t delayed_batches = 0;  // they wait for receivers on other loops
+    std::vector<Pause*> pauses;
 
-    bool is_free() const { return waits_for.empty() && lent_bytes == 0 && holds == 0; }
+    bool waits() const { return !waits_for.empty() || delayed_batches > 0 || !pauses.empty(); }
   };
   struct Deadline {
     mqtt::TimeMs since_ms;
@@ -144,6 +156,7 @@ class BackPressure {
 
   Receiver& receiver(session::Session& session, mqtt::TimeMs now_ms);
   void release(session::Session& receiver);
+  void end(const Pause& pause);
   bool is_over_credit(const PublisherState& state) const;
   void update(session::Session& publisher, const PublisherState& state);
 

@@ -19,6 +19,7 @@
 #include "mqtt/broker/connections/peer.h"
 #include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/broker/sessions/persistent_session.h"
+#include "mqtt/dispatch/pause.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/session/answer_watch.h"
 #include "mqtt/session/session.h"
@@ -245,6 +246,7 @@ class Connection : public TimingWheel::Timer {
   std::uint64_t question_ = 0;         // id of the pending login at the Authority; 0: none
   std::uint64_t expires_ms_ = kNever;  // when the login expires
   std::unique_ptr<Exchange> exchange_;
+  dispatch::PausePtr rights_pause_;  // while the next packet waits for the HTTP service
   const char* why_kept_out_ = "";
 };
 

@@ -234,7 +234,8 @@ bool Connection::has_rights_for(std::string_view in) {
   if (wait == LoopRights::Wait::in_vain) close_without_rights();
   if (wait == LoopRights::Wait::goes_on) {
     awaits_rights_ = true;
-    broker_.dispatch().back_pressure().hold(session_);
+    rights_pause_ =
+        broker_.dispatch().back_pressure().pause(session_, dispatch::PauseReason::authorization);
   }
   return wait == LoopRights::Wait::over;
 }
@@ -244,7 +245,7 @@ void Connection::rights_known() {
   awaits_rights_ = false;
   if (session_.state() == Session::State::connecting && has_waited) return enter();
   if (session_.state() != Session::State::connected) return;
-  if (has_waited) broker_.dispatch().back_pressure().let_go(session_);
+  rights_pause_.reset();
   session_.rights_known();
   broker_.dispatch().mark_dirty(session_);
 }

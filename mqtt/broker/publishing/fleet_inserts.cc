@@ -40,7 +40,8 @@ void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
       drop_unlogged(*message.delivery.publication);
     return;
   }
-  if (publisher != nullptr) parts_.open.hold_publisher(message.publish, *publisher);
+  if (publisher != nullptr)
+    parts_.open.pause_publisher(message.publish, *publisher, dispatch::PauseReason::many_sessions);
   if (fleets_.empty()) progress_ms_ = loop_.now_ms;
   fleet_bytes_ += waiting_size(message.delivery);
   fleets_.push_back(

@@ -65,8 +65,8 @@ void HeldPublishes::hold(Connection& from) {
   // are slow to deliver. A client that had queued many of them could not reconnect until they were
   // all done.
   if (loop_.dispatch.reaches_fleet(publication.tenant, publication.topic)) {
-    to_fleets_.insert(number);
-    loop_.dispatch.back_pressure().hold(session);
+    to_fleets_.emplace(number, loop_.dispatch.back_pressure().pause(
+                                   session, dispatch::PauseReason::many_sessions));
   }
   if (!options.accept) return;
   inbox::Accept accept;
@@ -96,13 +96,14 @@ void HeldPublishes::publish_presence(const mqtt::PublicationRef& message, Presen
 
 bool HeldPublishes::put_behind(const Connection& from) {
   if (!hold_.holds(from.session_id)) return false;
-  behind_.emplace(from.session_id, std::move(loop_.workspace.control));
-  loop_.dispatch.back_pressure().hold(*loop_.dispatch.find(from.session_id));
+  auto pause = loop_.dispatch.back_pressure().pause(*loop_.dispatch.find(from.session_id),
+                                                    dispatch::PauseReason::earlier_publishes);
+  behind_.emplace(from.session_id, Deferred{std::move(loop_.workspace.control), std::move(pause)});
   return true;
 }
 
-std::vector<std::pair<std::uint64_t, codec::ControlPacket>> HeldPublishes::take_due() {
-  std::vector<std::pair<std::uint64_t, codec::ControlPacket>> due;
+std::vector<std::pair<std::uint64_t, HeldPublishes::Deferred>> HeldPublishes::take_due() {
+  std::vector<std::pair<std::uint64_t, Deferred>> due;
   if (behind_.empty()) return due;
   absl::erase_if(behind_, [this, &due](auto& one) {
     if (hold_.holds(one.first)) return false;
@@ -186,9 +187,7 @@ void HeldPublishes::completed(const AcceptWait& wait, const inbox::Completion& c
 void HeldPublishes::release(const std::vector<dispatch::RetainHold::Held>& ready) {
   for (const dispatch::RetainHold::Held& held : ready) {
     release_one(held);
-    if (to_fleets_.erase(held.number) == 0) continue;
-    if (Session* session = loop_.dispatch.find(held.session))
-      loop_.dispatch.back_pressure().let_go(*session);
+    to_fleets_.erase(held.number);
   }
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }

@@ -9,7 +9,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -56,9 +56,13 @@ class HeldPublishes {
   /// Makes the SUBSCRIBE or UNSUBSCRIBE that was just received wait behind the client's held
   /// publishes. Later packets wait, too. Returns false if the client has no held publishes.
   bool put_behind(const Connection& from);
+  struct Deferred {
+    codec::ControlPacket packet;
+    dispatch::PausePtr pause;
+  };
   /// Removes and returns the packets from put_behind() that can now be processed, each with its
   /// session number.
-  std::vector<std::pair<std::uint64_t, codec::ControlPacket>> take_due();
+  std::vector<std::pair<std::uint64_t, Deferred>> take_due();
   void drop(std::uint64_t session) { behind_.erase(session); }
   /// Publishes a due will like any other message, in its session's name. Rights are checked again.
   void publish_will(RangeId range, const inbox::PublishWill& will);
@@ -89,9 +93,9 @@ class HeldPublishes {
   absl::flat_hash_map<std::uint64_t, Publish> own_;
   std::uint64_t last_will_ = 0;
   // Held publishes with very many persistent subscribers; their publishers are paused.
-  std::set<std::uint64_t> to_fleets_;
+  std::map<std::uint64_t, dispatch::PausePtr> to_fleets_;
   // The SUBSCRIBE or UNSUBSCRIBE that waits behind a session's held publishes, by session number.
-  absl::flat_hash_map<std::uint64_t, codec::ControlPacket> behind_;
+  absl::flat_hash_map<std::uint64_t, Deferred> behind_;
 };
 
 }  // namespace skald::broker

@@ -54,7 +54,8 @@ void InboxInserts::send(const Outgoing& outgoing) {
   // If the insert is delayed because connected subscribers are behind
   // (mqtt/inbox/insert_throttle.h), stop reading its publisher, too.
   if (parts_.inbox.is_held(insert(message)) && outgoing.publisher != nullptr)
-    parts_.open.hold_publisher(outgoing.publish, *outgoing.publisher);
+    parts_.open.pause_publisher(outgoing.publish, *outgoing.publisher,
+                                dispatch::PauseReason::inbox_behind);
 }
 
 void InboxInserts::send_rest() {

@@ -170,22 +170,18 @@ void NodeDeliveries::burst_done(Connection& publisher) {
   if (sender_.has_full_batch()) flush(true);
   if (!sender_.take_crowded()) return;
   if (publisher.session().state() != session::Session::State::connected) return;
-  loop_.dispatch.back_pressure().hold(publisher.session());
-  held_.push_back(publisher.session_id);
+  pauses_.push_back(loop_.dispatch.back_pressure().pause(publisher.session(),
+                                                         dispatch::PauseReason::channel_full));
 }
 
 /// Resumes paused publishers, oldest first, but only as many as the channels have room for. Each
 /// one may immediately send a whole read buffer of messages.
 void NodeDeliveries::release() {
-  if (held_.empty()) return;
+  if (pauses_.empty()) return;
   const std::uint64_t room = sender_.room();
   const bool all = room == crowded_bytes(loop_);
-  std::size_t count = all ? held_.size() : room == 0 ? 0 : 1 + room / Connection::kReadSize;
-  for (; count > 0 && !held_.empty(); --count) {
-    session::Session* const publisher = loop_.dispatch.find(held_.front());
-    held_.pop_front();
-    if (publisher != nullptr) loop_.dispatch.back_pressure().let_go(*publisher);
-  }
+  std::size_t count = all ? pauses_.size() : room == 0 ? 0 : 1 + room / Connection::kReadSize;
+  for (; count > 0 && !pauses_.empty(); --count) pauses_.pop_front();
 }
 
 void NodeDeliveries::flush(bool only_full) {

@@ -91,7 +91,7 @@ class NodeDeliveries final : public ReceiverKind {
   std::vector<std::uint64_t> unasked_bytes_;
   std::uint64_t lent_bytes_ = 0;
   // Publishers paused because a channel has too many unacked bytes.
-  std::deque<std::uint64_t> held_;
+  std::deque<dispatch::PausePtr> pauses_;
   std::uint64_t dropped_ = 0;
 };
 

@@ -57,12 +57,9 @@ void OpenPublishes::answered(std::uint64_t id, ReasonCode reason) {
       (codec::is_error(reason) && so_far != kEpochEnded))
     so_far = reason;
   if (--found->second.answers > 0) return;
-  const Open done = found->second;
+  Open done = std::move(found->second);
   open_.erase(found);
-  if (done.holds_publisher) {
-    Session* publisher = loop_.dispatch.find(std::get<ClientPublish>(done.publish).session);
-    if (publisher != nullptr) loop_.dispatch.back_pressure().let_go(*publisher);
-  }
+  done.pause.reset();
   settle(done.publish, done.reason);
 }
 
@@ -74,9 +71,10 @@ bool OpenPublishes::give_up(std::uint64_t id) {
   return true;
 }
 
-void OpenPublishes::hold_publisher(std::uint64_t id, Session& publisher) {
-  if (!std::exchange(open_.at(id).holds_publisher, true))
-    loop_.dispatch.back_pressure().hold(publisher);
+void OpenPublishes::pause_publisher(std::uint64_t id, Session& publisher,
+                                    dispatch::PauseReason reason) {
+  dispatch::PausePtr& pause = open_.at(id).pause;
+  if (!pause) pause = loop_.dispatch.back_pressure().pause(publisher, reason);
 }
 
 void OpenPublishes::settle(const Publish& any, ReasonCode reason) {

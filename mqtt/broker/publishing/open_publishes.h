@@ -39,7 +39,7 @@ class OpenPublishes {
   /// ack. Returns false, and keeps waiting, for a publish that never times out (may_come_again()).
   bool give_up(std::uint64_t id);
   /// Stops reading the publisher until the publish is settled.
-  void hold_publisher(std::uint64_t id, session::Session& publisher);
+  void pause_publisher(std::uint64_t id, session::Session& publisher, dispatch::PauseReason reason);
 
   /// Finishes a publish that all receivers have got, or that was refused. For a publish tracked by
   /// open(), call answered() instead.
@@ -54,7 +54,7 @@ class OpenPublishes {
     Publish publish;
     std::uint32_t answers = 1;  // the number of answers that are still awaited
     codec::ReasonCode reason = codec::ReasonCode::no_matching_subscribers;
-    bool holds_publisher = false;
+    dispatch::PausePtr pause{};
   };
 
   void refuse(session::Session& session, const ClientPublish& publish, codec::ReasonCode reason);

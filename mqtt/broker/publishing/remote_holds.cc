@@ -20,21 +20,14 @@ void RemoteHolds::tell() {
 
 void RemoteHolds::on_list(const wire::HeldList& list) {
   if (list.from != loop_.node.epoch) return;
-  Held now{.sessions = {}, .heard_us = now_us_};
+  Held now{.pauses = {}, .heard_us = now_us_};
   for (const std::uint64_t number : list.sessions) {
     session::Session* const publisher = loop_.dispatch.find(number);
     if (publisher == nullptr) continue;
-    loop_.dispatch.back_pressure().hold(*publisher);
-    now.sessions.push_back(number);
+    now.pauses.push_back(loop_.dispatch.back_pressure().pause(
+        *publisher, dispatch::PauseReason::remote_subscriber_behind));
   }
-  let_go(std::exchange(held_[{list.to.node, list.loop}], std::move(now)).sessions);
-}
-
-void RemoteHolds::let_go(const std::vector<std::uint64_t>& sessions) {
-  for (const std::uint64_t number : sessions) {
-    session::Session* const publisher = loop_.dispatch.find(number);
-    if (publisher != nullptr) loop_.dispatch.back_pressure().let_go(*publisher);
-  }
+  held_[{list.to.node, list.loop}] = std::move(now);
 }
 
 void RemoteHolds::tick(std::uint64_t now_us) {
@@ -43,9 +36,7 @@ void RemoteHolds::tick(std::uint64_t now_us) {
   std::erase_if(held_, [&](const auto& one) {
     const bool lapses = now_us - one.second.heard_us >= timing::kStuckUs ||
                         loop_.node.shared.silent_us(one.first.first) >= timing::kSilentUs;
-    if (!lapses || !SKALD_GUARD(Guard::kHoldsLapse)) return false;
-    let_go(one.second.sessions);
-    return true;
+    return lapses && SKALD_GUARD(Guard::kHoldsLapse);
   });
 }
 

@@ -33,12 +33,11 @@ class RemoteHolds {
 
  private:
   struct Held {
-    std::vector<std::uint64_t> sessions;
+    std::vector<dispatch::PausePtr> pauses;
     std::uint64_t heard_us = 0;
   };
 
   void tell();
-  void let_go(const std::vector<std::uint64_t>& sessions);
 
   LoopState& loop_;
   // The local publishers that are paused at the request of a remote loop, keyed by that loop's node

@@ -58,7 +58,8 @@ bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
   const std::size_t bytes =
       calls_.waiting_bytes() + gathered_bytes_ + (queues - 1) * publication.size_bytes();
   if (bytes > kCopiesBytes / 8 && outgoing.publisher != nullptr)
-    open_.hold_publisher(outgoing.publish, *outgoing.publisher);
+    open_.pause_publisher(outgoing.publish, *outgoing.publisher,
+                          dispatch::PauseReason::many_queues);
   if (bytes <= kCopiesBytes) return true;
   const bool is_told = publication.info.qos != codec::QoS::at_most_once && !outgoing.is_will;
   TenantStats& stats = loop_.stats.of(publication.tenant);
@@ -196,10 +197,10 @@ void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
                                 session::Session* publisher) {
   pipeline.on_way += bytes;
   if (pipeline.on_way < pipeline.room || publisher == nullptr) return;
-  loop_.dispatch.back_pressure().hold(*publisher);
   if (pipeline.held.empty()) behind_.push_back(&pipeline);
   pipeline.held.push_back(
-      {publisher->number, loop_.now_ms + loop_.node.options.mqtt.slow_receiver_timeout_ms, bytes});
+      {loop_.dispatch.back_pressure().pause(*publisher, dispatch::PauseReason::queue_behind),
+       loop_.now_ms + loop_.node.options.mqtt.slow_receiver_timeout_ms, bytes});
   loop_.ready.watch_throttle = true;
 }
 
@@ -295,8 +296,6 @@ void QueueAppends::release(Pipeline& pipeline) {
     const Held& held = pipeline.held.front();
     if (used >= pipeline.room && held.until_ms > loop_.now_ms) return;
     used += held.bytes;
-    if (session::Session* publisher = loop_.dispatch.find(held.session))
-      loop_.dispatch.back_pressure().let_go(*publisher);
   }
   std::erase(behind_, &pipeline);
 }

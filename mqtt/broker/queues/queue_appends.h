@@ -67,7 +67,7 @@ class QueueAppends final : public ReceiverKind {
     mqtt::PublicationRef traced{};
   };
   struct Held {
-    std::uint64_t session = 0;
+    dispatch::PausePtr pause;
     mqtt::TimeMs until_ms = 0;
     std::size_t bytes = 0;  // size of the publisher's last message
   };
