@@ -11,6 +11,7 @@
 #include "actors/operations/accounts.h"
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/audit.h"
+#include "actors/operations/catalog.h"
 #include "actors/operations/descriptor.h"
 #include "actors/process/logging.h"
 #include "actors/sink/sinks.h"
@@ -144,7 +145,7 @@ void AdminActor::tick() {
 /// Turns an admin socket connection into an MQTT connection, by handing it to the acceptor. Returns
 /// false and does nothing unless the question is a valid OpenClient.
 bool AdminActor::lend(std::uint64_t requester, const Result<admin::Question>& question) {
-  const auto* open = question ? std::get_if<admin::OpenClient>(&*question) : nullptr;
+  const auto* open = question ? question->get_if<admin::OpenClient>() : nullptr;
   if (open == nullptr || !node_.state().has_loops() || !may_be_tenant(open->tenant)) return false;
   if (open->subscription_id > codec::kMaxVarint) return false;
   const int fd = socket_->hand_over(requester, admin::encode(admin::Done{"speak MQTT"}));
@@ -182,11 +183,6 @@ std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_
 
 // -- the questions that the admin actor answers itself
 
-template <class Question>
-void AdminActor::handle(std::uint64_t requester, Question&) {
-  answer(requester, admin::Refused{"no actor answers this"});
-}
-
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::ShowStatus&) {
   waiting_.push_back(requester);
@@ -207,8 +203,9 @@ void AdminActor::handle(std::uint64_t requester, admin::ReloadFiles&) {
   const auto tell = [self = address(), requester](const ReloadStatus::Outcome& outcome) {
     Commanded done{requester, admin::Refused{"the old configuration is kept: " + outcome.error}};
     if (outcome.error.empty()) {
-      std::string& text = done.answer.emplace<admin::Done>().text = "reloaded";
+      std::string text = "reloaded";
       for (const std::string& key : outcome.needs_restart) text += "; needs a restart: " + key;
+      done.answer = admin::Done{text};
     }
     caf::anon_send(caf::actor_cast<caf::actor>(self), std::move(done));
   };
@@ -312,7 +309,9 @@ void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> ques
   if (const Status fits = admin::prepare(*question); !fits) return refuse(fits.error().message);
   switch (handler.way) {
     case Handler::admin:
-      return std::visit([&](auto& one) { handle(requester, one); }, *question);
+      return admin::with_operation(*question, [&]<class Q>(Q& one) {
+        if constexpr (Q::kInfo.handler.way == Handler::admin) handle(requester, one);
+      });
     case Handler::cluster:
       if (!node_.cluster) return refuse("this node is in no cluster");
       return send(node_.cluster, OperatorCommand{requester, std::move(*question)});
@@ -389,7 +388,7 @@ void AdminActor::complete() {
     status_.nodes.back().reload_failed = !status_.reload_error.empty();
   }
   add_epochs(epochs_);
-  std::ranges::stable_sort(status_.ranges, {}, &admin::RangeInfo::store);
+  admin::sort_rows(status_.ranges, &admin::RangeInfo::store);
   status_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
   status_.waits = waits();
   status_.bridge_troubles = node_.bridges.troubles();
@@ -418,7 +417,7 @@ void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
     number = std::max(number, epoch.number);
   }
   if (node_.state().has_loops()) find(status_.self).epoch = node_.epoch.number;
-  std::ranges::sort(nodes, {}, [](const admin::NodeInfo& node) {
+  admin::sort_rows(nodes, [](const admin::NodeInfo& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });
 }
@@ -458,7 +457,7 @@ std::vector<std::string> AdminActor::waits() const {
 void AdminActor::answer(std::uint64_t requester, admin::Answer answer) {
   auto found = requesters_.extract(requester);
   if (found.empty()) return;
-  if (!found.mapped().audit.empty() && std::holds_alternative<admin::Refused>(answer)) {
+  if (!found.mapped().audit.empty() && answer.is<admin::Refused>()) {
     log_audit("refused or not confirmed: " + found.mapped().audit);
   }
   found.mapped().reply(std::move(answer));
@@ -480,7 +479,7 @@ void AdminActor::run_internal_client(std::uint64_t requester, const std::string&
 }
 
 void AdminActor::console_opened(admin::Answer opened) {
-  if (std::holds_alternative<admin::ConsoleOpen>(opened)) console_open_ = opened;
+  if (opened.is<admin::ConsoleOpen>()) console_open_ = opened;
   for (const std::uint64_t requester : std::exchange(console_requesters_, {}))
     answer(requester, opened);
 }

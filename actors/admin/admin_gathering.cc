@@ -25,25 +25,19 @@ std::string frame_of(Frame kind, std::uint64_t number, const std::string& bytes)
   return frame + bytes;
 }
 
-/// Returns the question's `node` field, or 0 if it has no such field.
-NodeId named_node(const admin::Question& question) {
-  return std::visit(
-      [](const auto& one) {
-        if constexpr (requires { one.node; }) return one.node;
-        return NodeId{};
-      },
-      question);
+/// Returns the question's parameter of this name, or `if_absent`.
+template <class T>
+T parameter_of(admin::Question question, std::string_view name, T if_absent) {
+  for (const admin::Parameter& one : admin::descriptor_of(question).parameters(question)) {
+    if (one.name == name) return *std::get<T*>(one.value);
+  }
+  return if_absent;
 }
 
-/// True if the store of this kind should get the question. A question that names a store goes only
-/// to that store.
+/// A question that names a store goes only to that store.
 bool is_for(const admin::Question& question, StoreKind kind) {
-  return std::visit(
-      [kind](const auto& one) {
-        if constexpr (requires { one.store; }) return one.store == store_name(kind);
-        return true;
-      },
-      question);
+  const std::string name(store_name(kind));
+  return parameter_of(question, "store", name) == name;
 }
 
 }  // namespace
@@ -53,7 +47,8 @@ void AdminActor::gather(std::uint64_t requester, const admin::Question& question
   std::set<NodeId> nodes;
   std::size_t actors = actors_for(question).size();
   if (handler.nodes == Handler::all && !is_peer(requester)) nodes = connected_;
-  if (const NodeId named = named_node(question); named && named != node_.epoch.node) {
+  if (const NodeId named = parameter_of(question, "node", NodeId{});
+      named && named != node_.epoch.node) {
     if (!connected_.contains(named)) {
       return answer(requester, admin::Refused{"this node is not connected to that one"});
     }

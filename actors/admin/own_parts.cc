@@ -8,6 +8,7 @@
 #include "actors/admin/tenant_limits.h"
 #include "actors/broker/loop_queries.h"
 #include "actors/loop/actor_stats.h"
+#include "actors/operations/catalog.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
 #include "config/base/release.h"
@@ -38,11 +39,6 @@ const char* way_into_queue(auth::Authorizer& authorizer, const dist::InboxRoute&
 }
 
 }  // namespace
-
-template <class Question>
-admin::Part OwnParts::part(std::uint64_t, const Question&) {
-  return {admin::Refused{"no actor answers this"}, {}};
-}
 
 template <>
 admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& question) {
@@ -215,8 +211,12 @@ admin::Part OwnParts::part(std::uint64_t, const admin::SetFailPoints& command) {
 }
 
 admin::Part OwnParts::look(std::uint64_t number, const admin::Question& question, bool from_peer) {
-  if (from_peer && std::holds_alternative<admin::ShowRoute>(question)) return {admin::Route{}, {}};
-  return std::visit([&](const auto& one) { return part(number, one); }, question);
+  if (from_peer && question.is<admin::ShowRoute>()) return {admin::Route{}, {}};
+  admin::Part found;
+  admin::with_operation(question, [&]<class Q>(const Q& one) {
+    if constexpr ((Q::kInfo.handler.actors & admin::Handler::own) != 0) found = part(number, one);
+  });
+  return found;
 }
 
 void OwnParts::tick(std::uint64_t now_us) {

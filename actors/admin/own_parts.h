@@ -10,6 +10,7 @@
 #include <string>
 
 #include "actors/operations/gathering.h"
+#include "actors/operations/question.h"
 #include "actors/state/node_state.h"
 #include "mqtt/retain/snapshot.h"
 

@@ -3,7 +3,7 @@
 // Used by the admin actor.
 #pragma once
 
-#include "actors/operations/questions.h"
+#include "actors/operations/tenants.h"
 #include "actors/state/node_state.h"
 
 namespace skald::actors {

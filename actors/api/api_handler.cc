@@ -72,14 +72,12 @@ Response forbidden(const config::ApiToken& token, const admin::Descriptor& opera
 
 /// Clears every `payload` field in an answer, at any depth. This is generic so that answer types
 /// added later cannot leak payloads.
-template <class T>
-void drop_payloads(T& value) {
-  if constexpr (requires { value.payload; }) value.payload.clear();
-  if constexpr (admin::Record<T>) {
-    value.each_field([](std::string_view, auto& field) { drop_payloads(field); });
-  } else if constexpr (admin::List<T>) {
-    for (auto& item : value) drop_payloads(item);
+void drop_payloads(const admin::FieldRef& value) {
+  if (value.name == "payload") {
+    SKALD_ASSERT(value.kind == admin::FieldRef::Kind::text);
+    value.text().clear();
   }
+  for (const admin::FieldRef& item : value.items()) drop_payloads(item);
 }
 
 }  // namespace
@@ -170,10 +168,10 @@ bool ApiHandler::grants(std::string_view hash, config::Role role) const {
 }
 
 Response response_to(admin::Answer answer, config::Role role) {
-  if (const auto* refused = std::get_if<admin::Refused>(&answer)) {
+  if (const auto* refused = answer.get_if<admin::Refused>()) {
     return error_response(409, "refused", refused->reason);
   }
-  if (role < config::Role::watch) std::visit([](auto& one) { drop_payloads(one); }, answer);
+  if (role < config::Role::watch) drop_payloads(answer.record());
   std::string text = admin::json_of(std::move(answer));
   if (text.size() > kAnswerMax) {
     return error_response(409, "too_large",

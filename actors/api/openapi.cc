@@ -5,7 +5,6 @@
 #include <cctype>
 #include <cstdlib>
 #include <memory>
-#include <type_traits>
 
 #include "actors/operations/descriptor.h"
 #include "config/base/release.h"
@@ -25,30 +24,36 @@ json_t* object_schema(json_t* properties, json_t* required) {
 }
 
 /// The schema of `value` as admin::json_of() prints it.
-template <class T>
-json_t* schema_of(T value) {
-  if constexpr (admin::Record<T>) {
-    json_t* const properties = json_object();
-    json_t* const required = json_array();
-    value.each_field([&](std::string_view name, auto& field) {
-      json_object_set_new(properties, std::string(name).c_str(), schema_of(field));
-      json_array_append_new(required, text(name));
-    });
-    return object_schema(properties, required);
-  } else if constexpr (admin::List<T>) {
-    return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(typename T::value_type{}));
-  } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, bool>) {
-    return json_pack("{s:s}", "type", std::is_same_v<T, bool> ? "boolean" : "string");
-  } else if constexpr (std::is_same_v<T, std::uint64_t> || std::is_same_v<T, EpochNumber>) {
-    return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
-  } else {
-    return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern", "^[0-9a-f]{16}$");
+/// Adds an item to each list, to learn its type.
+json_t* schema_of(const admin::FieldRef& value) {
+  using Kind = admin::FieldRef::Kind;
+  switch (value.kind) {
+    case Kind::text:
+      return json_pack("{s:s}", "type", "string");
+    case Kind::flag:
+      return json_pack("{s:s}", "type", "boolean");
+    case Kind::number:
+      return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
+    case Kind::id:
+      return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern",
+                       "^[0-9a-f]{16}$");
+    case Kind::list:
+      return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(value.append()));
+    case Kind::record:
+      break;
   }
+  json_t* const properties = json_object();
+  json_t* const required = json_array();
+  for (const admin::FieldRef& field : value.items()) {
+    json_object_set_new(properties, std::string(field.name).c_str(), schema_of(field));
+    json_array_append_new(required, text(field.name));
+  }
+  return object_schema(properties, required);
 }
 
 /// The schema of a parameter, including its default.
 json_t* parameter_schema(const admin::Parameter& parameter) {
-  json_t* const schema = std::visit([](auto* value) { return schema_of(*value); }, parameter.value);
+  json_t* const schema = schema_of(parameter.field());
   json_object_del(schema, "nullable");
   if (auto* const* number = std::get_if<std::uint64_t*>(&parameter.value);
       number && **number != 0) {
@@ -91,9 +96,8 @@ json_t* reference_to(const char* kind, std::string_view name) {
 /// Returns the name of the answer's schema. All commands that answer Done share the schema "done".
 /// Every other schema is named after its operation.
 std::string schema_name(const admin::Descriptor& operation) {
-  return std::holds_alternative<admin::Done>(operation.answer) && operation.is_command()
-             ? "done"
-             : std::string(operation.name);
+  return operation.answer.is<admin::Done>() && operation.is_command() ? "done"
+                                                                      : std::string(operation.name);
 }
 
 json_t* describe(const admin::Descriptor& operation) {
@@ -137,7 +141,7 @@ json_t* make_document() {
     const char* const method = operation.is_command() ? "post" : "get";
     json_object_set_new(paths, path.c_str(), json_pack("{s:o}", method, describe(operation)));
     json_object_set_new(schemas, schema_name(operation).c_str(),
-                        std::visit([](auto& one) { return schema_of(one); }, operation.answer));
+                        schema_of(admin::Answer(operation.answer).record()));
   }
   json_object_set_new(
       schemas, "error",

@@ -14,6 +14,7 @@
 #include "actors/broker/connection_actor.h"
 #include "actors/broker/loop_queries.h"
 #include "actors/net/listener.h"
+#include "actors/operations/question.h"
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
 #include "mqtt/stores/ready.h"

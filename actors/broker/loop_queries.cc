@@ -5,7 +5,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "actors/operations/queue_questions.h"
+#include "actors/operations/catalog.h"
 #include "actors/operations/trace_marks.h"
 #include "actors/state/known_tenants.h"
 #include "config/keys.h"
@@ -107,11 +107,6 @@ admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) co
     info.subscriptions = session.subscriptions()->size();
   }
   return info;
-}
-
-template <class Question>
-admin::Part LoopQueries::part(const Question&, const std::string&) {
-  return {admin::Refused{}, {}};
 }
 
 template <>
@@ -337,16 +332,16 @@ void LoopQueries::obey(const admin::Question& command, std::function<void(admin:
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };
   broker::DeclaredQueues& queues = broker_.declared_queues();
-  if (const auto* purge = std::get_if<admin::PurgeQueue>(&command)) {
+  if (const auto* purge = command.get_if<admin::PurgeQueue>()) {
     return queues.command(purge->tenant, purge->name, queue::Purge{}, told);
   }
-  if (const auto* requeue = std::get_if<admin::Requeue>(&command)) {
+  if (const auto* requeue = command.get_if<admin::Requeue>()) {
     return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
   }
-  if (const auto* undeclare = std::get_if<admin::UndeclareQueue>(&command)) {
+  if (const auto* undeclare = command.get_if<admin::UndeclareQueue>()) {
     return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);
   }
-  const auto& declare = std::get<admin::DeclareQueue>(command);
+  const auto& declare = command.get<admin::DeclareQueue>();
   const Status known = check_tenant_may_exist(declare.tenant, node_);
   known ? queues.declare(admin::options_of(declare), told) : told(known.error());
 }
@@ -354,18 +349,23 @@ void LoopQueries::obey(const admin::Question& command, std::function<void(admin:
 std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
 subscription_change(const admin::Question& question) {
   using Change = broker::Subscriptions::OperatorChange;
-  if (const auto* add = std::get_if<admin::SubscribeClient>(&question))
+  if (const auto* add = question.get_if<admin::SubscribeClient>())
     return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
-  if (const auto* remove = std::get_if<admin::UnsubscribeClient>(&question))
+  if (const auto* remove = question.get_if<admin::UnsubscribeClient>())
     return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
   return std::nullopt;
 }
 
 void LoopQueries::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
   auto change = subscription_change(*wanted.what);
-  if (!change)
-    return done(
-        std::visit([&](const auto& one) { return part(one, wanted.resume); }, *wanted.what));
+  if (!change) {
+    return admin::with_operation(*wanted.what, [&]<class Q>(const Q& one) {
+      constexpr bool kIsChange =
+          std::is_same_v<Q, admin::SubscribeClient> || std::is_same_v<Q, admin::UnsubscribeClient>;
+      if constexpr ((Q::kInfo.handler.actors & admin::Handler::loops) != 0 && !kIsChange)
+        done(part(one, wanted.resume));
+    });
+  }
   change->second.done = [done,
                          subscribes = change->second.qos.has_value()](codec::ReasonCode code) {
     done({answer_of(code, subscribes), {}});

@@ -9,6 +9,7 @@
 #include <functional>
 #include <string>
 
+#include "actors/operations/clients.h"
 #include "actors/operations/gathering.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"

@@ -8,6 +8,8 @@
 
 #include "actors/cluster/balancer_actor.h"
 #include "actors/cluster/balancer_library.h"
+#include "actors/operations/maintenance.h"
+#include "actors/operations/ranges.h"
 #include "actors/process/logging.h"
 #include "actors/rpc/gossip_codec.h"
 #include "kv/host/store_id.h"
@@ -171,21 +173,21 @@ ClusterInfo ClusterActor::look(StatusWanted wanted) {
 
 Result<std::string> ClusterActor::run(const admin::Question& command) {
   cluster::Controls& controls = cluster_.controls();
-  if (const auto* one = std::get_if<admin::RemoveNode>(&command)) return cluster_.remove(one->node);
-  if (const auto* one = std::get_if<admin::MayStop>(&command)) return cluster_.may_stop(one->node);
-  if (const auto* one = std::get_if<admin::DrainNode>(&command)) {
+  if (const auto* one = command.get_if<admin::RemoveNode>()) return cluster_.remove(one->node);
+  if (const auto* one = command.get_if<admin::MayStop>()) return cluster_.may_stop(one->node);
+  if (const auto* one = command.get_if<admin::DrainNode>()) {
     return cluster_.drain(one->node, one->on ? std::optional(one->rate) : std::nullopt);
   }
-  if (const auto* one = std::get_if<admin::TuneBalancer>(&command)) {
+  if (const auto* one = command.get_if<admin::TuneBalancer>()) {
     return controls.tune(one->balancer, one->setting, one->value);
   }
-  const auto& one = std::get<admin::SwitchBalancer>(command);
+  const auto& one = command.get<admin::SwitchBalancer>();
   if (one.here) return controls.switch_here(one.balancer, one.on);
   return controls.switch_balancer(one.balancer, one.on);
 }
 
 void ClusterActor::command(const OperatorCommand& wanted) {
-  if (const auto* raise = std::get_if<admin::RaiseLevel>(&wanted.command)) {
+  if (const auto* raise = wanted.command.get_if<admin::RaiseLevel>()) {
     const auto admin = caf::actor_cast<caf::actor>(current_sender());
     const Result<cluster::LevelVerdict> verdict = cluster_.check_level(raise->to);
     if (!verdict)
@@ -207,7 +209,7 @@ void ClusterActor::command(const OperatorCommand& wanted) {
              who = current_sender()->address()](const Status& stored) {
     Commanded done{requester, {}};
     if (result && stored) {
-      done.answer.emplace<admin::Done>().text = *result;
+      done.answer = admin::Done{*result};
     } else {
       done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
     }

@@ -16,6 +16,7 @@
 #include "actors/cluster/usage_exchange.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
+#include "actors/operations/question.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"

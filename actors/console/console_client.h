@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/debugging.h"
 #include "config/base/result.h"
 
 namespace skald::actors {

@@ -17,6 +17,7 @@
 #include "actors/console/console_listener.h"
 #include "actors/console/console_system.h"
 #include "actors/operations/admin_codec.h"
+#include "actors/operations/debugging.h"
 #include "actors/operations/socket.h"
 
 namespace skald::actors {

@@ -24,7 +24,7 @@
 #include <string>
 #include <thread>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/question.h"
 #include "actors/operations/socket.h"
 #include "config/base/result.h"
 

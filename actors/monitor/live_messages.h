@@ -12,6 +12,7 @@
 #include "actors/api/api_handler.h"
 #include "actors/client/operator_client.h"
 #include "actors/http/server.h"
+#include "actors/operations/topics.h"
 
 namespace skald::actors {
 

@@ -8,6 +8,7 @@
 #include <limits>
 #include <utility>
 
+#include "actors/operations/queues.h"
 #include "config/base/release.h"
 #include "config/sinks.h"
 
@@ -167,10 +168,10 @@ constexpr TenantMetric kDrops[] = {
 /// name.
 void add_fields(auto record, Labels labels, const char* label, Families& out) {
   labels.push_back({label, ""});
-  record.each_field([&](std::string_view field, std::uint64_t count) {
-    labels.back().value = field;
-    out.value(labels, count);
-  });
+  for (const admin::FieldRef& field : record.fields()) {
+    labels.back().value = field.name;
+    out.value(labels, field.number());
+  }
 }
 
 void add_queues(const QueuesReport& queues, Families& out) {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/integrations.h"
 #include "actors/operations/stats.h"
 #include "actors/state/bridge_status.h"
 #include "actors/state/log_stats.h"

@@ -22,7 +22,9 @@
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
 #include "actors/operations/events.h"
+#include "actors/operations/overview.h"
 #include "actors/operations/stats.h"
+#include "actors/operations/topics.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 

@@ -6,6 +6,7 @@
 
 #include "actors/api/page.h"
 #include "actors/monitor/monitor.h"
+#include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
 
@@ -35,7 +36,7 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   const std::string by = "the token \"" + reply.token->name + "\" from " + request.from;
   if (reply.operation->role == config::Role::watch)
     spdlog::info("api: {} by {}", reply.operation->name, by);
-  if (const auto* follow = std::get_if<admin::FollowTopic>(&*reply.question)) {
+  if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
     return this->follow(number, *follow, *reply.token);
   }
   questions_[number] = {Clock::monotonic_us(), reply.token->role};

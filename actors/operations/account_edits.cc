@@ -1,5 +1,6 @@
 // Implements the commands of accounts.h.
 #include "actors/operations/accounts.h"
+#include "actors/operations/catalog.h"
 #include "actors/operations/units.h"
 #include "actors/process/entropy.h"
 #include "config/base/coding.h"
@@ -137,21 +138,24 @@ struct Edits {
   Answer operator()(const Unban& q) {
     return done(editor.unban({0, q.kind, q.tenant, q.name}), q.name, "is no longer banned");
   }
-  Answer operator()(const auto&) { return Refused{"no actor answers this"}; }
 };
 
 }  // namespace
 
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
   auth::AccountEditor editor(accounts.users, accounts.files);
-  Answer answer = std::visit(Edits{editor, accounts.now_ms}, command);
-  if (!std::holds_alternative<Refused>(answer)) changes = editor.take_changes();
+  Answer answer = Refused{"no actor answers this"};
+  Edits edit{editor, accounts.now_ms};
+  with_operation(command, [&](const auto& one) {
+    if constexpr (requires { edit(one); }) answer = edit(one);
+  });
+  if (!answer.is<Refused>()) changes = editor.take_changes();
   return answer;
 }
 
 UserFields* with_password(Question& command) {
-  UserFields* user = std::get_if<AddUser>(&command);
-  if (user == nullptr) user = std::get_if<ChangeUser>(&command);
+  UserFields* user = command.get_if<AddUser>();
+  if (user == nullptr) user = command.get_if<ChangeUser>();
   return user != nullptr && !user->password.empty() ? user : nullptr;
 }
 

@@ -3,6 +3,8 @@
 #include <map>
 
 #include "actors/operations/accounts.h"
+#include "actors/operations/tenants.h"
+#include "actors/operations/users.h"
 #include "config/api_token.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/base64.h"
@@ -126,11 +128,11 @@ Answer list_bans(const NamePage& question, const Accounts& accounts) {
 }  // namespace
 
 std::optional<Answer> list_accounts(const Question& question, const Accounts& accounts) {
-  if (const auto* one = std::get_if<ListUsers>(&question)) return list_users(*one, accounts);
-  if (const auto* one = std::get_if<ListRoles>(&question)) return list_roles(*one, accounts);
-  if (const auto* one = std::get_if<ListTenants>(&question)) return list_tenants(*one, accounts);
-  if (const auto* one = std::get_if<ListBans>(&question)) return list_bans(*one, accounts);
-  if (std::holds_alternative<ListTokens>(question)) return list_tokens(accounts);
+  if (const auto* one = question.get_if<ListUsers>()) return list_users(*one, accounts);
+  if (const auto* one = question.get_if<ListRoles>()) return list_roles(*one, accounts);
+  if (const auto* one = question.get_if<ListTenants>()) return list_tenants(*one, accounts);
+  if (const auto* one = question.get_if<ListBans>()) return list_bans(*one, accounts);
+  if (question.is<ListTokens>()) return list_tokens(accounts);
   return std::nullopt;
 }
 

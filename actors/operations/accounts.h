@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/users.h"
 #include "config/options.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/records/command.h"

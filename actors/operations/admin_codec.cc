@@ -2,7 +2,7 @@
 
 #include <kj/debug.h>
 
-#include <type_traits>
+#include <algorithm>
 #include <utility>
 
 #include "actors/operations/admin.capnp.h"
@@ -17,47 +17,50 @@ namespace {
 
 constexpr unsigned kItemsMax = 200'000;  // maximum number of items in a decoded list
 
-template <class T>
-void write_value(schema::Value::Builder to, std::string_view name, T& value) {
-  if (!name.empty()) to.setName(wire::blob(name));
-  unsigned count = 0;
-  if constexpr (Record<T>) {
-    value.each_field([&](std::string_view, auto&) { ++count; });
-    auto items = to.initItems(std::exchange(count, 0));
-    value.each_field(
-        [&](std::string_view field, auto& one) { write_value(items[count++], field, one); });
-  } else if constexpr (List<T>) {
-    auto items = to.initItems(static_cast<unsigned>(value.size()));
-    for (auto& one : value) write_value(items[count++], {}, one);
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    to.setBytes(wire::blob(value));
-  } else if constexpr (std::is_integral_v<T>) {
-    to.setNumber(value);
-  } else {
-    to.setNumber(value.value);
+void write_value(schema::Value::Builder to, const FieldRef& value) {
+  if (!value.name.empty()) to.setName(wire::blob(value.name));
+  switch (value.kind) {
+    case FieldRef::Kind::text:
+      return to.setBytes(wire::blob(value.text()));
+    case FieldRef::Kind::flag:
+      return to.setNumber(value.flag());
+    case FieldRef::Kind::number:
+    case FieldRef::Kind::id:
+      return to.setNumber(value.number());
+    case FieldRef::Kind::record:
+    case FieldRef::Kind::list:
+      const std::vector<FieldRef> items = value.items();
+      auto list = to.initItems(static_cast<unsigned>(items.size()));
+      for (unsigned i = 0; i < items.size(); ++i) write_value(list[i], items[i]);
   }
 }
 
-template <class T>
-void read_value(schema::Value::Reader from, T& value) {
-  if constexpr (Record<T>) {
-    for (const schema::Value::Reader item : from.getItems()) {
-      value.each_field(
-          [&item, name = wire::text(item.getName())](std::string_view field, auto& one) {
-            if (field == name) read_value(item, one);
-          });
+void read_value(schema::Value::Reader from, const FieldRef& value) {
+  switch (value.kind) {
+    case FieldRef::Kind::text:
+      value.text() = wire::text(from.getBytes());
+      return;
+    case FieldRef::Kind::flag:
+      value.flag() = from.getNumber() != 0;
+      return;
+    case FieldRef::Kind::number:
+    case FieldRef::Kind::id:
+      value.number() = from.getNumber();
+      return;
+    case FieldRef::Kind::list: {
+      const auto items = from.getItems();
+      KJ_REQUIRE(items.size() <= kItemsMax);
+      for (const schema::Value::Reader item : items) read_value(item, value.append());
+      return;
     }
-  } else if constexpr (List<T>) {
-    for (const schema::Value::Reader item : from.getItems()) {
-      KJ_REQUIRE(value.size() < kItemsMax);
-      read_value(item, value.emplace_back());
-    }
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    value = wire::text(from.getBytes());
-  } else if constexpr (std::is_integral_v<T>) {
-    value = static_cast<T>(from.getNumber());
-  } else {
-    value.value = from.getNumber();
+    case FieldRef::Kind::record:
+      std::vector<FieldRef> unread = value.items();  // a repeated list must not exceed kItemsMax
+      for (const schema::Value::Reader item : from.getItems()) {
+        const auto field = std::ranges::find(unread, wire::text(item.getName()), &FieldRef::name);
+        if (field == unread.end()) continue;
+        read_value(item, *field);
+        unread.erase(field);
+      }
   }
 }
 
@@ -81,21 +84,19 @@ std::string encode(Question question) {
   root.setName(wire::blob(descriptor.name));
   auto items = root.initParameters(static_cast<unsigned>(parameters.size()));
   unsigned count = 0;
-  for (const Parameter& one : parameters) {
-    std::visit([&](auto* value) { write_value(items[count++], one.name, *value); }, one.value);
-  }
+  for (const Parameter& one : parameters) write_value(items[count++], one.field());
   return wire::to_bytes(message);
 }
 
 std::string encode(Answer answer) {
   capnp::MallocMessageBuilder message;
   auto root = message.initRoot<schema::Answer>();
-  if (const auto* refused = std::get_if<Refused>(&answer)) {
+  if (const auto* refused = answer.get_if<Refused>()) {
     root.setRefused(wire::blob(refused->reason));
-  } else if (const auto* done = std::get_if<Done>(&answer)) {
+  } else if (const auto* done = answer.get_if<Done>()) {
     root.setDone(wire::blob(done->text));
   } else {
-    std::visit([&root](auto& record) { write_value(root.initRecord(), {}, record); }, answer);
+    write_value(root.initRecord(), answer.record());
   }
   return wire::to_bytes(message);
 }
@@ -113,8 +114,7 @@ Result<Question> decode_question(std::string_view bytes) {
     for (const schema::Value::Reader item : root.getParameters()) {
       const auto known =
           std::ranges::find(parameters, wire::text(item.getName()), &Parameter::name);
-      if (known == parameters.end()) continue;
-      std::visit([&item](auto* value) { read_value(item, *value); }, known->value);
+      if (known != parameters.end()) read_value(item, known->field());
     }
     return question;
   });
@@ -126,7 +126,7 @@ Result<Answer> decode_answer(std::string_view bytes, const Question& question) {
     if (root.isDone()) return Answer(Done{std::string(wire::text(root.getDone()))});
     KJ_REQUIRE(root.isRecord());
     Answer answer = descriptor_of(question).answer;
-    std::visit([&root](auto& record) { read_value(root.getRecord(), record); }, answer);
+    read_value(root.getRecord(), answer.record());
     return answer;
   });
 }

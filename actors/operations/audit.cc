@@ -1,6 +1,7 @@
 #include "actors/operations/audit.h"
 
 #include "actors/operations/descriptor.h"
+#include "actors/operations/maintenance.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
 
@@ -9,7 +10,7 @@ namespace skald::admin {
 std::string audit_text(Question question) {
   constexpr std::size_t kShownMax = 1024;
   const Descriptor& descriptor = descriptor_of(question);
-  const auto* level = std::get_if<RaiseLevel>(&question);
+  const auto* level = question.get_if<RaiseLevel>();
   const bool only_shows_level = level != nullptr && level->to == 0;
   if (!descriptor.is_command() || only_shows_level) return {};
   std::string text = descriptor.name;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/question.h"
 
 namespace skald::admin {
 

@@ -1,9 +1,59 @@
 #include "actors/operations/descriptor.h"
 
+#include <algorithm>
+
+#include "actors/operations/catalog.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/directory.h"
 
 namespace skald::admin {
+
+namespace {
+
+template <class Q, class A = typename Q::Answer>
+void describe_answer(Descriptor& to) {
+  to.answer = A{};
+  if constexpr (requires { &Q::view; }) {
+    to.view = [](const Answer& any, const ClusterStatus& status) {
+      return Q::view(any.get<A>(), status);
+    };
+  }
+  if constexpr (requires { &Q::merge; }) {
+    to.merge = [](Answer& whole, Answer& part, const Question& any) {
+      if constexpr (requires { &A::more; }) whole.get<A>().more |= part.get<A>().more;
+      any.get<Q>().merge(whole.get<A>(), part.get<A>());
+    };
+  }
+  if constexpr (requires { &A::scope; }) {
+    to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };
+  } else if constexpr (requires { &A::asked; }) {
+    to.set_scope = [](Answer& any, Scope scope) { any.get<A>().asked = scope.asked; };
+  }
+}
+
+/// Members are detected by name alone, so that one with a wrong signature fails to compile.
+template <class Q>
+Descriptor describe(const char* task) {
+  Descriptor made{Q::kInfo, task, Q{}, Done{}};
+  if constexpr (!std::is_empty_v<Q>)
+    made.parameters = [](Question& any) { return any.get<Q>().parameters(); };
+  if constexpr (requires { &Q::check; })
+    made.check = [](Question& any) { return any.get<Q>().check(); };
+  if constexpr (requires { typename Q::Answer; }) describe_answer<Q>(made);
+  return made;
+}
+
+}  // namespace
+
+std::string Descriptor::text_of(const Answer& answer, const ClusterStatus& status) const {
+  return answer.is<Done>() ? answer.get<Done>().text + "\n" : view(answer, status);
+}
+
+FieldRef Parameter::field() const {
+  FieldRef field = std::visit([](auto* one) { return FieldRef(*one); }, value);
+  field.name = name;
+  return field;
+}
 
 Parameter tenant_parameter(std::string& tenant, std::string_view word) {
   const char* const help = "name of a tenant; \"default\" if absent";
@@ -16,19 +66,18 @@ Parameter limit_parameter(std::uint64_t& limit) {
 
 const std::vector<Descriptor>& descriptors() {
   static const std::vector<Descriptor> kAll = [] {
-    std::vector<Descriptor> all = kClusterQuestions;
-    all.insert(all.end(), kClientQuestions.begin(), kClientQuestions.end());
-    all.insert(all.end(), kQueueQuestions.begin(), kQueueQuestions.end());
-    all.insert(all.end(), kAccountQuestions.begin(), kAccountQuestions.end());
-    all.insert(all.end(), kNodeQuestions.begin(), kNodeQuestions.end());
+    std::vector<Descriptor> all;
+    each_task([&all]<class... Operations>(Task<Operations...> task) {
+      (all.push_back(describe<Operations>(task.title)), ...);
+    });
     return all;
   }();
   return kAll;
 }
 
 const Descriptor& descriptor_of(const Question& question) {
-  const auto found = std::ranges::find(descriptors(), question.index(),
-                                       [](const Descriptor& one) { return one.question.index(); });
+  const auto found = std::ranges::find_if(
+      descriptors(), [&](const Descriptor& one) { return one.question.type() == question.type(); });
   SKALD_ASSERT(found != descriptors().end());
   return *found;
 }

@@ -14,9 +14,9 @@ namespace {
 void merge(Answer& whole, Answer part, const Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   if (descriptor.merge) {
-    if (part.index() == whole.index()) descriptor.merge(whole, part, question);
-  } else if (descriptor.handler.nodes != Handler::all || !std::holds_alternative<Refused>(part) ||
-             std::get<Refused>(part).reason.starts_with(Refused::kNotDone)) {
+    if (part.type() == whole.type()) descriptor.merge(whole, part, question);
+  } else if (descriptor.handler.nodes != Handler::all || !part.is<Refused>() ||
+             part.get<Refused>().reason.starts_with(Refused::kNotDone)) {
     whole = std::move(part);
   }
 }
@@ -59,7 +59,7 @@ void Gatherings::heard(std::uint64_t number, std::size_t actor, Part part) {
 void Gatherings::heard(std::uint64_t number, NodeId node, Answer part) {
   const auto found = open_.find(number);
   if (found == open_.end() || found->second.nodes.erase(node) == 0) return;
-  if (std::holds_alternative<Refused>(part)) found->second.silent.push_back(node);
+  if (part.is<Refused>()) found->second.silent.push_back(node);
   merge(found->second.answer, std::move(part), found->second.question);
   maybe_finish(found);
 }
@@ -97,12 +97,9 @@ void Gatherings::finish(Open::iterator one) {
   std::vector<NodeId> silent = std::move(gathering.silent);
   silent.insert(silent.end(), gathering.nodes.begin(), gathering.nodes.end());
   if (!gathering.actors.empty()) silent.push_back(self_);
-  std::visit(
-      [&](auto& answer) {
-        if constexpr (requires { answer.scope; }) answer.scope = {self_, std::move(silent)};
-        if constexpr (requires { answer.asked; }) answer.asked = self_;
-      },
-      gathering.answer);
+  const Descriptor& descriptor = descriptor_of(gathering.question);
+  if (descriptor.set_scope && gathering.answer.type() == descriptor.answer.type())
+    descriptor.set_scope(gathering.answer, {self_, std::move(silent)});
   ready_.answers.emplace_back(one->first, std::move(gathering.answer));
   open_.erase(one);
 }

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/question.h"
 
 namespace skald::admin {
 

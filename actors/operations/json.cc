@@ -4,8 +4,8 @@
 
 #include <cstdlib>
 #include <memory>
-#include <type_traits>
 
+#include "actors/operations/rows.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
 
@@ -25,29 +25,28 @@ json_t* make_text(const std::string& value) {
 }
 
 /// Converts an answer, or any field of one, to JSON. The caller owns the result.
-template <class T>
-json_t* make_json(T& value) {
-  if constexpr (Record<T>) {
-    json_t* const object = json_object();
-    value.each_field([object](std::string_view name, auto& field) {
-      json_object_set_new(object, std::string(name).c_str(), make_json(field));
-    });
-    return object;
-  } else if constexpr (List<T>) {
-    json_t* const array = json_array();
-    for (auto& item : value) json_array_append_new(array, make_json(item));
-    return array;
-  } else if constexpr (std::is_same_v<T, std::string>) {
-    return make_text(value);
-  } else if constexpr (std::is_same_v<T, bool>) {
-    return json_boolean(value);
-  } else if constexpr (std::is_same_v<T, std::uint64_t>) {
-    return json_integer(static_cast<json_int_t>(value));
-  } else if constexpr (std::is_same_v<T, EpochNumber>) {
-    return make_json(value.value);
-  } else {
-    return value ? make_text(hex_id(value.value)) : json_null();
+json_t* make_json(const FieldRef& value) {
+  switch (value.kind) {
+    case FieldRef::Kind::text:
+      return make_text(value.text());
+    case FieldRef::Kind::flag:
+      return json_boolean(value.flag());
+    case FieldRef::Kind::number:
+      return json_integer(static_cast<json_int_t>(value.number()));
+    case FieldRef::Kind::id:
+      return value.number() != 0 ? make_text(hex_id(value.number())) : json_null();
+    case FieldRef::Kind::list: {
+      json_t* const array = json_array();
+      for (const FieldRef& item : value.items()) json_array_append_new(array, make_json(item));
+      return array;
+    }
+    case FieldRef::Kind::record:
+      break;
   }
+  json_t* const object = json_object();
+  for (const FieldRef& field : value.items())
+    json_object_set_new(object, std::string(field.name).c_str(), make_json(field));
+  return object;
 }
 
 std::string print(json_t* owned, std::size_t flags) {
@@ -61,14 +60,9 @@ std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }
 
 }  // namespace
 
-std::string json_of(Answer answer) {
-  return std::visit([](auto& one) { return print(make_json(one)); }, answer);
-}
+std::string json_of(Answer answer) { return print(make_json(answer.record())); }
 std::string json_of(std::vector<NodeInfo> nodes) { return print(make_json(nodes)); }
 std::string json_of(std::vector<RangeInfo> ranges) { return print(make_json(ranges)); }
-std::string json_line_of(RetainedMessage message) {
-  return print(make_json(message), JSON_COMPACT);
-}
-std::string json_line_of(TraceLine line) { return print(make_json(line), JSON_COMPACT); }
+std::string json_line_of(Answer answer) { return print(make_json(answer.record()), JSON_COMPACT); }
 
 }  // namespace skald::admin

@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/cluster_status.h"
+#include "actors/operations/question.h"
 
 namespace skald::admin {
 
@@ -14,7 +15,6 @@ std::string json_of(Answer answer);
 std::string json_of(std::vector<NodeInfo> nodes);
 std::string json_of(std::vector<RangeInfo> ranges);
 /// Returns JSON on a single line, without a line break at the end.
-std::string json_line_of(RetainedMessage message);
-std::string json_line_of(TraceLine line);
+std::string json_line_of(Answer answer);
 
 }  // namespace skald::admin

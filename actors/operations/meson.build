@@ -3,11 +3,11 @@ admin_schema = custom_target('admin_schema', input: 'admin.capnp',
   output: ['admin.capnp.h', 'admin.capnp.c++'], command: capnp_compile)
 admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependencies: capnp_dep,
   override_options: ['werror=false', 'warning_level=0'], cpp_args: '-w')
-admin_lib = static_library('skald_admin', admin_schema[0],
-  files('admin_codec.cc', 'client_questions.cc', 'cluster_questions.cc', 'descriptor.cc',
-        'gathering.cc', 'json.cc', 'node_questions.cc', 'queue_questions.cc', 'recovery.cc',
+admin_lib = static_library('skald_operations', admin_schema[0],
+  files('admin_codec.cc', 'descriptor.cc',
+        'gathering.cc', 'json.cc', 'recovery.cc',
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc',
-        'account_edits.cc', 'account_lists.cc', 'account_questions.cc', 'audit.cc'),
+        'account_edits.cc', 'account_lists.cc', 'audit.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   dependencies: [config, auth, codec, capnp_dep, jansson, libevent])
 admin = declare_dependency(link_with: [admin_lib, admin_schema_lib],

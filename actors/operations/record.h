@@ -5,33 +5,84 @@
 // them.
 #pragma once
 
+#include <cstdint>
+#include <initializer_list>
+#include <string>
 #include <string_view>
-#include <type_traits>
 #include <vector>
 
-/// Use inside a struct to list all its fields; leaving one out is a compile error. Adds
-/// `each_field(visit)`, which calls `visit(name, field)` for each. A field is a bool, a
-/// std::uint64_t, a std::string, an Id, a record, or a std::vector of these.
-#define SKALD_RECORD(...)                                           \
-  void each_field(auto visit) {                                     \
-    ::skald::admin::visit_fields(visit, #__VA_ARGS__, __VA_ARGS__); \
-    [[maybe_unused]] auto& [__VA_ARGS__] = *this;                   \
+#include "config/base/ids.h"
+
+/// Use inside a struct to list all its fields; leaving one out is a compile error. Adds `fields()`,
+/// which returns a FieldRef for each. It is a template, so that it is compiled only where needed.
+#define SKALD_RECORD(...)                           \
+  template <class Ref = ::skald::admin::FieldRef>   \
+  std::vector<Ref> fields() {                       \
+    auto& [__VA_ARGS__] = *this;                    \
+    return Ref::named(#__VA_ARGS__, {__VA_ARGS__}); \
   }
 
 namespace skald::admin {
 
-/// Calls `visit(name, field)` for each field. `names` lists the field names as "a, b, c".
-void visit_fields(auto& visit, std::string_view names, auto& first, auto&... rest) {
-  const std::string_view name = names.substr(0, names.find(','));
-  visit(name, first);
-  if constexpr (sizeof...(rest) > 0) visit_fields(visit, names.substr(name.size() + 2), rest...);
-}
-
 template <class T>
-concept Record = requires(T& record, void (*visit)()) {
-  record.each_field(visit);
+concept Record = requires(T& record) {
+  record.fields();
 };
-template <class T>
-concept List = std::is_same_v<T, std::vector<typename T::value_type>>;
+
+/// A reference to a record or to any value within one. The value must outlive it.
+class FieldRef {
+ public:
+  enum class Kind : std::uint8_t { text, flag, number, id, record, list };
+
+  FieldRef(std::string& text) : kind(Kind::text), at_(&text) {}
+  FieldRef(bool& flag) : kind(Kind::flag), at_(&flag) {}
+  FieldRef(std::uint64_t& number) : kind(Kind::number), at_(&number) {}
+  FieldRef(EpochNumber& epoch) : FieldRef(epoch.value) {}
+  template <class Tag>
+  FieldRef(Id<Tag>& id) : kind(Kind::id), at_(&id.value) {}
+  template <Record T>
+  FieldRef(T& record) : kind(Kind::record), at_(&record) {
+    items_ = [](void* at) { return static_cast<T*>(at)->fields(); };
+  }
+  template <class T>
+  FieldRef(std::vector<T>& list) : kind(Kind::list), at_(&list) {
+    items_ = [](void* at) {
+      std::vector<FieldRef> all;
+      for (T& item : *static_cast<std::vector<T>*>(at)) all.push_back(FieldRef(item));
+      return all;
+    };
+    append_ = [](void* at) {
+      return FieldRef(static_cast<std::vector<T>*>(at)->emplace_back(T{}));
+    };
+  }
+
+  /// Gives the fields their names, which are listed as "a, b, c".
+  static std::vector<FieldRef> named(std::string_view names,
+                                     std::initializer_list<FieldRef> fields) {
+    std::vector<FieldRef> all(fields);
+    for (FieldRef& one : all) {
+      one.name = names.substr(0, names.find(','));
+      if (one.name != names) names.remove_prefix(one.name.size() + 2);
+    }
+    return all;
+  }
+
+  // Each requires a value of its kind. An id is a number, too.
+  std::string& text() const { return *static_cast<std::string*>(at_); }
+  bool& flag() const { return *static_cast<bool*>(at_); }
+  std::uint64_t& number() const { return *static_cast<std::uint64_t*>(at_); }
+  /// Adds an item with default values to a list.
+  FieldRef append() const { return append_(at_); }
+  /// The fields of a record, or the items of a list. Other kinds have none.
+  std::vector<FieldRef> items() const { return items_ ? items_(at_) : std::vector<FieldRef>(); }
+
+  Kind kind;
+  std::string_view name;  ///< empty unless this is a field of a record
+
+ private:
+  void* at_;
+  std::vector<FieldRef> (*items_)(void*) = nullptr;
+  FieldRef (*append_)(void*) = nullptr;
+};
 
 }  // namespace skald::admin

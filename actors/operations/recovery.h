@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/ranges.h"
 
 namespace skald::admin {
 

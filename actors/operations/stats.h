@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "actors/operations/events.h"
-#include "actors/operations/questions.h"
+#include "actors/operations/queues.h"
 #include "mqtt/broker/monitoring/stats.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/session.h"

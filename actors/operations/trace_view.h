@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/topics.h"
 
 namespace skald::admin {
 

@@ -5,6 +5,7 @@
 
 #include "actors/operations/units.h"
 #include "config/base/hex.h"
+#include "config/base/utf8.h"
 #include "config/keys.h"
 
 namespace skald::admin {
@@ -247,6 +248,35 @@ std::string ranges_text(const ClusterStatus& status) {
     }
   }
   return table(rows) + halted;
+}
+
+std::string payload_text(const std::string& payload, std::uint64_t bytes) {
+  constexpr std::size_t kPayloadColumn = 48;
+  std::string text = config::escaped(payload);
+  const bool is_cut = text.size() > kPayloadColumn || payload.size() < bytes;
+  text.resize(whole_characters(text, kPayloadColumn).size());
+  return is_cut ? text + "..." : text;
+}
+
+std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool more) {
+  const bool all_led = std::ranges::none_of(status.ranges, [](const RangeInfo& range) {
+    return range.store == "inbox" && range.leader == NodeId{};
+  });
+  const char* const missing =
+      "Some ranges have no leader (see status), so their sessions are missing here.\n";
+  return below(scope, status, more) + (all_led ? "" : missing);
+}
+
+std::string messages_table(const std::vector<QueuedMessage>& messages) {
+  Rows rows = {{"NUMBER", "TOPIC", "QOS", "SIZE", "RECEIVED (UTC)", "EXPIRES", "PAYLOAD"}};
+  std::string reasons;
+  for (const QueuedMessage& one : messages) {
+    add_message(one, rows.emplace_back(1, std::to_string(one.seq)));
+    if (!one.dead_letter_reason.empty())
+      reasons +=
+          "dead letter " + std::to_string(one.seq) + ": " + or_dash(one.dead_letter_reason) + "\n";
+  }
+  return table(rows) + reasons;
 }
 
 }  // namespace skald::admin

@@ -6,8 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/cluster_status.h"
+#include "actors/operations/rows.h"
+#include "actors/operations/units.h"
 #include "config/base/result.h"
+#include "config/keys.h"
 
 namespace skald::admin {
 
@@ -24,10 +27,21 @@ std::string or_dash(const std::string& text);
 std::string table(const Rows& rows);
 /// Returns a table's footer, which tells the operator if rows are missing.
 std::string below(const Scope& scope, const ClusterStatus& status, bool more);
-// Like below(), but also warns that sessions are missing if an inbox range has no leader. Defined
-// in client_questions.cc.
+/// Like below(), but also warns that sessions are missing if an inbox range has no leader.
 std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool more);
 std::string messages_table(const std::vector<QueuedMessage>& messages);
+/// The escaped beginning of a payload whose whole size is `bytes`.
+std::string payload_text(const std::string& payload, std::uint64_t bytes);
+/// Appends the columns of a queued or retained message.
+template <class Row>
+void add_message(const Row& one, std::vector<std::string>& row) {
+  row.push_back(config::escaped(one.topic));
+  row.push_back(std::to_string(one.qos));
+  row.push_back(size_text(one.bytes));
+  row.push_back(time_text(one.received_ms));
+  row.push_back(one.expires_ms == 0 ? "-" : time_text(one.expires_ms));
+  row.push_back(payload_text(one.payload, one.bytes));
+}
 
 /// Finds a node by its name, its address, or a prefix of its id.
 Result<NodeId> find_node(const ClusterStatus& status, std::string_view word);

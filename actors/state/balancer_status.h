@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/ranges.h"
 
 namespace skald::actors {
 

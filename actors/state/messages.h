@@ -15,7 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/cluster_status.h"
 #include "actors/operations/gathering.h"
+#include "actors/operations/question.h"
 #include "actors/operations/stats.h"
 #include "actors/state/network.h"
 #include "balancers/cluster/ready.h"

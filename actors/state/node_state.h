@@ -19,6 +19,7 @@
 
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
+#include "actors/operations/overview.h"
 #include "actors/operations/socket.h"
 #include "actors/process/clock.h"
 #include "actors/process/published.h"

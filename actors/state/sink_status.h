@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/integrations.h"
 
 namespace skald::actors {
 

@@ -6,7 +6,10 @@
 #include <string>
 
 #include "actors/operations/gathering.h"
+#include "actors/operations/integrations.h"
+#include "actors/operations/queues.h"
 #include "actors/operations/stats.h"
+#include "actors/operations/topics.h"
 #include "kv/host/store.h"
 
 namespace skald::actors {

@@ -6,6 +6,7 @@
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/operations/ranges.h"
 #include "actors/process/allocator.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
@@ -176,7 +177,7 @@ void StoreActor::query(PartWanted wanted) {
   wanted.away = find_away(store_, *wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
     return caf::send_as(sender(), serves_.loop_actors.front(), std::move(wanted));
-  const auto* copy = std::get_if<admin::CopyRange>(wanted.what.get());
+  const auto* copy = wanted.what->get_if<admin::CopyRange>();
   send(sender(), PartInfo{wanted.question, wanted.actor,
                           copy != nullptr ? backups_.answer(*copy)
                                           : query_store(store_, node_.options.node.name, wanted)});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/operations/maintenance.h"
 #include "balancers/range_split.h"
 #include "config/base/hex.h"
 #include "kv/host/store_id.h"
@@ -117,7 +118,7 @@ void run_command(stores::Service& service, const admin::Question& command,
   host::Store& store = service.store();
   if (store.host() == nullptr) return done(admin::Refused{kCannotWrite});
   store.wake();
-  if (const auto* raise = std::get_if<admin::RaiseLevel>(&command)) {
+  if (const auto* raise = command.get_if<admin::RaiseLevel>()) {
     const auto level = static_cast<std::uint32_t>(raise->to);
     return service.levels().raise(level, [done, level](const Status& status) {
       if (!status) return done(admin::Refused{status.error().message});
@@ -127,16 +128,16 @@ void run_command(stores::Service& service, const admin::Question& command,
   }
   const auto manage = [&](const auto& wanted, auto body) {
     const range::ManageRequest request{0, {wanted.conf_ver, wanted.boundary_ver}, std::move(body)};
-    const bool is_split = std::holds_alternative<admin::SplitRange>(command);
+    const bool is_split = command.is<admin::SplitRange>();
     store.request({wanted.range, request}, [done, is_split](const range::Reply& reply) {
       done(for_operator(reply.outcome, is_split));
     });
   };
-  if (const auto* transfer = std::get_if<admin::TransferLeader>(&command)) {
+  if (const auto* transfer = command.get_if<admin::TransferLeader>()) {
     return manage(*transfer, range::TransferTo{store_of(transfer->node)});
   }
-  const auto* split = std::get_if<admin::SplitRange>(&command);
-  if (split == nullptr) return done(skip(store, std::get<admin::SkipEntry>(command)));
+  const auto* split = command.get_if<admin::SplitRange>();
+  if (split == nullptr) return done(skip(store, command.get<admin::SkipEntry>()));
   const range::Descriptor* range = store.placement().known().range(split->range);
   if (range == nullptr || service.kind() != StoreKind::inbox) {
     return done(admin::Refused{"there is no such range to split"});

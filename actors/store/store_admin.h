@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "actors/operations/ranges.h"
 #include "actors/state/messages.h"
 #include "mqtt/stores/service.h"
 

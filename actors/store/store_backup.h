@@ -7,6 +7,7 @@
 #include <set>
 
 #include "actors/operations/gathering.h"
+#include "actors/operations/ranges.h"
 #include "kv/host/store.h"
 #include "kv/range/range_copies.h"
 

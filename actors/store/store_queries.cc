@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/broker/loop_queries.h"
+#include "actors/operations/catalog.h"
 #include "actors/store/queue_queries.h"
 #include "actors/store/store_admin.h"
 #include "config/base/hex.h"
@@ -180,17 +181,15 @@ void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
 
 admin::Part query_store(host::Store& store, const std::string& node_name,
                         const PartWanted& wanted) {
-  if (const auto* recover = std::get_if<admin::RecoverRange>(wanted.what.get())) {
+  if (const auto* recover = wanted.what->get_if<admin::RecoverRange>()) {
     return {recover_range(store, *recover, node_name), {}};
   }
-  return std::visit(
-      [&](const auto& one) -> admin::Part {
-        if constexpr (requires { part(store, one, wanted.resume); }) {
-          return part(store, one, wanted.resume);
-        }
-        return {admin::Refused{}, {}};
-      },
-      *wanted.what);
+  admin::Part found;
+  admin::with_operation(*wanted.what, [&](const auto& one) {
+    if constexpr (requires { part(store, one, wanted.resume); })
+      found = part(store, one, wanted.resume);
+  });
+  return found;
 }
 
 std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command) {

@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "actors/cluster/cluster_actor.h"
+#include "actors/operations/ranges.h"
 #include "actors/store/store_actor.h"
 #include "kv/host/store_id.h"
 #include "kv/route/router.h"
@@ -176,8 +177,7 @@ class Member {
     bool is_done = false;
     tell(StoreKind::dist,
          OperatorCommand{1, admin::SkipEntry{range.store, range.id, range.applied + 1}});
-    self_->receive(
-        [&](const Commanded& done) { is_done = std::holds_alternative<admin::Done>(done.answer); });
+    self_->receive([&](const Commanded& done) { is_done = done.answer.is<admin::Done>(); });
     return is_done;
   }
 

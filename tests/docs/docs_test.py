@@ -17,7 +17,7 @@ import sys
 from tests.docs import elsewhere
 from tests.docs.page import blocks, guides, prose, read
 from tests.docs.reader import file_name
-from tests.wire.harness import Skip, brokers, folder, have, main
+from tests.wire.harness import Skip, brokers, folder, have, main, split_help
 from tools.testbed import ROOT, Node, check
 
 OWN = brokers(None)
@@ -114,7 +114,7 @@ def test_commands_in_running_text_exist():
         for command in re.findall(r"`skald ([^`]+)`", prose(page)):
             path = []
             for word in command.split():
-                options, _, subcommands = help_of(*path).lower().partition("subcommands:")
+                options, subcommands = split_help(help_of(*path))
                 if word.startswith("--"):
                     check(re.search(rf"{word}\b", options), f"{page}: skald {command}: {word}")
                 elif subcommands and word.islower():

@@ -11,6 +11,7 @@ import importlib.machinery
 import importlib.util
 import mmap
 import os
+import re
 import resource
 import shutil
 import sys
@@ -204,6 +205,12 @@ class Runner:
                 print(f"failed: the node with {loops} loops ended with {code}")
                 print(broker.accusation() or "".join(broker.log[-20:]))
                 self.counts["failed"] += 1
+
+
+def split_help(text):
+    """The output of --help in two parts: the command's own arguments, and its subcommands."""
+    own, *below = re.split(r"(?m)^(?!Positionals:|Options:)[A-Z][\w ]*:$", text)
+    return own, "".join(below)
 
 
 def main(cases):

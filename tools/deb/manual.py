@@ -81,7 +81,7 @@ class Command:
         is_command = False
         for line in rest.splitlines():
             if re.fullmatch(r" *[A-Z][\w ]*:", line):
-                is_command = line.strip() == "Subcommands:"
+                is_command = line[0] != " " and line not in ("Positionals:", "Options:")
             elif re.match(r" +[-\w]", line):
                 term, _, about = line.strip().partition("  ")
                 if is_command:

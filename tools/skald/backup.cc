@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/operations/overview.h"
+#include "actors/operations/ranges.h"
 #include "actors/process/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
@@ -90,7 +92,7 @@ class Backup {
     while (interrupted == 0) {
       const Result<admin::Answer> answer = ask_(admin::ShowStatus{});
       if (!answer) return answer.error();
-      const auto* status = std::get_if<admin::ClusterStatus>(&*answer);
+      const auto* status = answer->get_if<admin::ClusterStatus>();
       if (status != nullptr && !status->ranges.empty()) {
         const Status opened = open_more(status->ranges);
         if (opened) return {};

@@ -16,6 +16,11 @@
 #include <vector>
 
 #include "actors/console/console_client.h"
+#include "actors/operations/clients.h"
+#include "actors/operations/debugging.h"
+#include "actors/operations/overview.h"
+#include "actors/operations/tenants.h"
+#include "actors/operations/topics.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
 #include "tools/skald/ctl.h"
@@ -47,7 +52,7 @@ class Connection {
     if (answer || !client_->lost()) return answer;
     // The connection was lost before the answer came. Retry only the read-only status query
     // (ShowStatus), because a command may already have been carried out.
-    if (!std::holds_alternative<admin::ShowStatus>(question)) return answer;
+    if (!question.is<admin::ShowStatus>()) return answer;
     if (Status connected = connect(); !connected) return connected.error();
     return client_->ask(std::move(question));
   }
@@ -155,6 +160,7 @@ int run_top(const Invocation& call) {
 void add_commands(CLI::App& to, OperatorArguments& arguments) {
   add_operator_commands(to, arguments);
   to.add_subcommand("top", "what the node is busy with, refreshed every two seconds")
+      ->group(admin::kOverviewTask.title)
       ->callback([&arguments] { arguments.run = run_top; });
 }
 
@@ -168,8 +174,8 @@ void add_line_commands(CLI::App& to, OperatorArguments& arguments) {
   to.add_flag("--json", arguments.json, "print JSON");
   to.fallthrough();
   add_commands(to, arguments);
-  to.add_subcommand("help", "list the commands; COMMAND --help gives details");
-  to.add_subcommand("quit", "leave the console (or press Ctrl-D)");
+  to.add_subcommand("help", "list the commands; COMMAND --help gives details")->group("Console");
+  to.add_subcommand("quit", "leave the console (or press Ctrl-D)")->group("Console");
   reject_empty_values(to);
 }
 
@@ -234,9 +240,9 @@ std::vector<std::string> next_words(const std::string& before, const std::string
   const admin::Descriptor* const descriptor = admin::find_descriptor(command);
   if (descriptor == nullptr) return words;
   admin::Question question = descriptor->question;
-  if (std::holds_alternative<admin::ReadTrace>(question)) return {"client", "topic"};
-  if (std::holds_alternative<admin::ListLimits>(question)) return limit_words(before, false, ask);
-  if (std::holds_alternative<admin::SetLimit>(question)) return limit_words(before, true, ask);
+  if (question.is<admin::ReadTrace>()) return {"client", "topic"};
+  if (question.is<admin::ListLimits>()) return limit_words(before, false, ask);
+  if (question.is<admin::SetLimit>()) return limit_words(before, true, ask);
   for (const admin::Parameter& parameter : descriptor->parameters(question)) {
     if (parameter.is_client) {
       const auto found =

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "actors/operations/admin_codec.h"
+#include "actors/operations/maintenance.h"
 #include "actors/operations/socket.h"
 #include "config/base/coding.h"
 #include "tools/skald/backup.h"
@@ -93,13 +94,15 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   ctl->fallthrough();  // --json may follow the command
   add_operator_commands(*ctl, arguments.command);
   CLI::App* backup =
-      ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file");
+      ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file")
+          ->group(admin::kMaintenanceTask.title);
   backup->add_option("file", arguments.backup, "file to write or overwrite; - for standard output")
       ->required();
   backup->add_option("--rate", arguments.backup_megabytes, "speed limit in MB per second")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
-  CLI::App* even = ctl->add_subcommand("rebalance", "even out the connections of the nodes");
+  CLI::App* even = ctl->add_subcommand("rebalance", "even out the connections of the nodes")
+                       ->group(admin::kMaintenanceTask.title);
   even->add_option("--rate", arguments.rebalance_rate, "clients to move per second")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/question.h"
 #include "config/base/result.h"
 #include "tools/skald/operator.h"
 

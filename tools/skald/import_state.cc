@@ -13,6 +13,10 @@
 #include <utility>
 #include <vector>
 
+#include "actors/operations/clients.h"
+#include "actors/operations/overview.h"
+#include "actors/operations/topics.h"
+#include "actors/operations/users.h"
 #include "config/file.h"
 #include "config/keys.h"
 #include "mqtt/auth/load_directory.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "actors/operations/overview.h"
 #include "config/keys.h"
 #include "mqtt/mosquitto/dynamic_security.h"
 #include "tools/skald/ctl.h"

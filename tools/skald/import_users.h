@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "actors/operations/users.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

@@ -41,7 +41,7 @@ Status LocalClient::ask_for_mqtt(const admin::OpenClient& as) {
       const Result<admin::Answer> said =
           admin::decode_answer(answer.rest().substr(0, size), admin::OpenClient{});
       if (!said) return said.error();
-      const auto* refused = std::get_if<admin::Refused>(&*said);
+      const auto* refused = said->get_if<admin::Refused>();
       in_.clear();  // the node sends nothing more before our CONNECT
       return refused != nullptr ? Status(Error{refused->reason}) : Status();
     }

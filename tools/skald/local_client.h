@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/clients.h"
 #include "config/base/result.h"
 #include "mqtt/client/client.h"
 

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/operations/catalog.h"
 #include "actors/operations/json.h"
-#include "actors/operations/queue_questions.h"
 #include "actors/operations/recovery.h"
 #include "actors/operations/views.h"
 #include "config/file.h"
@@ -123,16 +123,8 @@ Status confirm(const Command& command, const std::string& what) {
 }
 
 // add_words() declares a command's extra arguments, and perform() runs the command. By default
-// there are no extra arguments, and perform() sends the question and prints the answer. The
+// there are no extra arguments, and the question is sent and its answer printed. The
 // overloads below handle the exceptions.
-
-template <class Question>
-void add_words(Command&, Question&) {}
-
-template <class Question>
-int perform(const Command&, Question& question, const Invocation& call) {
-  return call.show(question);
-}
 
 int perform(const Command&, admin::ShowStatus&, const Invocation& call) {
   if (call.json) return print(admin::json_of(call.status));
@@ -144,7 +136,7 @@ int perform(const Command&, admin::ShowStatus&, const Invocation& call) {
     return exit_code;
   const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
   if (!sinks || sinks->sinks.empty()) return exit_code;
-  return print("\n" + admin::descriptor_of(admin::ListSinks{}).view(*sinks, call.status));
+  return print("\n" + admin::ListSinks::view(*sinks, call.status));
 }
 
 void add_words(Command& command, admin::DrainNode& drain) {
@@ -407,10 +399,12 @@ CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
   const std::string help(descriptor.help);
   const std::string noun = name.substr(0, name.find('-'));
   if (noun == name || descriptor.handler.way != admin::Handler::records)
-    return *to.add_subcommand(name, help);
+    return *to.add_subcommand(name, help)->group(descriptor.task);
   const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
   CLI::App* group =
-      made.empty() ? to.add_subcommand(noun, "create, change or delete a " + noun) : made[0];
+      made.empty()
+          ? to.add_subcommand(noun, "create, change or delete a " + noun)->group(descriptor.task)
+          : made[0];
   return *group->require_subcommand(1)->add_subcommand(name.substr(noun.size() + 1), help);
 }
 
@@ -420,11 +414,18 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   for (const admin::Parameter& one : descriptor.parameters(command->question)) {
     if (!one.word.empty()) add_parameter(*command, one);
   }
-  std::visit([&](auto& question) { add_words(*command, question); }, command->question);
+  admin::with_operation(command->question, [&](auto& one) {
+    if constexpr (requires { add_words(*command, one); }) add_words(*command, one);
+  });
   const auto run = [command](const Invocation& call) {
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
-    return std::visit([&](auto& one) { return perform(*command, one, call); }, command->question);
+    std::optional<int> exit_code;
+    admin::with_operation(command->question, [&](auto& one) {
+      if constexpr (requires { perform(*command, one, call); })
+        exit_code = perform(*command, one, call);
+    });
+    return exit_code ? *exit_code : call.show(command->question);
   };
   line.callback([&arguments, run] { arguments.run = run; });
 }
@@ -432,19 +433,21 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
 /// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`, and `clear`
 /// publishes an empty retained message.
 void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
-  const auto add = [&](const char* name, const char* help, auto run) {
-    return to.add_subcommand(name, help)->callback([&arguments, run] { arguments.run = run; });
+  const auto add = [&](const char* task, const char* name, const char* help, auto run) {
+    return to.add_subcommand(name, help)->group(task)->callback([&arguments, run] {
+      arguments.run = run;
+    });
   };
-  add("nodes", "the nodes of the cluster", [](const Invocation& call) {
+  add(admin::kOverviewTask.title, "nodes", "the nodes of the cluster", [](const Invocation& call) {
     return print(call.json ? admin::json_of(call.status.nodes) : admin::nodes_text(call.status));
   });
-  add("ranges", "the ranges: their leaders, their members, this node's copies",
-      [](const Invocation& call) {
+  add(admin::kRangesTask.title, "ranges",
+      "the ranges: their leaders, their members, this node's copies", [](const Invocation& call) {
         return print(call.json ? admin::json_of(call.status.ranges)
                                : admin::ranges_text(call.status));
       });
   const auto empty = std::make_shared<admin::Publish>(admin::Publish{{}, {}, {}, 1, true});
-  CLI::App* clear = add("clear", "remove the retained message of a topic",
+  CLI::App* clear = add(admin::kTopicsTask.title, "clear", "remove the retained message of a topic",
                         [empty](const Invocation& call) { return call.show(*empty); });
   clear->add_option("--tenant", empty->tenant, "\"default\" if absent");
   clear->add_option("topic", empty->topic, "a topic")->required();
@@ -455,9 +458,9 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
 int Invocation::show(const admin::Question& question) const {
   const Result<admin::Answer> answer = ask(question);
   if (!answer) return fail(answer.error().message);
-  if (const auto* refused = std::get_if<admin::Refused>(&*answer)) return fail(refused->reason);
+  if (const auto* refused = answer->get_if<admin::Refused>()) return fail(refused->reason);
   return print(json ? admin::json_of(*answer)
-                    : admin::descriptor_of(question).view(*answer, status));
+                    : admin::descriptor_of(question).text_of(*answer, status));
 }
 
 int Invocation::fail(const std::string& reason) const {

@@ -16,6 +16,7 @@
 #include <thread>
 #include <utility>
 
+#include "actors/operations/overview.h"
 #include "config/keys.h"
 #include "tools/skald/ctl.h"
 
@@ -30,7 +31,7 @@ constexpr int kStartPolls = 3000;  // maximum polls while the node starts (one m
 
 bool serves(const std::string& data_dir) {
   const Result<admin::Answer> answer = ask_by_socket(data_dir, admin::ShowStatus{});
-  const auto* status = answer ? std::get_if<admin::ClusterStatus>(&*answer) : nullptr;
+  const auto* status = answer ? answer->get_if<admin::ClusterStatus>() : nullptr;
   return status != nullptr && status->waits.empty();
 }
 

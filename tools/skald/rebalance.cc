@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "actors/operations/maintenance.h"
 #include "actors/operations/views.h"
 #include "balancers/rebalance.h"
 

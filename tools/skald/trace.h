@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "actors/operations/questions.h"
+#include "actors/operations/topics.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

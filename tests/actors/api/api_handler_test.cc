@@ -5,6 +5,9 @@
 
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
+#include "actors/operations/clients.h"
+#include "actors/operations/queues.h"
+#include "actors/operations/topics.h"
 
 namespace skald::api::api_handler_test {
 namespace {
@@ -53,7 +56,7 @@ BOOST_AUTO_TEST_SUITE(handler)
 /// The HTTP API leaves out seven questions that are meant only for programs on the node's machine.
 /// In particular, `fail` must not be reachable from the network.
 BOOST_AUTO_TEST_CASE(all_questions_but_seven_are_operations) {
-  BOOST_TEST(operations().size() == std::variant_size_v<admin::Question> - 7);
+  BOOST_TEST(operations().size() == admin::descriptors().size() - 7);
   for (const std::string name :
        {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
@@ -82,7 +85,7 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.name);
     const ApiHandler::Reply reply = asked(kOperator);
     BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.name);
-    BOOST_TEST(reply.question->index() == one.question.index());
+    BOOST_CHECK(reply.question->type() == one.question.type());
     BOOST_TEST(reply.token->name == "ops");
     const Request wrong = request(is_question ? "POST" : "GET", path, kOperator);
     BOOST_TEST(status_of(handler.take(wrong)) == 405, one.name);
@@ -110,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
   publish.body = std::string("\0\xff", 2);
   const ApiHandler::Reply reply = handler_with_tokens().take(publish);
   BOOST_REQUIRE(reply.question.has_value());
-  BOOST_TEST(std::get<admin::Publish>(*reply.question).payload == publish.body);
+  BOOST_TEST(reply.question->get<admin::Publish>().payload == publish.body);
 }
 
 BOOST_AUTO_TEST_CASE(answers_become_responses) {

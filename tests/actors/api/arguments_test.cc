@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "actors/operations/clients.h"
+
 namespace skald::api::arguments_test {
 namespace {
 
@@ -49,7 +51,7 @@ BOOST_AUTO_TEST_CASE(arguments_become_the_fields_of_the_question) {
       question_of(*admin::find_descriptor("clients"),
                   of_query("prefix=m&after_tenant=t&after_id=m1&tenant=x&limit=7"));
   BOOST_REQUIRE(clients.ok());
-  const auto& list = std::get<admin::ListClients>(*clients);
+  const auto& list = clients->get<admin::ListClients>();
   BOOST_TEST(list.prefix == "m");
   BOOST_TEST(list.tenant == "x");
   BOOST_TEST(list.after.tenant == "t");
@@ -57,8 +59,8 @@ BOOST_AUTO_TEST_CASE(arguments_become_the_fields_of_the_question) {
   BOOST_TEST(list.limit == 7);
   const auto one = question_of(*admin::find_descriptor("client"), of_query("id=m1"));
   BOOST_REQUIRE(one.ok());
-  BOOST_TEST(std::get<admin::ShowClient>(*one).name.id == "m1");
-  BOOST_TEST(std::get<admin::ShowClient>(*one).limit == 100);  // the default
+  BOOST_TEST(one->get<admin::ShowClient>().name.id == "m1");
+  BOOST_TEST(one->get<admin::ShowClient>().limit == 100);  // the default
 }
 
 BOOST_AUTO_TEST_CASE(what_does_not_fit_is_named) {

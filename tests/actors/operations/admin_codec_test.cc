@@ -7,6 +7,9 @@
 #include "actors/operations/admin.capnp.h"
 #include "actors/operations/descriptor.h"
 #include "actors/operations/json.h"
+#include "actors/operations/maintenance.h"
+#include "actors/operations/overview.h"
+#include "actors/operations/ranges.h"
 #include "kv/wire/capnp_bytes_codec.h"
 
 namespace skald::admin::admin_codec_test {
@@ -61,12 +64,11 @@ BOOST_AUTO_TEST_CASE(answers_come_back_as_they_were) {
   const Result<Answer> back = decode_answer(bytes, ShowStatus{});
   BOOST_REQUIRE(back.ok());
   BOOST_TEST(json_of(*back) == json_of(Answer(example())));
-  const ClusterStatus& status = std::get<ClusterStatus>(*back);
+  const ClusterStatus& status = back->get<ClusterStatus>();
   BOOST_TEST(status.nodes.at(1).silent_ms == 12'000U);
   BOOST_TEST((status.ranges.at(0).voters == std::vector{NodeId{0xa1}, NodeId{0xa2}}));
-  BOOST_TEST(
-      std::get<Refused>(*decode_answer(encode(Answer(Refused{"no"})), ShowStatus{})).reason ==
-      "no");
+  BOOST_TEST(decode_answer(encode(Answer(Refused{"no"})), ShowStatus{})->get<Refused>().reason ==
+             "no");
   BOOST_TEST(decode_question(encode(Question(ShowStatus{}))).ok());
 }
 
@@ -86,7 +88,7 @@ BOOST_AUTO_TEST_CASE(each_question_comes_back_with_all_its_parameters) {
     const Parameters sent = descriptor.parameters(question);
     for (const Parameter& one : sent) std::visit(change, one.value);
     Result<Question> back = decode_question(encode(question));
-    BOOST_REQUIRE(back.ok() && back->index() == question.index());
+    BOOST_REQUIRE(back.ok() && back->type() == question.type());
     const Parameters got = descriptor.parameters(*back);
     for (std::size_t i = 0; i < sent.size(); ++i) {
       const auto is_same = [&]<class T>(T* value) { return *value == *std::get<T*>(got[i].value); };
@@ -107,7 +109,7 @@ BOOST_AUTO_TEST_CASE(damaged_bytes_are_refused) {
 BOOST_AUTO_TEST_CASE(unknown_parameters_are_ignored_and_missing_ones_have_defaults) {
   const Result<Question> question = decode_question(question_with("drain", "gently", "node"));
   BOOST_REQUIRE(question.ok());
-  const auto& drain = std::get<DrainNode>(*question);
+  const auto& drain = question->get<DrainNode>();
   BOOST_TEST(drain.node.value == 2U);
   BOOST_TEST(drain.on);
   BOOST_TEST(drain.rate == 100U);

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "actors/operations/clients.h"
+#include "actors/operations/topics.h"
 #include "actors/operations/trace_marks.h"
 #include "kv/timing.h"
 
@@ -27,7 +29,7 @@ Clients clients(std::initializer_list<const char*> ids, bool connected = true) {
 
 std::string ids_of(const Answer& answer) {
   std::string ids;
-  for (const ClientInfo& one : std::get<Clients>(answer).clients) ids += one.name.id;
+  for (const ClientInfo& one : answer.get<Clients>().clients) ids += one.name.id;
   return ids;
 }
 
@@ -52,10 +54,10 @@ BOOST_AUTO_TEST_SUITE(gathering)
 BOOST_AUTO_TEST_CASE(a_page_has_the_first_rows_of_all_parts) {
   Answer whole = gathered(first(3), {clients({"d", "b"})});
   BOOST_TEST(ids_of(whole) == "bd");
-  BOOST_TEST(!std::get<Clients>(whole).more);
+  BOOST_TEST(!whole.get<Clients>().more);
   whole = gathered(first(3), {clients({"d", "b"}), clients({"a", "e", "c"})});
   BOOST_TEST(ids_of(whole) == "abc");
-  BOOST_TEST(std::get<Clients>(whole).more);
+  BOOST_TEST(whole.get<Clients>().more);
 }
 
 BOOST_AUTO_TEST_CASE(a_connection_and_its_inbox_are_one_client) {
@@ -64,7 +66,7 @@ BOOST_AUTO_TEST_CASE(a_connection_and_its_inbox_are_one_client) {
   stored.clients[0].persistent = true;
   const Answer whole = gathered(first(10), {stored, clients({"a"})});
   BOOST_TEST(ids_of(whole) == "ab");
-  const ClientInfo& a = std::get<Clients>(whole).clients[0];
+  const ClientInfo& a = whole.get<Clients>().clients[0];
   BOOST_TEST(a.connected);
   BOOST_TEST((a.node == kSelf));
   BOOST_TEST(a.queued == 7U);
@@ -88,7 +90,7 @@ BOOST_AUTO_TEST_CASE(all_actors_and_nodes_are_awaited) {
   BOOST_REQUIRE(ready.answers.size() == 1U);
   BOOST_TEST(ready.answers[0].first == 5U);
   BOOST_TEST(ids_of(ready.answers[0].second) == "abcd");
-  BOOST_TEST(std::get<Clients>(ready.answers[0].second).scope.silent.empty());
+  BOOST_TEST(ready.answers[0].second.get<Clients>().scope.silent.empty());
   BOOST_TEST(gatherings.size() == 0U);
 }
 
@@ -103,7 +105,7 @@ BOOST_AUTO_TEST_CASE(silent_nodes_are_named) {
   const auto ready = gatherings.take_ready();
   BOOST_REQUIRE(ready.answers.size() == 1U);
   BOOST_TEST(ids_of(ready.answers[0].second) == "ab");
-  BOOST_TEST((std::get<Clients>(ready.answers[0].second).scope.silent == std::vector{kOther}));
+  BOOST_TEST((ready.answers[0].second.get<Clients>().scope.silent == std::vector{kOther}));
   gatherings.heard(1, kOther, clients({"c"}));  // ignored, because it comes after the timeout
   BOOST_TEST(gatherings.take_ready().empty());
 }
@@ -114,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_node_that_is_lost_is_not_awaited) {
   gatherings.lost(kOther);
   const auto ready = gatherings.take_ready();
   BOOST_REQUIRE(ready.answers.size() == 1U);
-  BOOST_TEST((std::get<Clients>(ready.answers[0].second).scope.silent == std::vector{kOther}));
+  BOOST_TEST((ready.answers[0].second.get<Clients>().scope.silent == std::vector{kOther}));
 }
 
 Trace trace_of(NodeId node, std::uint64_t loop, std::uint64_t number, std::uint64_t at_ms) {
@@ -132,10 +134,10 @@ BOOST_AUTO_TEST_CASE(a_trace_goes_on_from_where_each_loop_was) {
   before.set(kSelf, 0, 5);
   before.set(kOther, 0, 40);
   question.after = before.text();
-  BOOST_TEST(std::get<Trace>(gathered(question, {})).next == question.after);
+  BOOST_TEST(gathered(question, {}).get<Trace>().next == question.after);
   const Answer whole =
       gathered(question, {trace_of(kSelf, 0, 8, 2000), trace_of(kSelf, 1, 3, 1000)});
-  const Trace& trace = std::get<Trace>(whole);
+  const Trace& trace = whole.get<Trace>();
   BOOST_REQUIRE(trace.lines.size() == 2U);
   BOOST_TEST(trace.lines[0].at_ms == 1000U);
   const TraceMarks after(trace.next);
@@ -152,9 +154,9 @@ BOOST_AUTO_TEST_CASE(a_trace_goes_on_from_where_each_loop_was) {
 BOOST_AUTO_TEST_CASE(a_command_is_done_when_one_has_done_it) {
   const Question question = Disconnect{{"default", "a"}};
   Answer whole = gathered(question, {Refused{}});
-  BOOST_TEST(std::get<Refused>(whole).reason == "no such client is connected");
+  BOOST_TEST(whole.get<Refused>().reason == "no such client is connected");
   whole = gathered(question, {Refused{}, Done{"closed"}, Refused{}});
-  BOOST_TEST(std::get<Done>(whole).text == "closed");
+  BOOST_TEST(whole.get<Done>().text == "closed");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

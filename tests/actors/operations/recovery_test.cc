@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "actors/operations/ranges.h"
+
 namespace skald::admin::recovery_test {
 namespace {
 

@@ -4,6 +4,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "actors/operations/cluster_status.h"
+
 namespace skald::admin::views_test {
 namespace {
 

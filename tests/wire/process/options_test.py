@@ -6,7 +6,7 @@ import subprocess
 
 from tests.wire.admin.ctl_commands_test import ask, ids, node
 from tests.wire.auth.auth_test import Guarded, user
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, split_help
 from tools.testbed import PATIENCE, Node, check, equal, free_ports
 
 OWN = brokers(None)
@@ -80,8 +80,7 @@ def prepare(place):
 
 def options_of(command=""):
     """(command, option, whether it takes a value) for this command and all below it."""
-    text = skald(".", command + " --help").stdout
-    own, _, below = text.partition("\nSubcommands:\n")
+    own, below = split_help(skald(".", command + " --help").stdout)
     for name, value in re.findall(r"^  +(?:-\w,)?(--[\w-]+)( (?!Excl|Needs)[A-Z])?", own, re.M):
         if name != "--help":
             yield command, name, bool(value)

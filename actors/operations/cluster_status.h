@@ -1,0 +1,84 @@
+// The nodes and ranges of the cluster, as one node knows them: the answer to `status`. All views
+// take the names of nodes from it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/operations/record.h"
+#include "config/base/cluster_id.h"
+
+namespace skald::admin {
+
+struct NodeInfo {
+  NodeId id;
+  std::string name;     ///< empty if the asked node has not heard from this node since starting
+  std::string address;  ///< the address that other nodes dial; empty if unknown
+  bool connected = false;
+  std::uint64_t silent_ms = 0;  ///< if not connected: time since it was last heard
+  EpochNumber epoch;            ///< when the node began to serve, in ms since 1970; 0: not serving
+  bool leaves = false;          ///< an operator is removing the node
+  bool drains = false;          ///< an operator is draining the node (DrainNode)
+  std::string zone{};
+  bool reload_failed = false;  ///< its last reload has failed
+  bool other_files = false;    ///< its configuration or user files differ from the asked node's
+  SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
+               other_files)
+};
+
+/// A range, and this node's copy of it.
+struct RangeInfo {
+  std::string store;  ///< "dist", "inbox" or "retain"
+  RangeId id;
+  std::uint64_t conf_ver = 0;
+  std::uint64_t boundary_ver = 0;
+  NodeId leader;  ///< the range's leader; 0 if this node knows of none
+  std::vector<NodeId> voters;
+  std::vector<NodeId> learners;
+  bool changing = false;  ///< a membership change is in progress
+  /// True if this node has a copy of the range. If false, `applied`, `last`, `bytes` and `halted`
+  /// are unset.
+  bool here = false;
+  std::uint64_t applied = 0;
+  std::uint64_t last = 0;   ///< index of the log's last entry
+  std::uint64_t bytes = 0;  ///< approximate size on disk
+  std::string halted;       ///< why this copy has halted; empty if it has not
+  std::string start;        ///< prefix of the range's first key, in hexadecimal; empty: unbounded
+  std::uint64_t level = 1;
+  SKALD_RECORD(store, id, conf_ver, boundary_ver, leader, voters, learners, changing, here, applied,
+               last, bytes, halted, start, level)
+};
+
+/// A numeric balancer setting that operators can change with `skald ctl tune`.
+struct SettingInfo {
+  std::string balancer;  ///< the balancer's name, such as "inbox.range_split"
+  std::string name;
+  std::uint64_t value = 0;
+  std::uint64_t configured = 0;  ///< the value configured on the asked node
+  bool changed = false;          ///< an operator has changed the value
+  SKALD_RECORD(balancer, name, value, configured, changed)
+};
+
+struct ClusterStatus {
+  NodeId self;
+  std::string version;
+  std::uint64_t uptime_s = 0;
+  ClusterId cluster;               ///< the cluster's id; 0: no cluster, or not decided yet
+  std::vector<std::string> waits;  ///< why this node does not serve clients; empty if it serves
+  std::vector<NodeInfo> nodes;     ///< all known nodes, including this one
+  std::vector<RangeInfo> ranges;
+  /// The balancers that are switched off on this node, such as "inbox.range_leader".
+  std::vector<std::string> balancers_off;
+  /// The current problems of this node's bridges, such as "cloud: down: ...".
+  std::vector<std::string> bridge_troubles;
+  std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
+  std::string reload_error{};  ///< why the last reload of this node has failed
+  std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
+  std::uint64_t supported_level = 1;  ///< the highest level that this release supports
+  std::vector<SettingInfo> balancer_settings{};
+  SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
+               bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings)
+};
+
+}  // namespace skald::admin

@@ -1,0 +1,153 @@
+// The operations (operation.h) on bridges and sinks.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/operation.h"
+#include "actors/operations/units.h"
+#include "actors/operations/views.h"
+#include "config/keys.h"
+
+namespace skald::admin {
+
+/// The state of a bridge on one node. The counters start at 0 when the bridge starts there.
+struct BridgeInfo {
+  std::string name;
+  NodeId node;
+  bool up = false;
+  std::uint64_t connects = 0;
+  std::uint64_t sent = 0;  ///< messages to the other broker
+  std::uint64_t received = 0;
+  std::uint64_t dropped = 0;  ///< messages dropped, summed over both directions
+  std::vector<std::string> troubles;
+  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles)
+};
+
+struct Bridges {
+  Scope scope;
+  std::vector<BridgeInfo> bridges;
+  SKALD_RECORD(scope, bridges)
+};
+
+struct ListBridges {
+  using Answer = Bridges;
+  static constexpr OperationInfo kInfo{.name = "bridges",
+                                       .help = "the bridges of all nodes to other brokers",
+                                       .role = config::Role::read,
+                                       .handler = {Handler::parts, Handler::own, Handler::all}};
+
+  void merge(Bridges& whole, Bridges& part) const {
+    const auto key = [](const BridgeInfo& one) { return std::tie(one.name, one.node); };
+    join(whole.bridges, part.bridges, key);
+  }
+  static std::string view(const Bridges& answer, const ClusterStatus& status) {
+    Rows rows = {{"BRIDGE", "NODE", "UP", "CONNECTS", "SENT", "RECEIVED", "DROPPED", "TROUBLE"}};
+    for (const BridgeInfo& one : answer.bridges) {
+      rows.push_back({one.name, name_of(status, one.node), one.up ? "yes" : "no",
+                      std::to_string(one.connects), std::to_string(one.sent),
+                      std::to_string(one.received), std::to_string(one.dropped),
+                      or_dash(one.troubles.empty() ? "" : one.troubles.front())});
+    }
+    return table(rows) + below(answer.scope, status, false);
+  }
+};
+
+/// The state of a sink. The counters start at 0 when the sink starts on its node.
+struct SinkInfo {
+  std::string name{};
+  std::string tenant{};
+  std::string type{};
+  NodeId node{};  ///< the node that runs the sink; 0: none
+  /// "running", "failing", "starting", "standby", or "removed" (only the sink's queue is left).
+  std::string state{};
+  std::string last_error{};
+  std::uint64_t last_error_ms = 0;  ///< since 1970
+  std::uint64_t delivered = 0;
+  std::uint64_t dead_letters = 0;
+  std::uint64_t failures = 0;
+  std::uint64_t lag_messages = 0;  ///< messages in the sink's queue
+  std::uint64_t lag_s = 0;         ///< age of the oldest queued message
+  SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
+               failures, lag_messages, lag_s)
+};
+
+struct Sinks {
+  Scope scope;
+  std::vector<SinkInfo> sinks;
+  SKALD_RECORD(scope, sinks)
+};
+
+struct ListSinks {
+  using Answer = Sinks;
+  static constexpr OperationInfo kInfo{
+      .name = "sinks",
+      .help = "the sinks: their states, lags and last errors",
+      .role = config::Role::read,
+      .handler = {Handler::parts, Handler::own | Handler::inbox, Handler::all}};
+
+  /// Merges the nodes' answers into one row per sink. The state comes from the node that runs the
+  /// sink, and the lag from the node that leads the range with the sink's queue.
+  void merge(Sinks& whole, Sinks& part) const {
+    join(whole.sinks, part.sinks, [](const SinkInfo& one) {
+      return std::tuple(one.name, one.tenant, !one.node, one.type.empty());
+    });
+    for (SinkInfo& one : std::exchange(whole.sinks, {})) {
+      if (whole.sinks.empty() || whole.sinks.back().name != one.name ||
+          whole.sinks.back().tenant != one.tenant)
+        whole.sinks.push_back(one);
+      SinkInfo& row = whole.sinks.back();
+      row.lag_messages = std::max(row.lag_messages, one.lag_messages);
+      row.lag_s = std::max(row.lag_s, one.lag_s);
+    }
+  }
+  static std::string view(const Sinks& answer, const ClusterStatus& status) {
+    if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, status, false);
+    Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD"}};
+    std::string notes;
+    for (const SinkInfo& one : answer.sinks) {
+      rows.push_back({one.name, or_dash(one.type), one.node ? name_of(status, one.node) : "-",
+                      one.state, std::to_string(one.lag_messages), duration_text(one.lag_s),
+                      std::to_string(one.delivered), std::to_string(one.dead_letters)});
+      if (one.state == "removed") {
+        notes +=
+            one.name +
+            ": no node has this sink, but its queue goes on filling; `undeclare sink:" + one.name +
+            "` deletes it\n";
+      } else if (one.state == "standby") {
+        notes += one.name + ": no node runs it; give all nodes the same [[sink]]\n";
+      } else if (!one.last_error.empty()) {
+        notes += one.name + ": last error, " + time_text(one.last_error_ms) +
+                 " UTC: " + config::escaped(one.last_error) + "\n";
+      }
+    }
+    return table(rows) + notes + below(answer.scope, status, false);
+  }
+};
+
+struct TestSink {
+  static constexpr OperationInfo kInfo{
+      .name = "sink",
+      .help = "`sink test NAME`: try the target of a sink from this node",
+      .role = config::Role::operate};
+
+  std::string action = "test";
+  std::string name;
+
+  Parameters parameters() {
+    return {{"action", &action, "action", "always test"},
+            {"name", &name, "name", "name of the sink", kRequired}};
+  }
+  Status check() const {
+    if (action != "test") return Error{"the only action is `sink test NAME`"};
+    return {};
+  }
+};
+
+inline constexpr Task<ListBridges, ListSinks, TestSink> kIntegrationsTask{"Bridges and sinks"};
+
+}  // namespace skald::admin

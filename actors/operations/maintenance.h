@@ -1,0 +1,139 @@
+// The operations (operation.h) that reload, restart, upgrade and remove nodes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/operations/operation.h"
+#include "actors/operations/views.h"
+#include "config/endpoint.h"
+
+namespace skald::admin {
+
+struct ReloadFiles {
+  static constexpr OperationInfo kInfo{
+      .name = "reload",
+      .help = "reload the node's configuration, users and certificates",
+      .details = "If a file is invalid, the reload fails and nothing changes.",
+      .role = config::Role::operate};
+};
+
+struct SetLogLevel {
+  static constexpr OperationInfo kInfo{
+      .name = "log",
+      .help = "set the log level of the node, until its next reload",
+      .role = config::Role::operate,
+      .handler = {Handler::parts, Handler::own, Handler::asked, Handler::nothing}};
+
+  std::string level;
+
+  Parameters parameters() {
+    return {{"level", &level, "level", "error, warning, notice, info or debug", kRequired}};
+  }
+};
+
+struct MayStop {
+  static constexpr OperationInfo kInfo{
+      .name = "may-stop",
+      .help = "check that the cluster can spare a node right now",
+      .details = "Fails if stopping the node would leave a range without a quorum.",
+      .role = config::Role::read,
+      .handler = {Handler::cluster}};
+
+  NodeId node;
+
+  Parameters parameters() { return {{"node", &node, "node", "the node", kRequired}}; }
+};
+
+struct DrainNode {
+  static constexpr OperationInfo kInfo{
+      .name = "drain",
+      .help = "move a node's clients to other nodes, and refuse new ones",
+      .details = "The drain lasts until you end it, even across restarts.",
+      .role = config::Role::operate,
+      .handler = {Handler::cluster}};
+
+  NodeId node;
+  bool on = true;
+  std::uint64_t rate = 100;
+
+  Parameters parameters() {
+    return {{"node", &node, "node", "the node", kRequired},
+            {"on", &on, {}, "false ends the drain"},
+            {"rate",
+             &rate,
+             "--rate",
+             "clients to disconnect per second, up to 100000; 0 keeps the connected ones",
+             !kRequired,
+             {},
+             {0, 100'000}}};
+  }
+};
+
+struct RemoveNode {
+  static constexpr OperationInfo kInfo{
+      .name = "remove",
+      .help = "permanently remove a node, running or not, from the cluster",
+      .role = config::Role::operate,
+      .handler = {Handler::cluster}};
+
+  NodeId node;
+
+  Parameters parameters() { return {{"node", &node, "node", "the node", kRequired}}; }
+};
+
+struct RaiseLevel {
+  static constexpr OperationInfo kInfo{
+      .name = "level",
+      .help = "show the level of the data formats, or raise it after an upgrade",
+      .details =
+          "A raise is refused until every node answers and supports the level. Afterwards no "
+          "node can go back to an older release.",
+      .role = config::Role::operate};
+
+  std::uint64_t to = 0;
+
+  Parameters parameters() {
+    return {{"to", &to, "[to]", "the new level; raising it cannot be undone"}};
+  }
+};
+
+struct Moved {
+  Scope scope;
+  std::uint64_t closed = 0;   ///< number of connections closed
+  std::uint64_t clients = 0;  ///< remaining clients
+  bool is_ready = false;      ///< the node takes new clients
+  std::string public_address;
+  SKALD_RECORD(scope, closed, clients, is_ready, public_address)
+};
+
+/// A step of `skald ctl rebalance`: `node` asks its `count` longest-connected clients to use
+/// another server. With a count of 0 it only reports how many clients it has.
+struct MoveClients {
+  using Answer = Moved;
+  static constexpr OperationInfo kInfo{.name = "move_clients",
+                                       .handler = {Handler::parts, Handler::loops, Handler::named}};
+
+  NodeId node;
+  std::uint64_t count = 0;
+  std::string to{};  ///< the Server Reference sent to the clients; empty: none
+
+  Parameters parameters() { return {{"node", &node}, {"count", &count}, {"to", &to}}; }
+  Status check() const {
+    const bool fits = to.empty() || config::parse_endpoint(to, 1);
+    return fits ? Status() : Status(Error{"`to` must be a host, or host:port"});
+  }
+  void merge(Moved& whole, Moved& part) const {
+    whole.closed += part.closed;
+    whole.clients += part.clients;
+    whole.is_ready = part.is_ready;
+    whole.public_address = part.public_address;
+  }
+};
+
+inline constexpr Task<ReloadFiles, SetLogLevel, MayStop, DrainNode, RemoveNode, RaiseLevel,
+                      MoveClients>
+    kMaintenanceTask{"Maintenance"};
+
+}  // namespace skald::admin

@@ -1,0 +1,131 @@
+// How an operation, which is a question or command of operators, is declared.
+//
+// An operation is one struct in the header of its task (catalog.h). Its fields are its parameters.
+// It has `static constexpr OperationInfo kInfo`, and those of the following that it needs:
+//
+//   using Answer = A;          the record (record.h) that answers it, unless that is Done
+//   Parameters parameters();   one Parameter for each field
+//   Status check();            validates it on the node before any actor gets it; may set fields
+//   void merge(A& whole, A& part) const;
+//                              adds one actor's partial answer, except for its `more` flag. Without
+//                              it, a single actor gives the whole answer
+//   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
+//
+// The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the
+// messages between nodes and the admin actor's dispatch all follow from that struct.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "actors/operations/question.h"
+#include "actors/operations/rows.h"
+#include "config/api_token.h"
+
+namespace skald::admin {
+
+/// A field of a question.
+struct Parameter {
+  const char* name;  ///< used in the HTTP API and between nodes
+  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*> value;
+  /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
+  /// Empty: not on the command line.
+  std::string_view word{};
+  const char* help = "";
+  bool required = false;        ///< required in the HTTP API
+  std::string_view if_empty{};  ///< the default that the node uses for an empty value
+  /// The minimum and maximum that the command line accepts. If unset, it accepts any number.
+  std::pair<int, int> between{};
+  bool is_client = false;  ///< the value is a client id, which the console can complete
+  bool is_secret = false;  ///< the value is hidden in the audit log
+
+  FieldRef field() const;  ///< the value, under its name
+};
+using Parameters = std::vector<Parameter>;
+inline constexpr bool kRequired = true;
+
+/// Parameters that several questions have.
+Parameter tenant_parameter(std::string& tenant, std::string_view word = "--tenant");
+Parameter limit_parameter(std::uint64_t& limit);
+
+/// The actors that answer a question.
+struct Handler {
+  enum Way : std::uint8_t {
+    admin,       ///< AdminActor::handle()
+    cluster,     ///< the cluster actor, which gets an OperatorCommand
+    store,       ///< the store that the question names, which gets an OperatorCommand
+    first_loop,  ///< the first loop, in LoopQueries::obey()
+    parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
+    records,     ///< the functions of accounts.h; the dist store commits their changes
+    stream,      ///< the monitor, for as long as an HTTP client listens
+  };
+  /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
+  /// three stores is asked.
+  enum Actor : unsigned {
+    own = 1,    ///< OwnParts::part()
+    loops = 2,  ///< LoopQueries::part()
+    inbox = 4,  ///< part() in actors/store/store_queries.cc
+    stores = 8  ///< as `inbox`, but for all three stores
+  };
+  /// The nodes that answer: the asked node, the node named in the question's `node` field, or all
+  /// nodes.
+  enum Nodes : std::uint8_t { asked, named, all };
+  /// The startup stage that the node must have reached to answer.
+  enum Needs : std::uint8_t { nothing, open_stores, service };
+
+  Way way = admin;
+  unsigned actors = 0;
+  Nodes nodes = asked;
+  Needs needs = service;
+};
+
+struct OperationInfo {
+  /// The name on the command line, in the HTTP path after "/api/", and between nodes.
+  const char* name;
+  /// One line of help. It is empty for internal questions, which are not offered to operators.
+  std::string_view help{};
+  std::string_view details{};  ///< sentences for the OpenAPI document
+  /// The lowest role that an API token needs for this question. Questions that need `operate` use
+  /// POST. If unset, the HTTP API does not offer the question.
+  std::optional<config::Role> role{};
+  Handler handler{};
+  /// The refusal if the operation has no merge(), and no actor answers it.
+  const char* unanswered = "the node has not answered";
+
+  /// True if `skald ctl` and `skald console` offer this question as a command.
+  bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
+  bool is_command() const { return role == config::Role::operate; }
+  std::string_view method() const { return is_command() ? "POST" : "GET"; }
+};
+
+/// The operations for one task of operators, in the order of `skald ctl --help`.
+template <class... Operations>
+struct Task {
+  const char* title;
+};
+
+/// The common fields of operations that list stored records, and of those that name one.
+struct NamePage {
+  std::string prefix{};
+  std::string after{};
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters() {
+    return {{"prefix", &prefix, "[prefix]", "beginning of the name"},
+            {"after", &after, "--after", "last name of the previous page; for bans, its `next`"},
+            limit_parameter(limit)};
+  }
+};
+
+struct Named {
+  std::string name{};
+
+  Parameters parameters() { return {{"name", &name, "name", "its name", kRequired}}; }
+};
+
+}  // namespace skald::admin

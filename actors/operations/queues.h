@@ -1,0 +1,350 @@
+// The operations (operation.h) on declared queues and shared groups.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/operation.h"
+#include "actors/operations/units.h"
+#include "actors/operations/views.h"
+#include "config/keys.h"
+#include "config/queues.h"
+#include "mqtt/auth/directory.h"
+
+namespace skald::admin {
+
+/// Messages that a queue has dropped, by reason (docs/guides/queues.md).
+struct QueueDrops {
+  std::uint64_t full = 0;
+  std::uint64_t oldest = 0;
+  std::uint64_t expired = 0;
+  std::uint64_t unreadable = 0;
+  std::uint64_t in_doubt = 0;
+  std::uint64_t max_deliveries = 0;
+  std::uint64_t purged = 0;
+  std::uint64_t ended = 0;
+  SKALD_RECORD(full, oldest, expired, unreadable, in_doubt, max_deliveries, purged, ended)
+};
+
+/// Message counts since the queue was created.
+struct QueueCounts {
+  std::uint64_t appended = 0;
+  std::uint64_t settled = 0;   ///< messages that consumers have finished with
+  std::uint64_t returned = 0;  ///< sent to a consumer, then returned to the queue
+  std::uint64_t refused = 0;   ///< rejected for lack of room; publishers were told
+  std::uint64_t repeated = 0;  ///< resent by their publishers and deduplicated
+  std::uint64_t dead_letters = 0;
+  SKALD_RECORD(appended, settled, returned, refused, repeated, dead_letters)
+};
+
+/// A declared queue, or the queue of a shared group.
+struct QueueInfo {
+  std::string tenant;
+  std::string name;  ///< for a group: `$share/GROUP/FILTER` or `$oshare/GROUP/FILTER`
+  std::string filter;
+  NodeId node;  ///< the leader of the queue's range
+  bool declared = false;
+  bool ordered = false;
+  /// The queue's size limit. It is 0 for a shared group that has had no message yet.
+  std::uint64_t max_bytes = 0;
+  std::uint64_t max_age_s = 0;
+  std::string when_full;
+  std::uint64_t max_deliveries = 0;
+  std::string dead_letters;
+  std::uint64_t waiting = 0;       ///< messages that no consumer holds
+  std::uint64_t claimed = 0;       ///< messages that consumers hold
+  std::uint64_t bytes = 0;         ///< total size of waiting and claimed messages
+  std::uint64_t oldest_age_s = 0;  ///< age of the oldest waiting or claimed message
+  std::uint64_t consumers = 0;     ///< consumers that currently take messages
+  QueueCounts counts;
+  QueueDrops dropped;
+  SKALD_RECORD(tenant, name, filter, node, declared, ordered, max_bytes, max_age_s, when_full,
+               max_deliveries, dead_letters, waiting, claimed, bytes, oldest_age_s, consumers,
+               counts, dropped)
+};
+
+inline Parameter queue_parameter(std::string& name) {
+  return {"name", &name, "name", "name of a queue, as `queues` lists it", kRequired};
+}
+
+inline std::string queue_title(const QueueInfo& one) {
+  return config::escaped(one.tenant == auth::kDefaultTenant ? one.name
+                                                            : one.tenant + "/" + one.name);
+}
+
+inline std::string oldest_text(const QueueInfo& one) {
+  return one.waiting + one.claimed == 0 ? "-" : duration_text(one.oldest_age_s);
+}
+
+/// Formats the counts as "3 full, 1 expired".
+std::string counts_text(auto counts) {
+  std::string text;
+  for (const FieldRef& field : counts.fields()) {
+    if (field.number() == 0) continue;
+    text.append(text.empty() ? "" : ", ")
+        .append(std::to_string(field.number()))
+        .append(" ")
+        .append(field.name);
+  }
+  return or_dash(text);
+}
+
+struct Queues {
+  Scope scope;
+  std::vector<QueueInfo> queues;
+  bool more = false;
+  SKALD_RECORD(scope, queues, more)
+};
+
+struct ListQueues {
+  using Answer = Queues;
+  static constexpr OperationInfo kInfo{.name = "queues",
+                                       .help = "declared queues and shared groups",
+                                       .role = config::Role::read,
+                                       .handler = {Handler::parts, Handler::inbox, Handler::all}};
+
+  std::string tenant;
+  std::string prefix;
+  std::string after_tenant;
+  std::string after;
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "--tenant", "only this tenant"},
+            {"prefix", &prefix, "[prefix]", "beginning of the name"},
+            {"after_tenant", &after_tenant, "--after-tenant",
+             "tenant of the previous page's last queue; defaults to the listed tenant"},
+            {"after", &after, "--after", "name of the previous page's last queue"},
+            limit_parameter(limit)};
+  }
+  Status check() {
+    if (after.empty() || !after_tenant.empty()) return {};
+    after_tenant = tenant.empty() ? auth::kDefaultTenant : std::string_view(tenant);
+    return {};
+  }
+  /// Merges and deduplicates the rows: during a leader change, two nodes may report the same queue.
+  void merge(Queues& whole, Queues& part) const {
+    const auto key = [](const QueueInfo& one) { return std::tie(one.tenant, one.name); };
+    whole.more |= join(whole.queues, part.queues, key, rows_of(limit));
+    const auto same = [&key](const QueueInfo& a, const QueueInfo& b) { return key(a) == key(b); };
+    whole.queues.erase(std::unique(whole.queues.begin(), whole.queues.end(), same),
+                       whole.queues.end());
+  }
+  static std::string view(const Queues& answer, const ClusterStatus& status) {
+    Rows rows = {{"QUEUE", "FILTER", "WAITING", "CLAIMED", "SIZE", "OLDEST", "CONSUMERS", "IN",
+                  "OUT", "DROPPED"}};
+    for (const QueueInfo& one : answer.queues) {
+      rows.push_back({queue_title(one), config::escaped(one.filter), std::to_string(one.waiting),
+                      std::to_string(one.claimed), size_text(one.bytes), oldest_text(one),
+                      std::to_string(one.consumers), std::to_string(one.counts.appended),
+                      std::to_string(one.counts.settled), counts_text(one.dropped)});
+    }
+    return table(rows) + below_sessions(answer.scope, status, answer.more);
+  }
+};
+
+/// Formats a table of message rates per second, for the queues that are in both answers.
+inline std::string rates_text(const Queues& before, const Queues& now, double seconds,
+                              const ClusterStatus& status) {
+  Rows rows = {{"QUEUE", "WAITING", "IN/S", "OUT/S", "RETURNED/S", "REFUSED/S"}};
+  for (const QueueInfo& one : now.queues) {
+    const auto old = std::ranges::find_if(before.queues, [&one](const QueueInfo& other) {
+      return other.tenant == one.tenant && other.name == one.name;
+    });
+    if (old == before.queues.end()) continue;
+    const auto rate = [&](std::uint64_t QueueCounts::*count) {
+      const std::uint64_t more =
+          one.counts.*count - std::min(one.counts.*count, old->counts.*count);
+      return std::to_string(std::llround(static_cast<double>(more) / seconds));
+    };
+    rows.push_back({queue_title(one), std::to_string(one.waiting), rate(&QueueCounts::appended),
+                    rate(&QueueCounts::settled), rate(&QueueCounts::returned),
+                    rate(&QueueCounts::refused)});
+  }
+  return table(rows) + below_sessions(now.scope, status, now.more);
+}
+
+struct ConsumerInfo {
+  std::string client;  ///< client id; empty for the internal consumer that moves dead letters
+  std::string state;   ///< a description such as "connected" or "away"
+  NodeId node{};       ///< the node that has the connection
+  std::uint64_t qos = 0;
+  std::uint64_t claims = 0;  ///< number of messages that the consumer holds
+  std::uint64_t credit = 0;  ///< maximum number of messages that the consumer may hold
+  SKALD_RECORD(client, state, node, qos, claims, credit)
+};
+
+struct QueueDetail {
+  Scope scope;
+  std::vector<QueueInfo> queue;         ///< one element, or empty if there is no such queue
+  std::vector<ConsumerInfo> consumers;  ///< at most kRowsMax, those with the most claims first
+  std::vector<QueuedMessage> messages;  ///< waiting messages, in delivery order
+  bool more = false;                    ///< there are more messages
+  SKALD_RECORD(scope, queue, consumers, messages, more)
+};
+
+struct PeekQueue {
+  using Answer = QueueDetail;
+  static constexpr OperationInfo kInfo{
+      .name = "peek",
+      .help = "one queue or group, its consumers and its first messages",
+      .details = "The messages stay in the queue. For the role read, each `payload` is empty.",
+      .role = config::Role::read,
+      .handler = {Handler::parts, Handler::inbox, Handler::all}};
+
+  std::string tenant{};
+  std::string name{};
+  std::uint64_t limit = 10;
+
+  Parameters parameters() {
+    return {tenant_parameter(tenant), queue_parameter(name), limit_parameter(limit)};
+  }
+  void merge(QueueDetail& whole, QueueDetail& part) const {
+    if (!part.queue.empty()) whole = std::move(part);
+  }
+  static std::string view(const QueueDetail& answer, const ClusterStatus& status) {
+    if (answer.queue.empty())
+      return "There is no such queue.\n" + below_sessions(answer.scope, status, false);
+    const QueueInfo& one = answer.queue.front();
+    Rows facts = {
+        {one.declared ? "queue" : "group", queue_title(one) + (one.ordered ? ", ordered" : "")},
+        {"filter", config::escaped(one.filter)},
+        {"led by", name_of(status, one.node)},
+        {"messages", std::to_string(one.waiting) + " waiting, " + std::to_string(one.claimed) +
+                         " claimed, " + size_text(one.bytes)},
+        {"oldest", oldest_text(one)},
+        {"so far", counts_text(one.counts)},
+        {"dropped", counts_text(one.dropped)}};
+    if (one.max_bytes != 0)
+      facts.push_back({"full at", size_text(one.max_bytes) + ": " + one.when_full});
+    if (one.max_age_s != 0) facts.push_back({"keeps for", duration_text(one.max_age_s)});
+    if (one.max_deliveries != 0) {
+      facts.push_back(
+          {"deliveries", std::to_string(one.max_deliveries) + ", then " +
+                             (one.dead_letters.empty() ? "dropped" : "to " + one.dead_letters)});
+    }
+    std::string text = table(facts);
+    Rows rows = {{"CONSUMER", "NODE", "CLAIMS", "CREDIT", "STATE"}};
+    for (const ConsumerInfo& consumer : answer.consumers) {
+      rows.push_back({or_dash(consumer.client), name_of(status, consumer.node),
+                      std::to_string(consumer.claims), std::to_string(consumer.credit),
+                      consumer.state});
+    }
+    if (!answer.consumers.empty()) text.append("\n").append(table(rows));
+    if (!answer.messages.empty()) text.append("\n").append(messages_table(answer.messages));
+    return text + below(answer.scope, status, false);
+  }
+};
+
+struct DeclareQueue {
+  static constexpr OperationInfo kInfo{
+      .name = "declare",
+      .help = "create a queue, or change its settings",
+      .details =
+          "Replaces all settings; omitted ones get their defaults. Returns when the queue "
+          "accepts messages on all nodes.",
+      .role = config::Role::operate,
+      .handler = {Handler::first_loop}};
+
+  std::string tenant;
+  std::string name;
+  std::string filter;
+  bool ordered = false;
+  std::uint64_t max_bytes = 1 << 30;
+  std::uint64_t max_age_s = 0;
+  std::string when_full;
+  std::uint64_t max_deliveries = 0;
+  std::string dead_letters;
+
+  Parameters parameters() {
+    return {
+        tenant_parameter(tenant),
+        {"name", &name, "name", "workers subscribe to $queue/NAME", kRequired},
+        {"filter", &filter, "[filter]",
+         "topic filter, which cannot be changed; a new queue without one takes dead letters only"},
+        {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
+        {"max_bytes", &max_bytes, "--max-bytes", "size at which it is full, up to 8 GiB"},
+        {"max_age_s", &max_age_s, "--max-age-s", "older messages are dropped; 0: no limit"},
+        {"when_full", &when_full, "--when-full", "refuse, drop_newest or drop_oldest", !kRequired,
+         "refuse"},
+        {"max_deliveries", &max_deliveries, "--max-deliveries",
+         "give up on a message after this many failed deliveries; 0: no limit"},
+        {"dead_letters", &dead_letters, "--dead-letters",
+         "declared queue that receives the messages that are given up"}};
+  }
+  Status check() const {
+    if (std::ranges::count(config::kWhenFull, when_full) == 0) {
+      return Error{"when_full must be refuse, drop_newest or drop_oldest"};
+    }
+    if (max_age_s > UINT32_MAX) return Error{"max_age_s must be at most 4294967295"};
+    if (max_deliveries > UINT32_MAX) return Error{"max_deliveries must be at most 4294967295"};
+    return {};
+  }
+};
+
+/// Requires: prepare() has accepted `declare`.
+inline config::QueueOptions options_of(const DeclareQueue& declare) {
+  const auto when_full =
+      std::ranges::find(config::kWhenFull, declare.when_full) - config::kWhenFull;
+  return {.name = declare.name,
+          .tenant = declare.tenant,
+          .filter = declare.filter,
+          .ordered = declare.ordered,
+          .max_bytes = declare.max_bytes,
+          .max_age_s = static_cast<std::uint32_t>(declare.max_age_s),
+          .when_full = static_cast<config::WhenFull>(when_full),
+          .max_deliveries = static_cast<std::uint32_t>(declare.max_deliveries),
+          .dead_letters = declare.dead_letters};
+}
+
+struct PurgeQueue {
+  static constexpr OperationInfo kInfo{.name = "purge",
+                                       .help = "drop the messages that wait in a queue or group",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::first_loop}};
+
+  std::string tenant;
+  std::string name;
+
+  Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
+};
+
+struct Requeue {
+  static constexpr OperationInfo kInfo{
+      .name = "requeue",
+      .help = "move the dead letters in a queue back to their original queues",
+      .details = "Returns when the move has begun.",
+      .role = config::Role::operate,
+      .handler = {Handler::first_loop}};
+
+  std::string tenant;
+  std::string name;
+
+  Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
+};
+
+struct UndeclareQueue {
+  static constexpr OperationInfo kInfo{
+      .name = "undeclare",
+      .help = "delete a declared queue",
+      .details =
+          "If the queue has members, it remains as their shared group. Otherwise its messages "
+          "are dropped.",
+      .role = config::Role::operate,
+      .handler = {Handler::first_loop}};
+
+  std::string tenant;
+  std::string name;
+
+  Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
+};
+
+inline constexpr Task<ListQueues, PeekQueue, DeclareQueue, PurgeQueue, Requeue, UndeclareQueue>
+    kQueuesTask{"Queues"};
+
+}  // namespace skald::admin

@@ -1,0 +1,93 @@
+// The common parts of answers that list rows.
+//
+// **Scope.** An operator can ask any node. Some answers are collected from several nodes; these
+// have a Scope, which lists the nodes that did not reply. All other answers show only what the
+// asked node knows.
+//
+// **Pages.** An answer has at most `limit` rows (kRowsMax if `limit` is 0 or above kRowsMax),
+// sorted by key. If `more` is set, ask again with `after` set to the last key.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <numeric>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/operations/record.h"
+
+namespace skald::admin {
+
+inline constexpr std::uint64_t kRowsUsual = 100;
+inline constexpr std::uint64_t kRowsMax = 1000;
+/// Answers truncate payloads to this many bytes.
+inline constexpr std::size_t kPayloadShown = 256;
+
+/// The maximum number of rows in one answer.
+constexpr std::uint64_t rows_of(std::uint64_t limit) {
+  return limit == 0 || limit > kRowsMax ? kRowsMax : limit;
+}
+
+/// Identifies a client or its session. It includes the tenant, because client ids are unique only
+/// within a tenant.
+struct ClientName {
+  std::string tenant;
+  std::string id;
+  SKALD_RECORD(tenant, id)
+
+  auto operator<=>(const ClientName&) const = default;
+};
+
+/// Tells which node was asked, and which nodes are missing from the answer.
+struct Scope {
+  NodeId asked;                ///< the node that was asked
+  std::vector<NodeId> silent;  ///< nodes whose part of the answer is missing or incomplete
+  SKALD_RECORD(asked, silent)
+};
+
+struct QueuedMessage {
+  std::uint64_t seq = 0;
+  std::string topic;
+  std::uint64_t qos = 0;
+  std::uint64_t bytes = 0;        ///< payload size
+  std::string payload;            ///< may be truncated
+  std::uint64_t received_ms = 0;  ///< since 1970
+  std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
+  std::string dead_letter_reason{};
+  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason)
+};
+
+inline std::vector<std::size_t> sorted_indexes(
+    std::size_t count, const std::function<bool(std::size_t, std::size_t)>& is_less) {
+  std::vector<std::size_t> order(count);
+  std::iota(order.begin(), order.end(), 0);
+  std::stable_sort(order.begin(), order.end(), is_less);
+  return order;
+}
+
+/// Sorts the rows by key; equal ones keep their order. It sorts indexes, so that the algorithm is
+/// compiled once for all types of rows.
+template <class Row, class Key>
+void sort_rows(std::vector<Row>& rows, Key key) {
+  const auto order = sorted_indexes(rows.size(), [&](std::size_t a, std::size_t b) {
+    return std::invoke(key, rows[a]) < std::invoke(key, rows[b]);
+  });
+  std::vector<Row> sorted;
+  for (const std::size_t index : order) sorted.push_back(std::move(rows[index]));
+  rows.swap(sorted);
+}
+
+/// Moves the rows of `from` into `to`, sorted by key. Drops rows beyond the limit, and returns true
+/// if it dropped any.
+template <class Row, class Key>
+bool join(std::vector<Row>& to, std::vector<Row>& from, Key key, std::uint64_t limit = ~0ULL) {
+  for (Row& row : from) to.push_back(std::move(row));
+  sort_rows(to, key);
+  const bool has_more = to.size() > limit;
+  while (to.size() > limit) to.pop_back();
+  return has_more;
+}
+
+}  // namespace skald::admin

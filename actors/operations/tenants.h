@@ -1,0 +1,141 @@
+// The operations (operation.h) on tenants and their limits.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/operations/operation.h"
+#include "actors/operations/views.h"
+
+namespace skald::admin {
+
+struct TenantInfo {
+  std::string name;
+  std::string source;  ///< "file" or "stored"
+  bool disabled = false;
+  SKALD_RECORD(name, source, disabled)
+};
+
+struct Tenants {
+  std::vector<TenantInfo> tenants;
+  bool more = false;
+  SKALD_RECORD(tenants, more)
+};
+
+struct ListTenants : NamePage {
+  using Answer = Tenants;
+  static constexpr OperationInfo kInfo{
+      .name = "tenants",
+      .help = "list stored tenants and those from this node's files",
+      .role = config::Role::read,
+      .handler = {Handler::records}};
+
+  static std::string view(const Tenants& answer, const ClusterStatus& status) {
+    Rows rows = {{"TENANT", "SOURCE", "STATE"}};
+    for (const TenantInfo& one : answer.tenants) {
+      rows.push_back({one.name, one.source, one.disabled ? "disabled" : "enabled"});
+    }
+    return table(rows) + below({}, status, answer.more);
+  }
+};
+
+struct AddTenant : Named {
+  static constexpr OperationInfo kInfo{.name = "tenant-add",
+                                       .help = "create a tenant; `limit` changes its settings",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct DisableTenant : Named {
+  static constexpr OperationInfo kInfo{.name = "tenant-disable",
+                                       .help = "close a tenant's connections, refuse new ones",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct EnableTenant : Named {
+  static constexpr OperationInfo kInfo{.name = "tenant-enable",
+                                       .help = "let a disabled tenant's clients in again",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct DeleteTenant : Named {
+  static constexpr OperationInfo kInfo{.name = "tenant-delete",
+                                       .help = "delete a tenant without users; its messages stay",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+/// One limit of a tenant. An on/off setting has the values 0 and 1.
+struct LimitInfo {
+  std::string tenant;
+  std::string name;
+  std::uint64_t value = 0;
+  std::uint64_t configured = 0;  ///< the value configured on the asked node
+  bool changed = false;          ///< an operator has overridden the configured value
+  /// True if `used` is valid. Usage is tracked only for limits on a tenant's totals. Most of these
+  /// totals are not tracked until their limit is set.
+  bool counted = false;
+  /// The usage in the whole cluster. For a rate limit, this is the demand in the last second.
+  std::uint64_t used = 0;
+  SKALD_RECORD(tenant, name, value, configured, changed, counted, used)
+};
+
+struct Limits {
+  NodeId asked;
+  std::vector<LimitInfo> limits;
+  bool more = false;
+  SKALD_RECORD(asked, limits, more)
+};
+
+struct ListLimits {
+  using Answer = Limits;
+  static constexpr OperationInfo kInfo{
+      .name = "limits",
+      .help = "limits of a tenant, and their use across the cluster",
+      .role = config::Role::read,
+      .handler = {Handler::parts, Handler::own}};
+
+  std::string tenant;
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "[tenant]",
+             "tenant to show; omit it for the limits that are set for any tenant"}};
+  }
+  static std::string view(const Limits& answer, const ClusterStatus&) {
+    if (answer.limits.empty()) return "No tenant has limits of its own.\n";
+    Rows rows = {{"TENANT", "LIMIT", "VALUE", "USED", "CHANGED"}};
+    for (const LimitInfo& one : answer.limits) {
+      rows.push_back({one.tenant, one.name, std::to_string(one.value),
+                      one.counted ? std::to_string(one.used) : "-",
+                      one.changed ? "from " + std::to_string(one.configured) : "-"});
+    }
+    return table(rows) + (answer.more ? "There are more: name a tenant.\n" : "");
+  }
+};
+
+struct SetLimit {
+  static constexpr OperationInfo kInfo{
+      .name = "limit",
+      .help = "change a limit of a tenant, on all nodes",
+      .details = "Without a value, the limit returns to its configured value.",
+      .role = config::Role::operate};
+
+  std::string tenant;
+  std::string name;
+  std::string value;
+
+  Parameters parameters() {
+    return {tenant_parameter(tenant, "tenant"),
+            {"name", &name, "name", "name of the limit, such as TotalConnections", kRequired},
+            {"value", &value, {}, "a number, or \"true\" or \"false\""}};
+  }
+};
+
+inline constexpr Task<ListTenants, AddTenant, DisableTenant, EnableTenant, DeleteTenant, ListLimits,
+                      SetLimit>
+    kTenantsTask{"Tenants"};
+
+}  // namespace skald::admin

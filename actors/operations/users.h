@@ -1,0 +1,383 @@
+// The operations (operation.h) on users, roles, API tokens and bans.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/operations/operation.h"
+#include "actors/operations/units.h"
+#include "actors/operations/views.h"
+#include "config/keys.h"
+#include "mqtt/auth/stored_user.h"
+
+namespace skald::admin {
+
+inline Parameter secret_parameter(Parameter parameter) {
+  parameter.is_secret = true;
+  return parameter;
+}
+
+struct SecretMade {
+  std::string name;
+  std::string secret;
+  SKALD_RECORD(name, secret)
+};
+
+/// The answer to a successful command. The node keeps only hashes of the secrets, so it cannot show
+/// them again.
+struct Saved {
+  std::string text;
+  std::vector<SecretMade> secrets{};
+  SKALD_RECORD(text, secrets)
+};
+
+inline std::string saved_text(const Saved& answer, const ClusterStatus&) {
+  std::string text = answer.text + "\n";
+  for (const SecretMade& one : answer.secrets) {
+    text += "Its secret, which is shown only now: " + one.secret + "\n";
+  }
+  return text;
+}
+
+struct UserInfo {
+  std::string name;    ///< "tenant/user"
+  std::string source;  ///< "file" or "stored"
+  std::string login;   ///< "password", "secret" or "none"
+  bool disabled = false;
+  std::string roles{};
+  std::string client_id{};
+  SKALD_RECORD(name, source, login, disabled, roles, client_id)
+};
+
+struct Users {
+  std::vector<UserInfo> users;
+  bool more = false;
+  SKALD_RECORD(users, more)
+};
+
+struct ListUsers : NamePage {
+  using Answer = Users;
+  static constexpr OperationInfo kInfo{
+      .name = "users",
+      .help = "list stored users and those from this node's files",
+      .details = "A prefix without a slash refers to the default tenant.",
+      .role = config::Role::read,
+      .handler = {Handler::records}};
+
+  static std::string view(const Users& answer, const ClusterStatus& status) {
+    Rows rows = {{"USER", "SOURCE", "LOGIN", "STATE", "ROLES", "CLIENT ID"}};
+    for (const UserInfo& one : answer.users) {
+      rows.push_back({config::escaped(one.name), one.source, one.login,
+                      one.disabled ? "disabled" : "enabled", or_dash(one.roles),
+                      or_dash(one.client_id)});
+    }
+    return table(rows) + below({}, status, answer.more);
+  }
+};
+
+struct UserFields {
+  std::string name{};
+  std::string password{};
+  std::string hash{};
+  bool generate = false;
+  std::string roles{};
+  std::string client_id{};
+
+  Parameters parameters() {
+    return {{"name", &name, "name", "login name: USER or TENANT/USER", kRequired},
+            secret_parameter({"password", &password, {}, "a password, which the node hashes"}),
+            secret_parameter({"hash", &hash, {}, "a password hash from `skald passwd`"}),
+            {"generate", &generate, "--generate", "make a secret; the default for a new user"},
+            {"roles", &roles, "--roles", "comma-separated role names; - for none"},
+            {"client_id", &client_id, "--client-id",
+             "the only client id that the user may use; - for any"}};
+  }
+  Status check() const {
+    if (int{!password.empty()} + int{!hash.empty()} + int{generate} <= 1) return {};
+    return Error{"give only one of password, hash and generate"};
+  }
+};
+
+struct AddUser : UserFields {
+  using Answer = Saved;
+  static constexpr OperationInfo kInfo{
+      .name = "user-add",
+      .help = "create a user, with a generated secret or a password",
+      .details =
+          "A user without roles has the permissions of the ACL file, or all permissions if "
+          "there is no such file.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  static constexpr auto view = saved_text;
+};
+
+struct ChangeUser : UserFields {
+  using Answer = Saved;
+  static constexpr OperationInfo kInfo{
+      .name = "user-change",
+      .help = "give a user another secret, password, roles or client id",
+      .details =
+          "Omitted fields keep their values. A new password or secret closes the user's "
+          "connections.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  static constexpr auto view = saved_text;
+};
+
+struct DisableUser : Named {
+  static constexpr OperationInfo kInfo{.name = "user-disable",
+                                       .help = "close a user's connections, and refuse new ones",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct EnableUser : Named {
+  static constexpr OperationInfo kInfo{.name = "user-enable",
+                                       .help = "let a disabled user log in again",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct DeleteUser : Named {
+  static constexpr OperationInfo kInfo{.name = "user-delete",
+                                       .help = "delete a user, and close its connections",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct ImportUsers {
+  using Answer = Saved;
+  static constexpr OperationInfo kInfo{
+      .name = "user-import",
+      .help = "create or change many users",
+      .details = "Imports up to 1000 lines. If one is invalid, none is imported.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  std::string lines{};
+  std::string roles{};
+  bool generate = false;
+  std::uint64_t first_line = 1;
+
+  Parameters parameters() {
+    return {secret_parameter({"lines",
+                              &lines,
+                              {},
+                              "one user a line: NAME:HASH, or a JSON object with "
+                              "name, hash, roles, client_id and disabled",
+                              kRequired}),
+            {"roles", &roles, "--roles", "roles for users whose lines name none"},
+            {"generate", &generate, "--generate", "the lines are new names; each gets a secret"},
+            {"first_line", &first_line, {}, "the number of the first line, for errors"}};
+  }
+  static constexpr auto view = saved_text;
+};
+
+struct RoleInfo {
+  std::string name;
+  std::string rules;  ///< one rule per line
+  SKALD_RECORD(name, rules)
+};
+
+struct Roles {
+  std::vector<RoleInfo> roles;
+  bool more = false;
+  SKALD_RECORD(roles, more)
+};
+
+struct ListRoles : NamePage {
+  using Answer = Roles;
+  static constexpr OperationInfo kInfo{.name = "roles",
+                                       .help = "the roles of users, with their rules",
+                                       .role = config::Role::read,
+                                       .handler = {Handler::records}};
+
+  static std::string view(const Roles& answer, const ClusterStatus& status) {
+    Rows rows = {{"ROLE", "RULE"}};
+    for (const RoleInfo& one : answer.roles) {
+      for (const std::string_view rule : auth::pieces_of(one.rules, '\n')) {
+        rows.push_back({config::escaped(one.name), config::escaped(rule)});
+      }
+    }
+    return table(rows) + below({}, status, answer.more);
+  }
+};
+
+struct SetRole {
+  static constexpr OperationInfo kInfo{
+      .name = "role-set",
+      .help = "create a role, or replace its rules",
+      .details =
+          "One rule per line. The first matching rule decides; if none matches, access is "
+          "denied.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  std::string name;
+  std::string rules;
+
+  Parameters parameters() {
+    return {{"name", &name, "name", "its name", kRequired},
+            {"rules", &rules, "rules",
+             "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
+             "stand for user and client id",
+             kRequired}};
+  }
+};
+
+struct DeleteRole : Named {
+  static constexpr OperationInfo kInfo{.name = "role-delete",
+                                       .help = "delete a role that no user has",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct TokenInfo {
+  std::string name;
+  std::string source;  ///< "file" or "stored"
+  std::string role;    ///< the role's name, or "disabled"
+  SKALD_RECORD(name, source, role)
+};
+
+struct Tokens {
+  std::vector<TokenInfo> tokens;
+  SKALD_RECORD(tokens)
+};
+
+struct ListTokens {
+  using Answer = Tokens;
+  static constexpr OperationInfo kInfo{.name = "tokens",
+                                       .help = "the tokens of the HTTP API",
+                                       .role = config::Role::read,
+                                       .handler = {Handler::records}};
+
+  static std::string view(const Tokens& answer, const ClusterStatus&) {
+    Rows rows = {{"TOKEN", "SOURCE", "ROLE"}};
+    for (const TokenInfo& one : answer.tokens) rows.push_back({one.name, one.source, one.role});
+    return table(rows);
+  }
+};
+
+struct TokenFields {
+  std::string name{};
+  std::string role{};
+};
+
+struct AddToken : TokenFields {
+  using Answer = Saved;
+  static constexpr OperationInfo kInfo{
+      .name = "token-add",
+      .help = "create a token for the page and the HTTP API of all nodes",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  Parameters parameters() {
+    return {{"name", &name, "name", "the token's user or purpose, shown in the log", kRequired},
+            {"role", &role, "--role", "read (if absent), watch or operate", !kRequired, "read"}};
+  }
+  static constexpr auto view = saved_text;
+};
+
+struct ChangeToken : TokenFields {
+  static constexpr OperationInfo kInfo{.name = "token-change",
+                                       .help = "give a token another role, or disable it",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+
+  Parameters parameters() {
+    return {{"name", &name, "name", "its name", kRequired},
+            {"role", &role, "role", "read, watch, operate or disabled", kRequired}};
+  }
+};
+
+struct DeleteToken : Named {
+  static constexpr OperationInfo kInfo{.name = "token-delete",
+                                       .help = "delete a token",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+};
+
+struct BanInfo {
+  std::string kind;
+  std::string tenant;
+  std::string name;
+  std::uint64_t until_ms = 0;  ///< when the ban ends, in ms since 1970; 0: never
+  std::string reason;
+  SKALD_RECORD(kind, tenant, name, until_ms, reason)
+};
+
+struct Bans {
+  std::vector<BanInfo> bans;
+  std::string next;  ///< pass as `after` to get the next page; empty on the last page
+  SKALD_RECORD(bans, next)
+};
+
+struct ListBans : NamePage {
+  using Answer = Bans;
+  static constexpr OperationInfo kInfo{.name = "bans",
+                                       .help = "the bans that are in force",
+                                       .role = config::Role::read,
+                                       .handler = {Handler::records}};
+
+  static std::string view(const Bans& answer, const ClusterStatus&) {
+    Rows rows = {{"KIND", "TENANT", "NAME", "UNTIL (UTC)", "REASON"}};
+    for (const BanInfo& one : answer.bans) {
+      rows.push_back({one.kind, or_dash(one.tenant), config::escaped(one.name),
+                      one.until_ms == 0 ? "for ever" : time_text(one.until_ms),
+                      or_dash(one.reason)});
+    }
+    return table(rows) +
+           (answer.next.empty() ? "" : "There are more: --after " + answer.next + "\n");
+  }
+};
+
+struct Unban {
+  static constexpr OperationInfo kInfo{.name = "unban",
+                                       .help = "end a ban",
+                                       .role = config::Role::operate,
+                                       .handler = {Handler::records}};
+
+  std::string kind;
+  std::string name;
+  std::string tenant;
+
+  Parameters parameters() {
+    return {{"kind", &kind, "kind", "client, user or address", kRequired},
+            {"name", &name, "name", "a client id, a user, an address or a network", kRequired},
+            {"tenant", &tenant, "--tenant", "tenant of the client or user; \"default\" if absent"}};
+  }
+};
+
+struct Ban : Unban {
+  static constexpr OperationInfo kInfo{
+      .name = "ban",
+      .help = "ban a client id, user, address or network on all nodes",
+      .details = "Its connections are closed; its sessions stay.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
+
+  std::uint64_t seconds = 0;
+  std::string reason;
+
+  Parameters parameters() {
+    Parameters all = Unban::parameters();
+    all.push_back(
+        {"seconds", &seconds, "--seconds", "duration of the ban; permanent if absent or 0"});
+    all.push_back(
+        {"reason", &reason, "--reason", "a note for operators; the client does not see it"});
+    return all;
+  }
+  Status check() const {
+    return seconds > UINT32_MAX ? Error{"seconds must be at most 4294967295"} : Status();
+  }
+};
+
+inline constexpr Task<ListUsers, AddUser, ChangeUser, DisableUser, EnableUser, DeleteUser,
+                      ImportUsers, ListRoles, SetRole, DeleteRole, ListTokens, AddToken,
+                      ChangeToken, DeleteToken, ListBans, Ban, Unban>
+    kUsersTask{"Users and access"};
+
+}  // namespace skald::admin
