@@ -3,12 +3,11 @@
 
 #include <openssl/ssl.h>
 
-#include <caf/allowed_unsafe_message_type.hpp>
-#include <caf/type_id.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
 
+#include "actors/state/messages.h"
 #include "config/base/ids.h"
 #include "config/endpoint.h"
 
@@ -48,17 +47,10 @@ struct HangUp {};
 }  // namespace skald::actors
 
 CAF_BEGIN_TYPE_ID_BLOCK(skald_rpc, caf::first_custom_type_id + 500)
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::FramesWait))
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::DialWanted))
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::HelloChanged))
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::ForgetNode))
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::HangUp))
-CAF_ADD_TYPE_ID(skald_rpc, (skald::actors::TlsRenewed))
+SKALD_MESSAGE(skald_rpc, skald::actors::FramesWait)
+SKALD_MESSAGE(skald_rpc, skald::actors::DialWanted)
+SKALD_MESSAGE(skald_rpc, skald::actors::HelloChanged)
+SKALD_MESSAGE(skald_rpc, skald::actors::ForgetNode)
+SKALD_MESSAGE(skald_rpc, skald::actors::HangUp)
+SKALD_MESSAGE(skald_rpc, skald::actors::TlsRenewed)
 CAF_END_TYPE_ID_BLOCK(skald_rpc)
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::FramesWait)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::DialWanted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HelloChanged)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::ForgetNode)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::HangUp)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(skald::actors::TlsRenewed)
