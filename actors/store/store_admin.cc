@@ -147,8 +147,8 @@ void run_command(stores::Service& service, const admin::Question& command,
 }
 
 /// It is safe for two operators to run this on different nodes at once. Both choose the same
-/// replica to recover from (admin/recovery.h), so the second command finds that the range already
-/// has a leader.
+/// replica to recover from (operations/recovery.h), so the second command finds that the range
+/// already has a leader.
 admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,
                             const std::string& node_name) {
   if (store.host() == nullptr) return admin::Refused{kCannotWrite};
