@@ -38,6 +38,8 @@ if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
     add_project_arguments(large_unit, language: 'cpp')
   endif
 endif
+# For units off the path of messages, such as parsers of settings: they compile in half the time.
+cold_unit = get_option('optimization') == '2' ? ['optimization=g'] : []
 root = include_directories('.')
 
 threads = dependency('threads')
@@ -62,8 +64,14 @@ allocator = []
 if not is_sanitized
   allocator = dependency('libtcmalloc_minimal')
 endif
+# Of all copies of an inline function or template, the linker keeps the first. So the optimised
+# units on the path of messages go before the cold ones.
+hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_lib, dist_lib,
+  retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib, balancers_lib,
+  gossip_lib, net_lib, actors_lib, stores_lib, rpc_lib, sinks_lib, bridge_lib, admin_lib]
 # Declared here so that it lands at build/skald.
-skald_program = executable('skald', dependencies: [allocator, commands, actors])
+skald_program = executable('skald', link_whole: hot_units,
+  dependencies: [allocator, commands, actors])
 
 if get_option('tests')
   add_languages('c', native: false)  # the example of a balancer

@@ -14,5 +14,6 @@ config_lib = static_library('skald_config',
         'mosquitto/bridge.cc', 'mosquitto/broker.cc',
         'mosquitto/file.cc', 'mosquitto/listener.cc', 'mosquitto/logins.cc', 'mosquitto/options.cc',
         'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc', 'sinks.cc'),
+  override_options: cold_unit,
   include_directories: root, implicit_include_directories: false, dependencies: [base])
 config = declare_dependency(link_with: config_lib, dependencies: [base])

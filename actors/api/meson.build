@@ -8,5 +8,5 @@ page_files = custom_target('page_files', output: 'page_files.cc',
 api_lib = static_library('skald_api',
   files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc'),
   page_files, include_directories: root, implicit_include_directories: false,
-  dependencies: [config, admin, jansson, crypto])
+  dependencies: [config, admin, jansson, crypto], override_options: cold_unit)
 api = declare_dependency(link_with: api_lib, dependencies: [admin])

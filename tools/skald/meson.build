@@ -10,4 +10,4 @@ commands_dependencies = [spdlog, auth, mosquitto, config, bench, dependency('CLI
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,
     implicit_include_directories: false, dependencies: commands_dependencies,
-    cpp_args: large_unit))
+    cpp_args: large_unit, override_options: cold_unit))
