@@ -22,10 +22,10 @@ std::vector<Command> node_drain(const View& view) {
   }
   std::vector<Command> commands;
   for (const auto& [id, range] : view.ranges()) {
-    const Standing standing = standing_of(range);
-    if (!drained.contains(view.leader_of(id)) || standing.is_changing) continue;
+    const Membership membership = membership_of(range);
+    if (!drained.contains(view.leader_of(id)) || membership.is_changing) continue;
     auto next = leads.end();
-    for (const StoreId voter : standing.voters) {
+    for (const StoreId voter : membership.voters) {
       const auto one = leads.find(voter);
       if (one == leads.end()) continue;
       if (next == leads.end() || one->second < next->second) next = one;

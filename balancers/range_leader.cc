@@ -29,10 +29,10 @@ std::optional<Command> spread_leaders(const View& view) {
   std::optional<Command> best;
   std::size_t best_gap = 1;  // a difference of one is already balanced
   for (const auto& [id, range] : view.ranges()) {
-    const Standing standing = standing_of(range);
-    if (standing.is_changing || drained.contains(view.leader_of(id))) continue;
+    const Membership membership = membership_of(range);
+    if (membership.is_changing || drained.contains(view.leader_of(id))) continue;
     const std::size_t now = leads.at(view.leader_of(id));
-    for (const StoreId voter : standing.voters) {
+    for (const StoreId voter : membership.voters) {
       const auto there = leads.find(voter);
       if (there == leads.end() || now <= there->second + best_gap) continue;
       best_gap = now - there->second;
@@ -47,12 +47,12 @@ std::optional<Command> gather_leaders(const View& view, StoreId at) {
   if (!view.is_alive(at) || seen->is_suspect || seen->starts || seen->drains || seen->leaves)
     return std::nullopt;
   for (const auto& [id, range] : view.ranges()) {
-    const Standing standing = standing_of(range);
-    if (!standing.is_changing && !standing.voters.contains(at)) return spread_leaders(view);
+    const Membership membership = membership_of(range);
+    if (!membership.is_changing && !membership.voters.contains(at)) return spread_leaders(view);
   }
   for (const auto& [id, range] : view.ranges()) {
     const StoreId leader = view.leader_of(id);
-    if (leader != at && view.is_alive(leader) && !standing_of(range).is_changing)
+    if (leader != at && view.is_alive(leader) && !membership_of(range).is_changing)
       return Command{id, range.epoch, range::TransferTo{at}};
   }
   return std::nullopt;

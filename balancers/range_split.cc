@@ -13,7 +13,7 @@ std::vector<Command> range_split(const View& view, const SplitLimits& limits) {
   for (const auto& [id, load] : view.loads) {
     if (view.ranges().size() + commands.size() >= limits.ranges_max) break;
     const auto range = view.ranges().find(id);
-    if (range == view.ranges().end() || standing_of(range->second).is_changing) continue;
+    if (range == view.ranges().end() || membership_of(range->second).is_changing) continue;
     const std::optional<std::string> hint = range::split_hint(load, limits.load);
     if (!hint) continue;
     const range::Epoch epoch = range->second.epoch;

@@ -13,7 +13,7 @@ std::vector<Command> redundant_epoch_removal(const View& view) {
     Command& command = commands.emplace_back();  // in place, to avoid a false GCC 12 warning
     command.range = id;
     command.epoch = range.epoch;
-    command.body.emplace<MembershipRequest>().stores = standing_of(range).voters;
+    command.body.emplace<MembershipRequest>().stores = membership_of(range).voters;
   }
   return commands;
 }

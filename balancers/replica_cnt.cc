@@ -23,7 +23,7 @@ std::uint64_t rank(RangeId range, StoreId store) {
 
 struct Topology {
   RangeId range;
-  Standing now;
+  Membership now;
   /// The time for which each store has been silent; 0 if it is alive. Has an entry for every node
   /// and for every member of the range.
   std::map<StoreId, std::uint64_t> silent_us;
@@ -197,20 +197,20 @@ std::size_t holders_of(const std::vector<StoreInfo>& stores, const ReplicaCount&
 
 std::size_t voters_among(const range::Descriptor& range, const std::set<StoreId>& stores) {
   return static_cast<std::size_t>(std::ranges::count_if(
-      standing_of(range).voters, [&](StoreId voter) { return stores.contains(voter); }));
+      membership_of(range).voters, [&](StoreId voter) { return stores.contains(voter); }));
 }
 
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<StoreId>& stores) {
   const std::size_t count = voters_wanted(wanted, nodes);
-  const std::size_t majority = standing_of(range).voters.size() / 2 + 1;
+  const std::size_t majority = membership_of(range).voters.size() / 2 + 1;
   return voters_among(range, stores) >=
          (count < 3 ? count : std::max<std::size_t>(3, majority + 1));
 }
 
 std::string zone_with_majority(const range::Descriptor& range,
                                const std::vector<StoreInfo>& stores) {
-  const std::set<StoreId> voters = standing_of(range).voters;
+  const std::set<StoreId> voters = membership_of(range).voters;
   std::map<std::string, std::size_t> seats;
   for (const StoreInfo& seen : stores) {
     if (!seen.zone.empty()) seats[seen.zone] += voters.count(seen.store);
@@ -224,7 +224,7 @@ std::string zone_with_majority(const range::Descriptor& range,
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreInfo>& stores,
                                                  const ReplicaCount& wanted) {
-  Topology topology{range.id, standing_of(range), {}, {}};
+  Topology topology{range.id, membership_of(range), {}, {}};
   // Plan nothing while a store is suspect (silent, but not yet declared dead). We will know within
   // seconds whether it is alive. Making that store a voter could block the range for a minute, and
   // treating it as dead could remove voters needlessly.
@@ -246,7 +246,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   const auto alive = static_cast<std::size_t>(std::ranges::count_if(
       topology.now.voters, [&](StoreId voter) { return !topology.is_dead(voter); }));
   if (2 * alive <= topology.now.voters.size()) return std::nullopt;
-  Standing next;
+  Membership next;
   next.voters = choose_voters(topology, wanted.voters);
   if (SKALD_GUARD(Guard::kZonesSpread)) spread_over_zones(topology, next.voters);
   next.learners = choose_learners(topology, next.voters, wanted.learners);

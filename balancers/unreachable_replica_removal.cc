@@ -7,9 +7,9 @@ namespace skald::balancers {
 std::vector<Command> unreachable_replica_removal(const View& view) {
   std::vector<Command> commands;
   for (const auto& [id, range] : view.ranges()) {
-    const Standing now = standing_of(range);
+    const Membership now = membership_of(range);
     if (now.is_changing) continue;
-    Standing next = now;
+    Membership next = now;
     for (const range::Replica& replica : range.replicas) {
       const landscape::StoreView* store = view.landscape->store(replica.store);
       const bool is_missing =

@@ -52,19 +52,19 @@ void change_replicas(std::vector<Command>& commands, const range::Descriptor& ra
   std::get<range::ChangeReplicas>(command.body) = std::move(members);
 }
 
-Standing standing_of(const range::Descriptor& range) {
+Membership membership_of(const range::Descriptor& range) {
   using Role = range::Replica::Role;
-  Standing standing;
+  Membership membership;
   for (const range::Replica& replica : range.replicas) {
     if (replica.role == Role::kVoter) {
-      standing.voters.insert(replica.store);
+      membership.voters.insert(replica.store);
     } else if (replica.role == Role::kLearner) {
-      standing.learners.insert(replica.store);
+      membership.learners.insert(replica.store);
     } else {
-      standing.is_changing = true;
+      membership.is_changing = true;
     }
   }
-  return standing;
+  return membership;
 }
 
 }  // namespace skald::balancers

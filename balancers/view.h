@@ -98,13 +98,13 @@ std::string describe(const Command& command, const View& view);
 
 /// The voters and learners of a range. `is_changing` is set if a membership change is under way;
 /// replicas with a transitional role are in neither set.
-struct Standing {
+struct Membership {
   std::set<range::StoreId> voters;
   std::set<range::StoreId> learners;
   bool is_changing = false;
 
-  bool operator==(const Standing&) const = default;
+  bool operator==(const Membership&) const = default;
 };
-Standing standing_of(const range::Descriptor& range);
+Membership membership_of(const range::Descriptor& range);
 
 }  // namespace skald::balancers

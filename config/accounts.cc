@@ -209,7 +209,7 @@ std::string account_reference() {
       out.append(" ");
       out.append(row.text_of(value)).append(" |");
     }
-    out.append(row.standing == Standing::honoured ? " " : " accepted with a warning, no effect ");
+    out.append(row.support == Support::honoured ? " " : " accepted with a warning, no effect ");
     out.append("| ").append(row.meaning).append(" |\n");
   }
   return out;

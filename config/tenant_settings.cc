@@ -5,8 +5,8 @@
 namespace skald::config {
 namespace {
 
-constexpr auto kYes = Standing::honoured;
-constexpr auto kNo = Standing::forbidden;
+constexpr auto kYes = Support::honoured;
+constexpr auto kNo = Support::forbidden;
 constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kMost32 = std::numeric_limits<std::int32_t>::max();
 constexpr std::int64_t kPayload = 256 * 1024;

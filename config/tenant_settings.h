@@ -97,7 +97,7 @@ inline constexpr std::size_t kTenantProfileCount = 3;
 enum class Presence : std::uint8_t { off, events, state };
 
 /// The effect of a setting in Skald.
-enum class Standing : std::uint8_t {
+enum class Support : std::uint8_t {
   honoured,
   forbidden,  // ignored with a warning, because the standard or the design forbids it
 };
@@ -108,7 +108,7 @@ struct TenantRow {
   std::int64_t min = 0;
   std::int64_t max = 0;
   std::array<std::int64_t, kTenantProfileCount> defaults{};  // by profile
-  Standing standing = Standing::honoured;
+  Support support = Support::honoured;
   std::string_view meaning;
   std::span<const std::string_view> words{};  // names of the values 0, 1, ...
 

@@ -79,7 +79,7 @@ caf::behavior AdminActor::make_behavior() {
       [this](Commanded& done) { answer(done.requester, std::move(done.answer)); },
       [this](const PartWanted& wanted) {
         return PartInfo{wanted.question, wanted.actor,
-                        own_.look(wanted.question, *wanted.what, is_peer(wanted.question))};
+                        own_.query(wanted.question, *wanted.what, is_peer(wanted.question))};
       },
       [this](PartInfo& info) {
         gatherings_.heard(info.question, info.actor, std::move(info.part));
@@ -186,7 +186,7 @@ std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::ShowStatus&) {
   waiting_.push_back(requester);
-  if (asking_.empty()) look();
+  if (asking_.empty()) begin_status();
 }
 
 template <>
@@ -357,7 +357,7 @@ void AdminActor::commit(std::uint64_t requester, records::Changes changes, admin
        RecordsWanted{std::move(changes), address(), {requester, std::move(done)}});
 }
 
-void AdminActor::look() {
+void AdminActor::begin_status() {
   asking_ = std::exchange(waiting_, {});
   ++round_;
   round_us_ = Clock::monotonic_us();
@@ -395,7 +395,7 @@ void AdminActor::complete() {
   awaited_ = 0;
   ++round_;  // so that late answers are ignored
   for (const std::uint64_t requester : std::exchange(asking_, {})) answer(requester, status_);
-  if (!waiting_.empty()) look();
+  if (!waiting_.empty()) begin_status();
 }
 
 /// Records in status_ when each node began to serve (its liveness epoch). Also adds any voters and

@@ -71,7 +71,7 @@ class AdminActor final : public Pinned {
   void handle(std::uint64_t requester, Question& question);
   void use_records(std::uint64_t requester, admin::Question question);
   void commit(std::uint64_t requester, records::Changes changes, admin::Answer done);
-  void look();
+  void begin_status();
   void complete();
   std::vector<std::string> waits() const;
   void add_epochs(const std::vector<LivenessEpoch>& epochs);

@@ -210,7 +210,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::SetFailPoints& command) {
   return {admin::Done{"fail points of this node: " + points}, {}};
 }
 
-admin::Part OwnParts::look(std::uint64_t number, const admin::Question& question, bool from_peer) {
+admin::Part OwnParts::query(std::uint64_t number, const admin::Question& question, bool from_peer) {
   if (from_peer && question.is<admin::ShowRoute>()) return {admin::Route{}, {}};
   admin::Part found;
   admin::with_operation(question, [&]<class Q>(const Q& one) {

@@ -22,7 +22,7 @@ class OwnParts {
 
   /// Returns this actor's part of the answer to the question identified by `number`. If another
   /// node asks (`from_peer`), routes are left out, because every node has the same routes.
-  admin::Part look(std::uint64_t number, const admin::Question& question, bool from_peer);
+  admin::Part query(std::uint64_t number, const admin::Question& question, bool from_peer);
   /// Drops the state of an answered question.
   void forget(std::uint64_t number) { walks_.erase(number); }
   /// Detects stuck actors. Call it once a second.

@@ -78,7 +78,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
       const bool changed = changes.contains({tenant, key});
       const bool is_set = changed || settings.get(key) != home.get(key);
       const bool is_asked = is_set || !question.tenant.empty();
-      if (row.standing != config::Standing::honoured || !is_asked) continue;
+      if (row.support != config::Support::honoured || !is_asked) continue;
       found.more = found.limits.size() == admin::kRowsMax;
       if (found.more) return found;
       const auto use = used.find({tenant, key});

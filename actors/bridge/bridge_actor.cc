@@ -137,8 +137,8 @@ bool BridgeActor::read(Side side) {
 }
 
 void BridgeActor::report() {
-  const bridge::Passage& out = core_->passage(Side::local);
-  const bridge::Passage& in = core_->passage(Side::remote);
+  const bridge::DirectionCounters& out = core_->passage(Side::local);
+  const bridge::DirectionCounters& in = core_->passage(Side::remote);
   node_.bridges.set(core_->settings().options.name,
                     {.up = core_->is_up(),
                      .connects = core_->connects(),

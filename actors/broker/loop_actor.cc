@@ -103,9 +103,9 @@ caf::behavior LoopActor::make_behavior() {
                            question = wanted.question, actor = wanted.actor](admin::Part part) {
           caf::anon_send(to, PartInfo{question, actor, std::move(part)});
         };
-        input([&] { LoopQueries(broker_, node_, loop().index()).look(wanted, done); });
+        input([&] { LoopQueries(broker_, node_, loop().index()).query(wanted, done); });
       },
-      [this](const OperatorCommand& command) { input([&] { obey(command); }); },
+      [this](const OperatorCommand& command) { input([&] { execute(command); }); },
       [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
       [this](FeedMore) { input([&] { broker_.feed(); }); },
       [this](Stop) {
@@ -346,10 +346,10 @@ void LoopActor::serve(const Accepted& socket) {
   broker_.add(session->connection());
 }
 
-void LoopActor::obey(const OperatorCommand& command) {
+void LoopActor::execute(const OperatorCommand& command) {
   const auto from = caf::actor_cast<caf::actor>(current_sender());
   LoopQueries(broker_, node_, loop().index())
-      .obey(command.command, [from, requester = command.requester](admin::Answer answer) {
+      .execute(command.command, [from, requester = command.requester](admin::Answer answer) {
         caf::anon_send(from, Commanded{requester, std::move(answer)});
       });
 }

@@ -80,7 +80,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   void serve(const Accepted& socket);
   void drop(const Accepted& socket);
   LoopReport report(const ReportWanted& wanted);
-  void obey(const OperatorCommand& command);
+  void execute(const OperatorCommand& command);
   void maybe_stopped();
 
   void send_all(broker::Ready ready);

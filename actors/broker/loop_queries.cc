@@ -327,7 +327,7 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
   return {std::move(found), {}};
 }
 
-void LoopQueries::obey(const admin::Question& command, std::function<void(admin::Answer)> done) {
+void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };
@@ -356,7 +356,7 @@ subscription_change(const admin::Question& question) {
   return std::nullopt;
 }
 
-void LoopQueries::look(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
+void LoopQueries::query(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
   auto change = subscription_change(*wanted.what);
   if (!change) {
     return admin::with_operation(*wanted.what, [&]<class Q>(const Q& one) {

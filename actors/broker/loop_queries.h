@@ -29,12 +29,12 @@ class LoopQueries {
   LoopQueries(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
       : broker_(broker), node_(node), loop_(loop) {}
 
-  /// Computes this loop's part of an answer, and passes it to `done`. That happens before look()
+  /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
-  void look(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
+  void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
   /// Carries out an operator's command on a queue, such as declare or purge. The first loop handles
-  /// these commands (admin::Handler::first_loop). `done` may be called before obey() returns.
-  void obey(const admin::Question& command, std::function<void(admin::Answer)> done);
+  /// these commands (admin::Handler::first_loop). `done` may be called before execute() returns.
+  void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
 
  private:
   /// Calls visit(broker::Connection&) for the next batch of connections; returns where to resume.

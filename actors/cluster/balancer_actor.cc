@@ -20,7 +20,7 @@ BalancerActor::BalancerActor(caf::actor_config& config, NodeState& node, StoreKi
 
 caf::behavior BalancerActor::make_behavior() {
   actor_stats().say(full_name_);
-  return {[this](const BalancersLook& info) { look(*info.view); },
+  return {[this](const ViewChanged& info) { look(*info.view); },
           [this](const RangeManaged& managed) { answered(managed); }};
 }
 

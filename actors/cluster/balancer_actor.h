@@ -45,7 +45,7 @@ class BootstrapActor final : public Pinned {
   const char* name() const override { return "balancer"; }
   caf::behavior make_behavior() override {
     actor_stats().say("range_bootstrap");
-    return {[](const BootstrapLook& look) {
+    return {[](const BootstrapWanted& look) {
       return BootstrapPlanned{balancers::range_bootstrap(look.view)};
     }};
   }

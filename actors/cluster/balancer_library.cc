@@ -61,10 +61,10 @@ class ClusterStatus {
     }
     members_.reserve(view.ranges().size());
     for (const auto& [id, range] : view.ranges()) {
-      const balancers::Standing standing = balancers::standing_of(range);
+      const balancers::Membership membership = balancers::membership_of(range);
       auto& [voters, learners] = members_.emplace_back();
-      for (const StoreId one : standing.voters) voters.push_back(one.value);
-      for (const StoreId one : standing.learners) learners.push_back(one.value);
+      for (const StoreId one : membership.voters) voters.push_back(one.value);
+      for (const StoreId one : membership.learners) learners.push_back(one.value);
       ranges_.push_back({id.value, view.leader_of(id).value, voters.data(), voters.size(),
                          learners.data(), learners.size()});
     }
@@ -97,7 +97,7 @@ Result<Command> command_of(const skald_command& from, const View& view) {
   const range::Epoch epoch = range->second.epoch;
   if (from.action == SKALD_TRANSFER) {
     if (stores.size() != 1 ||
-        !balancers::standing_of(range->second).voters.contains(stores.front())) {
+        !balancers::membership_of(range->second).voters.contains(stores.front())) {
       return Error{"the new leader has no vote"};
     }
     return Command{id, epoch, range::TransferTo{stores.front()}};
@@ -147,7 +147,7 @@ Wanted ask_or_collect(Library& library, const View& view) {
   }
   const auto wait = begins ? kWaitForCall : std::chrono::milliseconds{0};
   if (library.call.wait_for(wait) == std::future_status::ready) return library.call.get();
-  if (++library.looks >= kBalancerTimeoutLooks) return Error{"it does not answer"};
+  if (++library.looks >= kBalancerTimeoutRounds) return Error{"it does not answer"};
   return std::optional<Command>{};
 }
 

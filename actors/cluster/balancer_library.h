@@ -15,7 +15,7 @@ namespace skald::actors {
 
 /// The timeout of a library call, counted in balancer runs (about one per second). It is not
 /// measured by the clock, because a pause of the whole process would then look like a hung library.
-inline constexpr unsigned kBalancerTimeoutLooks = 10;
+inline constexpr unsigned kBalancerTimeoutRounds = 10;
 
 /// Loads the library at `path` as a balancer for the store `kind` ("dist", "inbox" or "retain"). An
 /// Error says why the library cannot be used.

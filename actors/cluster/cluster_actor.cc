@@ -236,7 +236,7 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   for (const gossip::Outgoing& one : ready.gossip)
     send_to(one.to, Port::gossip, !one.is_routine, encode(one.message));
   for (const landscape::KnownNode& gone : ready.gone) network.forget(gone.node, gone.endpoint);
-  if (ready.bootstrap) send(bootstrap_, BootstrapLook{std::move(*ready.bootstrap)});
+  if (ready.bootstrap) send(bootstrap_, BootstrapWanted{std::move(*ready.bootstrap)});
   for (auto& [store, landscape] : ready.landscapes) {
     send(node_.stores[static_cast<std::size_t>(store)], StoresInfo{std::move(landscape)});
   }
@@ -253,7 +253,8 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed)
     usage_exchange_.learn(gossip.registry(), cluster_.peers().members_heard());
-  if (!ready.news.empty()) return send(main_, ClusterNews{std::move(ready.news), std::move(then)});
+  if (!ready.news.empty())
+    return send(main_, ClusterChanged{std::move(ready.news), std::move(then)});
   if (then) then({});
 }
 
@@ -264,7 +265,7 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
     const bool is_on = cluster_.controls().is_on(one.name);
     node_.balancers.set_on(one.name, is_on);
     if (one.failure && !one.failure->empty()) node_.balancers.answered(one.name, *one.failure);
-    if (is_on) send(one.actor, BalancersLook{view});
+    if (is_on) send(one.actor, ViewChanged{view});
   }
 }
 

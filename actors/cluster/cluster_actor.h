@@ -25,7 +25,7 @@ namespace skald::actors {
 
 class ClusterActor final : public Pinned, private cluster::Environment {
  public:
-  /// `main` is the address of the main thread, to which this actor sends ClusterNews.
+  /// `main` is the address of the main thread, to which this actor sends ClusterChanged.
   ClusterActor(caf::actor_config& config, NodeState& node, cluster::Start start, caf::actor main);
 
   const char* name() const override { return "cluster"; }
@@ -65,7 +65,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   ClusterInfo look(StatusWanted wanted);
   Result<std::string> run(const admin::Question& command);
   void command(const OperatorCommand& wanted);
-  /// Carries out the pending output of cluster_. If that produces ClusterNews, `then` is called
+  /// Carries out the pending output of cluster_. If that produces ClusterChanged, `then` is called
   /// after the main thread has applied and stored the news.
   void carry_out(std::function<void(const Status&)> then = nullptr);
   void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);

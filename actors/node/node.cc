@@ -164,7 +164,7 @@ class Node {
 
   /// Ends the few actors that already run while a starting node waits for its cluster.
   bool stop_waiting() {
-    // Destroy the membership first. Otherwise a late ClusterNews message could make it write the
+    // Destroy the membership first. Otherwise a late ClusterChanged message could make it write the
     // member list into the data directory, which has just been emptied.
     membership_.reset();
     std::vector<caf::actor> running = observers();
@@ -317,7 +317,7 @@ class Node {
 
   /// Handles the messages that drive the lifecycle.
   caf::message_handler mail() {
-    return {[this](const ClusterNews& told) {
+    return {[this](const ClusterChanged& told) {
               const Status kept = membership_ ? membership_->keep(told.news) : Status{};
               if (told.news.status) lifecycle_->on_status(*told.news.status);
               state_.lifecycle = lifecycle_->state();

@@ -160,13 +160,13 @@ struct EpochEnded {};
 
 /// Cluster -> node: news about the cluster, such as a change of members. If the callback `then` is
 /// set, it is called once the news is applied and stored.
-struct ClusterNews {
+struct ClusterChanged {
   cluster::News news;
   std::function<void(const Status&)> then;
 };
 /// Cluster -> RangeBootstrap: asks for a bootstrap plan based on this view. Answered by
 /// BootstrapPlanned.
-struct BootstrapLook {
+struct BootstrapWanted {
   balancers::BootstrapView view;
 };
 struct BootstrapPlanned {
@@ -187,7 +187,7 @@ struct StoresInfo {
   std::shared_ptr<const landscape::Landscape> landscape;
 };
 /// Cluster -> balancers: a new view, sent once a second and when something has changed.
-struct BalancersLook {
+struct ViewChanged {
   std::shared_ptr<const balancers::View> view;
 };
 /// Balancer -> store: carry out this command on a range. Answered by RangeManaged.
@@ -403,16 +403,16 @@ SKALD_MESSAGE(skald, skald::actors::PeerFrames)
 SKALD_MESSAGE(skald, skald::actors::PeerChanged)
 SKALD_MESSAGE(skald, skald::actors::StoreAnnounced)
 SKALD_MESSAGE(skald, skald::actors::StoresInfo)
-SKALD_MESSAGE(skald, skald::actors::BalancersLook)
+SKALD_MESSAGE(skald, skald::actors::ViewChanged)
 SKALD_MESSAGE(skald, skald::actors::ManageRange)
 SKALD_MESSAGE(skald, skald::actors::RangeManaged)
-SKALD_MESSAGE(skald, skald::actors::ClusterNews)
+SKALD_MESSAGE(skald, skald::actors::ClusterChanged)
 SKALD_MESSAGE(skald, skald::actors::ClusterSettled)
 SKALD_MESSAGE(skald, skald::actors::StatusWanted)
 SKALD_MESSAGE(skald, skald::actors::ClusterInfo)
 SKALD_MESSAGE(skald, skald::actors::RangesInfo)
 SKALD_MESSAGE(skald, skald::actors::Commanded)
-SKALD_MESSAGE(skald, skald::actors::BootstrapLook)
+SKALD_MESSAGE(skald, skald::actors::BootstrapWanted)
 SKALD_MESSAGE(skald, skald::actors::BootstrapPlanned)
 SKALD_MESSAGE(skald, skald::actors::EpochEnded)
 SKALD_MESSAGE(skald, skald::actors::OperatorCommand)

@@ -345,7 +345,7 @@ std::string Cluster::lacks_for_seats() const {
     const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
     const bool is_on = controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
     for (const auto& [id, range] : landscapes_.ranges(store)) {
-      const balancers::Standing now = balancers::standing_of(range);
+      const balancers::Membership now = balancers::membership_of(range);
       const range::StoreId self = store_of(self_.node);
       const auto gives_seat = [&, &range = range](const std::vector<StoreInfo>& stores) {
         const auto plan = balancers::replica_cnt(range, stores, wanted);
@@ -385,7 +385,7 @@ bool Cluster::awaits_a_third() const {
                               controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
            return grows &&
                   std::ranges::any_of(landscapes_.ranges(store), [this](const auto& range) {
-                    const auto voters = balancers::standing_of(range.second).voters;
+                    const auto voters = balancers::membership_of(range.second).voters;
                     return voters.size() == 1 && !voters.contains(store_of(self_.node));
                   });
          });
@@ -534,7 +534,7 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
   const std::size_t least = std::max<std::size_t>(3, wanted_with(heard));
   for (const auto& [id, range] : view.ranges()) {
     if (view.leader_of(id) != view.self) continue;
-    const std::size_t voters = balancers::standing_of(range).voters.size();
+    const std::size_t voters = balancers::membership_of(range).voters.size();
     ready_.voters->push_back({store_name(store), id, voters, balancers::voters_among(range, alive),
                               std::min(most, std::max(least, voters))});
   }
@@ -548,7 +548,7 @@ void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view)
   std::string crowded;
   for (const auto& [id, range] : view.ranges()) {
     std::string zone = balancers::zone_with_majority(range, view.stores);
-    if (zone.empty() || balancers::standing_of(range).is_changing) continue;
+    if (zone.empty() || balancers::membership_of(range).is_changing) continue;
     if (!balancers::replica_cnt(range, view.stores, wanted)) crowded = std::move(zone);
   }
   if (std::exchange(crowded_zones_[store], crowded) == crowded || crowded.empty()) return;
@@ -710,7 +710,7 @@ void Cluster::remove_replaced() {
     const bool is_awaited =
         peers_.members_heard().size() == 1 &&
         std::ranges::all_of(landscapes_.ranges(StoreKind::dist), [](const auto& range) {
-          return balancers::standing_of(range.second).voters.size() == 1;
+          return balancers::membership_of(range.second).voters.size() == 1;
         });
     // Gossip also reports a node as dead when it has only just joined. So check in addition that
     // the node has been silent for a long time.

@@ -63,18 +63,18 @@ class BridgeTranslator {
     if (notifies() && !is_on(find("notifications_local_only"))) {
       table_.set("tell_remote", "true", "notifications");
     }
-    const auto refuses = [](const Row& row) { return row.fate == Fate::guards; };
+    const auto refuses = [](const Row& row) { return row.rule == Rule::guards; };
     if (const std::string fault = fault_of(table_); !fault.empty()) {
-      rows_.push_back({Fate::guards, old_.place, title(), title() + " is left out", fault});
+      rows_.push_back({Rule::guards, old_.place, title(), title() + " is left out", fault});
     }
     const bool left_out = std::any_of(rows_.begin(), rows_.end(), refuses);
     if (left_out) {
       std::erase_if(rows_, [](const Row& row) {
-        return row.fate != Fate::guards && row.fate != Fate::missing;
+        return row.rule != Rule::guards && row.rule != Rule::missing;
       });
     } else {
       state_topic();
-      rows_.push_back({Fate::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
+      rows_.push_back({Rule::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
                        "stop Mosquitto's bridge before this one starts"});
     }
     rows.insert(rows.end(), rows_.begin(), rows_.end());
@@ -95,15 +95,15 @@ class BridgeTranslator {
     return made;
   }
 
-  void row(const Line& line, Fate fate, std::string now, std::string note) {
-    rows_.push_back({fate, line.place, shown(line), std::move(now), std::move(note)});
+  void row(const Line& line, Rule rule, std::string now, std::string note) {
+    rows_.push_back({rule, line.place, shown(line), std::move(now), std::move(note)});
   }
 
   void set(const Line& line, const std::string& value) {
     const Option& known = *find_option(line.name);
     table_.set(known.key, value, line.name);
     const bool secret = find_key(known.section, known.key)->secret != Secret::no;
-    row(line, known.fate, "[[bridge]] " + std::string(known.key) + (secret ? "" : " = " + value),
+    row(line, known.rule, "[[bridge]] " + std::string(known.key) + (secret ? "" : " = " + value),
         note_of(known));
   }
 
@@ -111,10 +111,10 @@ class BridgeTranslator {
     const Option& known = *find_option(line.name);
     const std::string word = line.word();
     if (protects(known, word)) {
-      row(line, Fate::guards, title() + " is left out", note_of(known));
+      row(line, Rule::guards, title() + " is left out", note_of(known));
     } else if (known.key.empty()) {
-      const bool harmless = known.fate == Fate::guards;
-      row(line, harmless ? Fate::needless : known.fate, "", harmless ? "as here" : note_of(known));
+      const bool harmless = known.rule == Rule::guards;
+      row(line, harmless ? Rule::needless : known.rule, "", harmless ? "as here" : note_of(known));
     } else if (known.key == "addresses") {
       addresses(line);
     } else if (known.key == "topics") {
@@ -127,7 +127,7 @@ class BridgeTranslator {
       set(line, word == "mqttv50" ? "\"5\"" : "\"3.1.1\"");
     } else if (known.key == "session_expiry_s" && word == "0") {
       table_.set("clean_start", "true", line.name);
-      row(line, known.fate, "[[bridge]] clean_start = true", "");
+      row(line, known.rule, "[[bridge]] clean_start = true", "");
     } else if (known.key != "tell_remote" && known.key != "state_topic") {  // run() handles those
       plain(line, *find_key(known.section, known.key));
     }
@@ -154,11 +154,11 @@ class BridgeTranslator {
   void state_topic() {
     const Line* line = find("notification_topic");
     if (line == nullptr) return;
-    if (!notifies()) return row(*line, Fate::needless, "", "`notifications` is false");
+    if (!notifies()) return row(*line, Rule::needless, "", "`notifications` is false");
     Table tried = table_;
     tried.set("state_topic", quoted(line->rest), "");
     const std::string fault = fault_of(tried);
-    if (!fault.empty()) return row(*line, Fate::missing, "", fault);
+    if (!fault.empty()) return row(*line, Rule::missing, "", fault);
     set(*line, quoted(line->rest));
   }
 
@@ -174,7 +174,7 @@ class BridgeTranslator {
       if (const auto endpoint = endpoint_of(word)) {
         addresses_.push_back(to_string(*endpoint));
       } else {
-        row(line, Fate::missing, "", concealed(word, Secret::in_url) + " is not a valid address");
+        row(line, Rule::missing, "", concealed(word, Secret::in_url) + " is not a valid address");
       }
     }
   }
@@ -185,7 +185,7 @@ class BridgeTranslator {
     if (read) {
       topics_.push_back(text);
     } else {
-      row(line, Fate::missing, "", read.error().message);
+      row(line, Rule::missing, "", read.error().message);
     }
   }
 

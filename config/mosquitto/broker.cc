@@ -47,9 +47,9 @@ void set(LineMap& lines, const Line& line) {
   if (is_one_of(kRepeated, line.name)) known->second.rest = before + " " + line.rest;
 }
 
-class Understanding {
+class BrokerReader {
  public:
-  explicit Understanding(bool first_version) : first_version_(first_version) {}
+  explicit BrokerReader(bool first_version) : first_version_(first_version) {}
 
   void line(const Line& line) {
     const Option* option = find_option(line.name);
@@ -278,7 +278,7 @@ class Understanding {
 }  // namespace
 
 Result<OldBroker> understand(const std::vector<Line>& lines, bool first_version) {
-  Understanding reader(first_version);
+  BrokerReader reader(first_version);
   for (const Line& line : lines) reader.line(line);
   return reader.take();
 }

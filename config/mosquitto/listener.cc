@@ -32,7 +32,7 @@ class ListenerTranslator {
       if (!made_.left_out) (this->*step)();
     }
     if (made_.left_out) {
-      std::erase_if(made_.rows, [](const Row& row) { return row.fate != Fate::guards; });
+      std::erase_if(made_.rows, [](const Row& row) { return row.rule != Rule::guards; });
     }
     return std::move(made_);
   }
@@ -44,7 +44,7 @@ class ListenerTranslator {
 
   void leave_out(const Line* line, std::string why) {
     made_.left_out = true;
-    made_.rows.push_back({Fate::guards, line == nullptr ? old_.place : line->place,
+    made_.rows.push_back({Rule::guards, line == nullptr ? old_.place : line->place,
                           line == nullptr ? made_.name : shown(*line), made_.name + " is left out",
                           std::move(why)});
   }
@@ -85,13 +85,13 @@ class ListenerTranslator {
     for (const LineMap* lines : {&broker_.options, &old_.options}) {
       for (const auto& [name, line] : *lines) {
         const Option& option = *find_option(name);
-        if (option.fate != Fate::guards) continue;
+        if (option.rule != Rule::guards) continue;
         if (protects(option, line.word()) && !is_overruled(line)) {
           leave_out(&line, note_of(option));
         } else if (name == "capath" && on("require_certificate")) {
-          made_.rows.push_back({Fate::missing, line.place, shown(line), "", note_of(option)});
+          made_.rows.push_back({Rule::missing, line.place, shown(line), "", note_of(option)});
         } else {
-          made_.rows.push_back({Fate::needless, line.place, shown(line), "", "as here"});
+          made_.rows.push_back({Rule::needless, line.place, shown(line), "", "as here"});
         }
       }
     }
@@ -136,7 +136,7 @@ class ListenerTranslator {
     const std::string now = "[[listener]] " + std::string(key) + " = " + value;
     std::string origin = line == nullptr ? "" : line->name + ", " + line->place;
     if (line != nullptr) {
-      made_.rows.push_back({Fate::other, line->place, shown(*line), now, std::move(note)});
+      made_.rows.push_back({Rule::other, line->place, shown(*line), now, std::move(note)});
     }
     made_.table.set(key, std::move(value), std::move(origin));
   }
@@ -186,7 +186,7 @@ class ListenerTranslator {
                    "listener, too; delete it if nobody uses that"
                  : "without a `listener` line, newer versions of Mosquitto serve this machine only";
     }
-    made_.rows.push_back({Fate::other, old_.place, made_.name, now, note});
+    made_.rows.push_back({Rule::other, old_.place, made_.name, now, note});
   }
 
   void tls() {

@@ -20,7 +20,7 @@ enum class Group : std::uint8_t {
   bridge,    // belongs to the preceding `connection`
 };
 
-enum class Fate : std::uint8_t {
+enum class Rule : std::uint8_t {
   taken,
   other,     // Skald has it under another name or with another meaning
   needless,  // Skald does it anyway, or has no use for it
@@ -31,14 +31,14 @@ enum class Fate : std::uint8_t {
 struct Option {
   std::string_view name;
   Group group = Group::broker;
-  Fate fate = Fate::guards;
+  Rule rule = Rule::guards;
   std::string_view section;  // Skald's section, such as "mqtt"; empty if no single key matches
   std::string_view key;
   std::string_view note;  // explains how Skald differs, or what to do instead
   /// The value to use in Skald if the option is set to 0, which means "no limit" in Mosquitto.
   std::int64_t for_zero = 0;
-  /// Only for unsupported options that may restrict access (Fate::guards). Lists the values that
-  /// restrict nothing and can safely be ignored, separated by spaces.
+  /// Only for unsupported options that may restrict access (Rule::guards). Lists the values
+  /// that restrict nothing and can safely be ignored, separated by spaces.
   std::string_view harmless{};
 };
 

@@ -15,7 +15,7 @@
 namespace skald::config::mosquitto {
 
 struct Row {
-  Fate fate = Fate::taken;
+  Rule rule = Rule::taken;
   std::string place;
   std::string old;   // the Mosquitto setting, such as "max_inflight_messages 20"
   std::string now;   // what it became, such as "[mqtt] max_inflight = 20"; may be empty

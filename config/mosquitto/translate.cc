@@ -68,7 +68,7 @@ class Translator {
     if (!request_.data_dir.empty()) node_.set("data_dir", quoted(request_.data_dir), "--data");
     for (const auto& [name, line] : broker_.options) option(line);
     for (const Line& line : broker_.settled) {
-      row(Fate::needless, line.place, shown(line), "", "built in here, or used by no listener");
+      row(Rule::needless, line.place, shown(line), "", "built in here, or used by no listener");
     }
     large_payloads();
     sums();
@@ -81,9 +81,9 @@ class Translator {
   }
 
  private:
-  void row(Fate fate, const std::string& place, std::string old, std::string now,
+  void row(Rule rule, const std::string& place, std::string old, std::string now,
            std::string note) {
-    made_.rows.push_back({fate, place, escaped(old), std::move(now), std::move(note)});
+    made_.rows.push_back({rule, place, escaped(old), std::move(now), std::move(note)});
   }
 
   void listeners() {
@@ -100,13 +100,13 @@ class Translator {
       const OldListener& old = broker_.listeners[i];
       const std::string& name = made[i].name;
       if (const std::string why = conflict(files_, logins[i]); !made[i].left_out && !why.empty()) {
-        row(Fate::guards, old.place, name, name + " is left out", why);
+        row(Rule::guards, old.place, name, name + " is left out", why);
         continue;
       }
       made_.rows.insert(made_.rows.end(), made[i].rows.begin(), made[i].rows.end());
       if (made[i].left_out) continue;
       if (logins[i].acl_file != files_.acl_file && !logins[i].is_free()) {
-        row(Fate::missing, old.place, name, "",
+        row(Rule::missing, old.place, name, "",
             "its users could do everything; here the ACL file holds for them, too");
       }
       new_.push_back(std::move(made[i].table));
@@ -150,7 +150,7 @@ class Translator {
 
   static bool is_login(const Line& line) {
     const Option& option = *find_option(line.name);
-    return (option.group == Group::login && option.fate != Fate::guards) ||
+    return (option.group == Group::login && option.rule != Rule::guards) ||
            line.name == "listener_allow_anonymous";
   }
 
@@ -158,33 +158,33 @@ class Translator {
   /// admits the listener's anonymous clients.
   void login_row(const Line& line, const std::string& anonymous_key, const OldLogins& logins) {
     const Option& option = *find_option(line.name);
-    const auto tell = [&](Fate fate, std::string now, std::string note) {
-      row(fate, line.place, shown(line), std::move(now), std::move(note));
+    const auto tell = [&](Rule rule, std::string now, std::string note) {
+      row(rule, line.place, shown(line), std::move(now), std::move(note));
     };
     if (line.name.ends_with("allow_anonymous")) {
       const bool needs_key = is_on(&line) && !anonymous_key.empty();
-      return tell(option.fate, needs_key ? anonymous_key : "", needs_key ? "" : kAsHere);
+      return tell(option.rule, needs_key ? anonymous_key : "", needs_key ? "" : kAsHere);
     }
-    if (option.key.empty()) return tell(option.fate, "", note_of(option));
+    if (option.key.empty()) return tell(option.rule, "", note_of(option));
     if (line.name == "password_file" && line.rest != files_.password_file) {
-      return tell(Fate::needless, "", "no client needs a password there");
+      return tell(Rule::needless, "", "no client needs a password there");
     }
     const bool believed =
         line.name == "acl_file" && logins.password_file.empty() && logins.anonymous;
     tell(
-        option.fate, "[auth] " + line.name + " = " + quoted(line.rest),
+        option.rule, "[auth] " + line.name + " = " + quoted(line.rest),
         believed ? "user names are ignored without passwords, so `user` lines have no effect" : "");
   }
 
   void option(const Line& line) {
     const Option& option = *find_option(line.name);
     // These options are reported with the listeners.
-    if (option.fate == Fate::guards || line.name == "global_max_connections") return;
+    if (option.rule == Rule::guards || line.name == "global_max_connections") return;
     // An unsupported flag matters only if the line changes it from Mosquitto's default. All these
     // flags default to false, except connection_messages.
     const bool wanted = line.name == "connection_messages" ? !is_on(&line) : line.word() != "false";
-    if (option.fate == Fate::missing && (!wanted || line.word() == "0")) {
-      return row(Fate::taken, line.place, shown(line), "", kAsHere);
+    if (option.rule == Rule::missing && (!wanted || line.word() == "0")) {
+      return row(Rule::taken, line.place, shown(line), "", kAsHere);
     }
     if (line.name == "persistence" || line.name == "retained_persistence") return persistence(line);
     if (line.name == "log_type") {
@@ -192,12 +192,12 @@ class Translator {
     }
     if (line.name == "message_size_limit") {
       const std::optional<std::int64_t> size = number_of(line);
-      if (!size || *size <= 0) return row(Fate::taken, line.place, shown(line), "", kAsHere);
+      if (!size || *size <= 0) return row(Rule::taken, line.place, shown(line), "", kAsHere);
       return set(tenant_, "[tenant.default]", option.key, std::to_string(*size), line, option.note);
     }
     const Key* key = find_key(option.section, option.key);
     if (key == nullptr || type_name(*key) == "string") {
-      return row(option.fate, line.place, shown(line), "", note_of(option));
+      return row(option.rule, line.place, shown(line), "", note_of(option));
     }
     value(line, option, *key);
   }
@@ -242,7 +242,7 @@ class Translator {
   }
 
   void persistence(const Line& line) {
-    if (!is_on(&line)) return row(Fate::taken, line.place, shown(line), "", kAsHere);
+    if (!is_on(&line)) return row(Rule::taken, line.place, shown(line), "", kAsHere);
     const std::string directory = request_.data_dir.empty() ? "/var/lib/skald" : request_.data_dir;
     set(node_, "[node]", "data_dir", quoted(directory), line,
         "retained messages and sessions are imported separately: see `skald import mosquitto.db`");
@@ -251,7 +251,7 @@ class Translator {
   void set(Table& table, std::string_view title, std::string_view key, std::string value,
            const Line& line, std::string_view note) {
     const bool same = line.name == key;
-    row(same ? Fate::taken : Fate::other, line.place, shown(line),
+    row(same ? Rule::taken : Rule::other, line.place, shown(line),
         std::string(title) + " " + std::string(key) + " = " + value, std::string(note));
     table.set(key, std::move(value), line.name + ", " + line.place);
   }
@@ -278,7 +278,7 @@ class Translator {
       if (number > 0) last = limit;
     }
     if (last != nullptr && !all) {
-      row(Fate::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
+      row(Rule::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
     }
     const Line* global = find_line(broker_.options, "global_max_connections");
     const std::int64_t most = global == nullptr ? -1 : number_of(*global).value_or(-1);
@@ -312,7 +312,7 @@ class Translator {
     }
     if (last == nullptr || different == std::set<std::int64_t>{2}) return;
     if (different.size() > 1) {
-      return row(Fate::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
+      return row(Rule::missing, last->place, shown(*last), "", std::string(kOneOfSeveral));
     }
     set(tenant_, "[tenant.default]", "MaximumQoS", std::to_string(*different.begin()), *last, "");
   }
@@ -326,14 +326,14 @@ class Translator {
       most = std::clamp<std::int64_t>(number_of(line).value_or(0), most, 65'535);
       return set(mqtt_, "[mqtt]", option.key, std::to_string(most), line, "");
     }
-    if (told || option.group == Group::login || option.fate == Fate::guards) return;
-    row(option.fate, line.place, shown(line), "", note_of(option));
+    if (told || option.group == Group::login || option.rule == Rule::guards) return;
+    row(option.rule, line.place, shown(line), "", note_of(option));
   }
 
   std::string text() const {
     std::string out = "# Made by `skald import` from Mosquitto's configuration.\n";
     for (const Row& row : made_.rows) {
-      if (row.fate != Fate::missing && row.fate != Fate::guards) continue;
+      if (row.rule != Rule::missing && row.rule != Rule::guards) continue;
       const std::string left_out = row.now.empty() ? "" : row.now + ": ";
       out += escaped("# NOT TAKEN: " + row.old + " (" + row.place + "): " + left_out + row.note);
       out += "\n";

@@ -79,7 +79,7 @@ class Bridge {
   /// True while messages pass in both directions.
   bool is_up() const { return phase_ == Phase::up && announced_; }
   std::uint64_t connects() const { return connects_; }
-  const Passage& passage(Side from) const { return relay_.passage(from); }
+  const DirectionCounters& passage(Side from) const { return relay_.passage(from); }
   /// True if forwarding from side `from` is stuck: the receiving broker has left a request
   /// unanswered for kStuckMs.
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }

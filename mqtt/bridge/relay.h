@@ -30,7 +30,7 @@
 namespace skald::bridge {
 
 /// Counters for the messages of one direction.
-struct Passage {
+struct DirectionCounters {
   std::uint64_t passed = 0;
   std::uint64_t dropped = 0;
   // Messages that were dropped because they made the receiving broker close the connection. They
@@ -71,7 +71,7 @@ class Relay {
   const client::Client& client(Side side) const { return clients_[side]; }
   Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// The counters for messages from this side.
-  const Passage& passage(Side from) const { return passages_[from]; }
+  const DirectionCounters& passage(Side from) const { return passages_[from]; }
   /// Returns and clears the reason why the last message was dropped; empty if there is none. QoS 0
   /// messages that are dropped because of a full output buffer leave no reason.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
@@ -111,7 +111,7 @@ class Relay {
   Both<Subscriber> subscribers_;
   RetainedSync retained_;
   Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
-  Both<Passage> passages_;
+  Both<DirectionCounters> passages_;
   std::string refusal_;
   /// For each side, the ids of the QoS 2 messages that its broker may have received and not yet
   /// released. Initially these are all ids.

@@ -15,7 +15,7 @@ Result<TenantKey> find_limit(std::string_view name) {
   const std::span<const TenantRow> rows = config::tenant_rows();
   std::string all;
   for (std::size_t i = 0; i < rows.size(); ++i) {
-    if (rows[i].standing != config::Standing::honoured) continue;
+    if (rows[i].support != config::Support::honoured) continue;
     if (rows[i].name == name) return static_cast<TenantKey>(i);
     all.append(all.empty() ? "" : ", ").append(rows[i].name);
   }

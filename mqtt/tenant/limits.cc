@@ -115,7 +115,7 @@ std::vector<std::string> warnings(const config::Options& options) {
       const auto key = static_cast<TenantKey>(i);
       // Warn about an unsupported setting only if it differs from the default profile ("home"),
       // because the defaults describe how Skald behaves anyway.
-      if (rows[i].standing == config::Standing::honoured) continue;
+      if (rows[i].support == config::Support::honoured) continue;
       if (tenant.settings.get(key) == home.get(key)) continue;
       names.append(names.empty() ? "" : ", ").append(rows[i].name);
     }

@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(one_that_does_not_return_is_switched_off) {
   const Hanging hanging;
   const auto balancer = open_balancer(library("bad_balancer"), "inbox");
   BOOST_REQUIRE(balancer.ok());
-  for (unsigned look = 0; look < kBalancerTimeoutLooks; ++look) {
+  for (unsigned look = 0; look < kBalancerTimeoutRounds; ++look) {
     BOOST_TEST(balancer->failure->empty());
     BOOST_TEST(balancer->plan(scene()).empty());
   }

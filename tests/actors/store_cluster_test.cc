@@ -69,7 +69,7 @@ class Member {
     landscape::NodeStatus decided;
     while (!decided.cluster) {
       self_->receive(
-          [&](const ClusterNews& told) { decided = told.news.status.value_or(decided); });
+          [&](const ClusterChanged& told) { decided = told.news.status.value_or(decided); });
     }
     state_.lifecycle = {.founds = decided.founds};
     if (!decided.founds) self_->send(state_.cluster, ClusterSettled{});

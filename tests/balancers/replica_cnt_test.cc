@@ -281,7 +281,7 @@ std::string voters_with(std::string_view stores, const ReplicaCount& wanted = kI
   }
   const auto change = replica_cnt(range, seen, wanted);
   std::string voters;
-  for (const StoreId store : change ? change->voters : standing_of(range).voters) {
+  for (const StoreId store : change ? change->voters : membership_of(range).voters) {
     voters += std::to_string(store.value);
   }
   return voters;

@@ -211,7 +211,7 @@ BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
 /// such option for Mosquitto 1.x and 2.x.
 BOOST_AUTO_TEST_CASE(a_value_that_is_unknown_protects) {
   for (const Option& option : options()) {
-    if (option.fate != Fate::guards || option.name == "capath") continue;
+    if (option.rule != Rule::guards || option.name == "capath") continue;
     const std::string name = std::string(option.name) + (option.name.ends_with('_') ? "x" : "");
     const std::string use = name == "plugin_load" ? "plugin_use other\n" : "";
     const std::string text = "listener 2000\n" + kOpen + kBridge + name + " other\n" + use;

@@ -89,12 +89,12 @@ std::string head_of(const std::string& path) {
 /// Reports how each line of Mosquitto's configuration was translated, grouped by outcome. The most
 /// important groups come last, so that they stay on the screen.
 void print_rows(const std::vector<old::Row>& rows) {
-  constexpr std::pair<old::Fate, const char*> kGroups[] = {
-      {old::Fate::needless, "Not needed"},
-      {old::Fate::taken, "Taken"},
-      {old::Fate::other, "Imported with another name or meaning"},
-      {old::Fate::missing, "MISSING"},
-      {old::Fate::guards,
+  constexpr std::pair<old::Rule, const char*> kGroups[] = {
+      {old::Rule::needless, "Not needed"},
+      {old::Rule::taken, "Taken"},
+      {old::Rule::other, "Imported with another name or meaning"},
+      {old::Rule::missing, "MISSING"},
+      {old::Rule::guards,
        "REFUSED, because it would be less secure than before, or would not work"}};
   std::size_t place = 0;
   std::size_t line = 0;
@@ -102,10 +102,10 @@ void print_rows(const std::vector<old::Row>& rows) {
     place = std::max(place, std::min<std::size_t>(row.place.size(), 40));
     line = std::max(line, std::min<std::size_t>(row.old.size(), 50));
   }
-  for (const auto& [fate, title] : kGroups) {
+  for (const auto& [rule, title] : kGroups) {
     bool begun = false;
     for (const old::Row& row : rows) {
-      if (row.fate != fate) continue;
+      if (row.rule != rule) continue;
       if (!std::exchange(begun, true)) std::fprintf(stderr, "%s\n", title);
       std::string text = row.now;
       if (!row.note.empty())

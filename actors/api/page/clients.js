@@ -4,7 +4,7 @@ import {banButton} from "./bans.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time} from "./words.js";
 
-const kNever = 4294967295;  // ClientSeen::expires_s
+const kNever = 4294967295;  // ClientInfo::expires_s
 const kTraceLines = 200;
 const kReasons = {
   normal: "It said goodbye", tcp_closed: "The connection broke", keepalive_timeout: "It was silent for too long",

@@ -28,7 +28,7 @@ void switch_replica_cnt(MqttNode& asked, bool on) {
 
 /// The voters of the dist range, according to the node's own replica.
 std::set<range::StoreId> dist_voters(const MqttNode& node) {
-  return balancers::standing_of(node.replicas().front().second).voters;
+  return balancers::membership_of(node.replicas().front().second).voters;
 }
 
 MqttNode& other_dist_voter(Site& site, const MqttNode& than) {

@@ -14,7 +14,7 @@ std::string title(const MqttNode& node) { return "node " + std::to_string(node.i
 
 std::string only_has_voters(const range::Descriptor& range) {
   std::string text = " lacks voters; it has those of nodes";
-  for (const auto voter : balancers::standing_of(range).voters) {
+  for (const auto voter : balancers::membership_of(range).voters) {
     text += " " + std::to_string(voter.value);
   }
   return text;
@@ -23,7 +23,7 @@ std::string only_has_voters(const range::Descriptor& range) {
 /// True if the range's voters are spread over the zones as evenly as possible. A zone that still
 /// has a spare node may have at most one voter fewer than any other zone.
 bool is_spread(const range::Descriptor& range, const std::vector<MqttNode*>& members) {
-  const auto voters = balancers::standing_of(range).voters;
+  const auto voters = balancers::membership_of(range).voters;
   std::map<std::string, std::size_t> seats;
   std::size_t most = 0;
   for (const MqttNode* node : members) {
@@ -232,7 +232,7 @@ std::string Operator::imbalance() const {
     for (const auto& [store, range] : node->replicas()) {
       const std::string name =
           title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
-      if (balancers::standing_of(range).is_changing) return name + " is changing";
+      if (balancers::membership_of(range).is_changing) return name + " is changing";
       if (balancers::voters_among(range, stores) < wanted) return name + only_has_voters(range);
       if (!is_spread(range, members())) return name + " is not spread over the zones";
       for (const range::Replica& replica : range.replicas) {
