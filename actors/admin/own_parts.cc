@@ -26,10 +26,8 @@ constexpr std::uint64_t kLongUs = 1'000'000;
 /// persistent session of `route`. Applies the same permission checks as real delivery.
 const char* way_into_queue(auth::Authorizer& authorizer, const dist::InboxRoute& route,
                            const admin::ShowRoute& question) {
-  auth::Decision right = auth::Decision::unknown;
-  if (authorizer.knows_absent_clients() && !authorizer.directory()->restricts()) {
-    right = auth::Decision::allowed;
-  } else if (route.value.has_user) {
+  auth::Decision right = auth::Decision::allowed;
+  if (!authorizer.knows_absent_clients() || authorizer.directory()->restricts()) {
     right = authorizer.decide(auth::stored_identity(question.tenant, route.tail()),
                               auth::Action::receive, route.key(), question.topic);
   }

@@ -1,7 +1,7 @@
 // Exchanges the tenants' resource usage with the other nodes, so that limits apply cluster-wide.
 //
 // Each node publishes its usage as an entry in the gossip registry, so a lost message only delays
-// an update. Nodes of earlier releases store the entry but ignore it.
+// an update.
 //
 // The usage of an unreachable node is not counted, because its clients are reconnecting to other
 // nodes and need the quota there. Owned by the cluster actor.

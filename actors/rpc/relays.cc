@@ -15,8 +15,7 @@ namespace {
 constexpr std::uint8_t kQuestion = 1;  // probes a path; the id is the relay's
 constexpr std::uint8_t kAnswer = 2;    // answers a probe; the id is the relay's
 /// Tells the destination that some of our relayed frames may have been lost. The id is the relay's.
-/// It is followed by a number that identifies the loss (gossip::RelayPath::Step::gap). Older
-/// releases ignore kGap and kLoss frames because of this extra number.
+/// It is followed by a number that identifies the loss (gossip::RelayPath::Step::gap).
 constexpr std::uint8_t kGap = 3;
 // Sent by a relay to tell the sender that frames may have been lost. The id is the destination of
 // those frames. It is followed by the number 0.

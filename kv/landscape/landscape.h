@@ -35,7 +35,7 @@ struct StoreAnnouncement {
   struct Replica {
     range::Descriptor descriptor;
     bool leads = false;
-    std::uint64_t term = 0;  ///< Raft term; 0 if the sender runs an older release
+    std::uint64_t term = 0;  ///< Raft term
   };
   std::vector<Replica> replicas;
   std::vector<RangeId> empty;  ///< ranges whose replica awaits its first snapshot

@@ -71,9 +71,7 @@ bool overlap(const Boundary& a, const Boundary& b) {
 
 bool valid(const Boundary& boundary) { return !boundary.end || boundary.start < *boundary.end; }
 
-/// The encoding has this many unused fields, which are written as zeros. Earlier releases still
-/// compare them to check that two ranges belong to the same key space, but treat zero as "matches
-/// anything".
+/// The encoding has this many unused fields, which are written as zeros.
 constexpr int kUnusedFields = 3;
 
 std::string encode(const Descriptor& descriptor) {

@@ -87,7 +87,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       last_tick_ms_(loop_.now_ms) {
   set_users(node.users);
   take_options(node.options);
-  lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
+  lease_.set_lacks_routes(declared_.holds_clients());
 }
 
 void Broker::take_options(const config::Options& options) {
@@ -140,7 +140,7 @@ bool Broker::needs_ticks() const {
 
 void Broker::tick_lease() {
   declared_.tick();
-  lease_.set_lacks_routes(old_members_.convert() || declared_.holds_clients());
+  lease_.set_lacks_routes(declared_.holds_clients());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
   presence_.tick();

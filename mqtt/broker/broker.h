@@ -31,7 +31,6 @@
 #include "mqtt/broker/publishing/remote_holds.h"
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/queues/declared_queues.h"
-#include "mqtt/broker/queues/old_members.h"
 #include "mqtt/broker/queues/queue_intents.h"
 #include "mqtt/broker/read_pause.h"
 #include "mqtt/broker/sessions/attachments.h"
@@ -249,7 +248,6 @@ class Broker {
   QueueCalls queues_{loop_, inbox_};
   QueueAppends appends_{loop_, queues_, open_, stored_limits_};
   QueueIntents intents_{loop_, queues_, appends_};
-  OldMembers old_members_{loop_, queues_};
   DeclaredQueues declared_{loop_, queues_};
   Consumers consumers_{loop_, queues_, departures_};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};

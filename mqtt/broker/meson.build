@@ -7,7 +7,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
   'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
-  'queues/consumer.cc', 'queues/consumers.cc', 'queues/old_members.cc', 'queues/queue_appends.cc',
+  'queues/consumer.cc', 'queues/consumers.cc', 'queues/queue_appends.cc',
   'queues/queue_calls.cc', 'queues/queue_intents.cc', 'queues/declared_queues.cc',
   'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',

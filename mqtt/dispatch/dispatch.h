@@ -133,9 +133,6 @@ class Dispatch {
     members_.erase({session.number, group});
   }
 
-  /// Returns the routes of exactly this filter, or null if there are none. The result is valid
-  /// until the next match or lookup.
-  const dist::RouteSet* routes_of(std::string_view tenant, std::string_view filter);
   /// Returns the declared queue with this name, or null if there is none. The result is valid until
   /// the next match or lookup.
   const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);

@@ -28,7 +28,7 @@ void Dispatch::deliver_slice(const mqtt::PublicationRef& publication,
                              std::vector<const dist::InboxRoute*> routes) {
   mqtt::PublicationView view = mqtt::PublicationView::of(publication);
   std::erase_if(routes, [&](const dist::InboxRoute* one) {
-    return inbox_rights_ != nullptr && one->value.has_user &&
+    return inbox_rights_ != nullptr &&
            !inbox_rights_->may_receive(view.tenant, one->tail(), one->key(), view.topic);
   });
   if (!routes.empty())

@@ -20,15 +20,11 @@ bool goes_through_queue(const SharedTarget& target, codec::QoS qos) {
 
 }  // namespace
 
-const dist::RouteSet* Dispatch::routes_of(std::string_view tenant, std::string_view filter) {
-  refresh();
-  return tries_.routes.find(tenant, filter);
-}
-
 /// If two nodes have declared the same name concurrently with different filters, returns the
 /// earlier queue.
 const dist::QueueReceiver* Dispatch::declared(std::string_view tenant, std::string_view name) {
-  const dist::RouteSet* routes = routes_of(tenant, queue::alias_of(name));
+  refresh();
+  const dist::RouteSet* routes = tries_.routes.find(tenant, queue::alias_of(name));
   if (routes == nullptr) return nullptr;
   const dist::QueueReceiver* first = nullptr;
   routes->groups().for_each([&first](const topic::MapEntry<dist::Group>& entry) {

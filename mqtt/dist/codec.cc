@@ -18,14 +18,7 @@ constexpr std::uint8_t kChange = 1;
 constexpr std::uint8_t kEndEpoch = 2;
 constexpr std::uint8_t kAdd = 1;
 constexpr std::uint8_t kRemove = 2;
-constexpr std::uint8_t kAddWithin = 3;  // only in old logs: an add preceded by a number
-constexpr std::uint8_t kAttend = 4;     // only in old logs: has no effect any more
 constexpr std::uint8_t kRemoveWithTombstone = 5;
-
-RouteChange::Kind kind_of(std::uint8_t kind) {
-  if (kind == kRemove || kind == kRemoveWithTombstone) return RouteChange::Kind::remove;
-  return RouteChange::Kind::add;
-}
 
 /// Returns an upper bound on the encoded size of the route in a command.
 std::size_t weight(const Route& route) {
@@ -47,15 +40,14 @@ ChangeRoutes read_changes(Reader& reader) {
   if (count > kMaxChanges) reader.fail();
   for (std::uint64_t i = 0; i < count && reader.ok(); ++i) {
     const std::uint8_t kind = reader.u8();
-    if (kind == kAddWithin) reader.varint();
     const std::string_view key = reader.bytes();
     Result<Route> route = decode_route(key, reader.bytes());
-    if (kind < kAdd || kind > kRemoveWithTombstone || !route.ok()) {
+    const bool removes = kind == kRemove || kind == kRemoveWithTombstone;
+    if (!route || !(removes || (kind == kAdd && check_storable(*route)))) {
       reader.fail();
       break;
     }
-    if (kind == kAttend) continue;
-    command.changes.push_back({.kind = kind_of(kind),
+    command.changes.push_back({.kind = removes ? RouteChange::Kind::remove : RouteChange::Kind::add,
                                .route = std::move(*route),
                                .leaves_tombstone = kind == kRemoveWithTombstone});
   }

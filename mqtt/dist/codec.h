@@ -3,8 +3,7 @@
 // Command: u8 version (1) | u8 kind, then
 //   kind 1  change    varint count | (u8 change | bytes key | bytes value (keys.h)) each
 //   kind 2  end epoch be64 node | be64 epoch | varint limit
-// A change is 1 (add), 2 (remove) or 5 (remove and leave a tombstone). Old logs also have 3 (add,
-// with an unused varint before the key) and 4 (no effect).
+// A change is 1 (add), 2 (remove) or 5 (remove and leave a tombstone).
 // Reply: u8 version (1) | u8 more | varint count | (varint index | u8 result)...
 // Only results other than `done` are listed, by ascending index. So the reply to a fully successful
 // batch takes 3 to 5 bytes.

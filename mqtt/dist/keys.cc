@@ -5,6 +5,7 @@
 
 #include "config/base/coding.h"
 #include "config/base/finished.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::dist {
 namespace {
@@ -14,9 +15,7 @@ constexpr std::uint8_t kNode = 1;
 constexpr std::uint8_t kInbox = 2;
 constexpr std::uint8_t kMember = 3;
 constexpr std::uint8_t kQueue = 4;
-// In a group member's key, marks the member as a connected session. Legacy members (OldMember) have
-// kInbox there.
-constexpr std::uint8_t kSession = 1;
+constexpr std::uint8_t kSession = 1;  // follows the group in a member's key
 
 constexpr unsigned kRetainAsPublished = 1U << 2;  // flag in the options byte; bits 0-1 are the QoS
 constexpr unsigned kNoLocal = 1U << 3;
@@ -152,17 +151,12 @@ Status read_key(std::string_view key, Route& route) {
   reader.ordered(route.tenant);
   reader.ordered(route.filter);
   read_receiver(reader, route.receiver);
-  if (reader.done() && route.tenant != OldMember::kTenant) return {};
-  if (!decode_old_member(key)) return Error{"dist: a route's key cannot be read"};
-  route = {std::string(OldMember::kTenant), std::string(OldMember::kFilter),
-           InboxReceiver{std::string(key)}};
-  return {};
+  return reader.done() ? Status() : Error{"dist: a route's key cannot be read"};
 }
 
 }  // namespace
 
 std::string route_key(const Route& route) {
-  if (route.tenant == OldMember::kTenant) return std::get<InboxReceiver>(route.receiver).inbox;
   std::string key;
   key.reserve(route.tenant.size() + route.filter.size() + 32);
   put_ordered(key, route.tenant);
@@ -175,8 +169,6 @@ std::string route_value(const Route& route) {
   std::string value;
   put_u8(value, kRecordVersion);
   std::visit(PutRest{value}, route.receiver);
-  // An OldMember record has two more fields, `attached` and `online`. Write both as 0.
-  if (route.tenant == OldMember::kTenant) value.append(2, '\0');
   return value;
 }
 
@@ -186,16 +178,10 @@ Result<Route> decode_route_key(std::string_view key) {
   return route;
 }
 
-std::optional<OldMember> decode_old_member(std::string_view key) {
-  Reader reader(key);
-  OldMember member;
-  member.tenant = reader.ordered();
-  member.filter = reader.ordered();
-  if (reader.u8() != kMember) return std::nullopt;
-  member.group = reader.ordered();
-  if (reader.u8() != kInbox) return std::nullopt;
-  member.client_id = reader.ordered();
-  return reader.done() ? std::optional(std::move(member)) : std::nullopt;
+Status check_storable(const Route& route) {
+  const auto* inbox = std::get_if<InboxReceiver>(&route.receiver);
+  if (inbox == nullptr || (inbox->user && !route.filter.starts_with(topic::kQueue))) return {};
+  return Error{"dist: a route has a format from before Skald 1.0.0"};
 }
 
 const std::string& tombstone_prefix() {
@@ -213,10 +199,6 @@ Status decode_route(std::string_view key, std::string_view value, Route& route) 
   Reader reader(value);
   reader.version(kRecordVersion);
   std::visit(ReadRest{reader}, route.receiver);
-  if (route.tenant == OldMember::kTenant) {
-    reader.varint();
-    if (reader.u8() != 0) read_liveness_epoch(reader);
-  }
   if (!reader.done()) return unreadable(reader, "value of a route");
   return {};
 }

@@ -5,14 +5,12 @@
 //   kind 1  node     be64 node | be64 epoch
 //   kind 2  inbox    ordered client id
 //   kind 3  member   ordered group | u8 1 | be64 node | be64 epoch | be64 session
-//                    ordered group | u8 2 | ordered client id    see OldMember
 //   kind 4  queue    ordered id
 // Value: u8 version (1), then
 //   node             nothing
 //   inbox            varint incarnation | u8 options | varint subscription id | bytes user (if any)
 //   session member   varint incarnation | u8 qos | be16 loop
 //   queue            varint incarnation | u8 declared
-//   old member       as inbox | varint attached | u8 online | be64 node | be64 epoch (when online)
 // Options: qos | retain as published << 2 | no local << 3 | has user << 4.
 // All receivers of a filter, and all members of a group, are neighbours.
 #pragma once
@@ -39,23 +37,9 @@ Result<Route> decode_route(std::string_view key, std::string_view value);
 /// The same into `route`, whose memory is reused.
 Status decode_route(std::string_view key, std::string_view value, Route& route);
 
-/// A route in a legacy format. Releases without group queues stored one route for each persistent
-/// member of a shared group.
-///
-/// Such a route is decoded as an inbox route with the reserved tenant kTenant and filter kFilter,
-/// and its old key becomes the inbox name. Loops look up that filter and convert the routes into
-/// queue members (mqtt/broker/queues/old_members.h).
-struct OldMember {
-  static constexpr std::string_view kTenant = "\xff";
-  static constexpr std::string_view kFilter = "members";
-
-  std::string tenant;
-  std::string filter;
-  std::string group;
-  std::string client_id;
-};
-/// Returns nullopt if the key belongs to another kind of route.
-std::optional<OldMember> decode_old_member(std::string_view key);
+/// Fails for a route to an inbox that has no user, or whose filter begins with `$queue/`. Only
+/// builds before 1.0.0 added such routes. A removal may name one.
+Status check_storable(const Route& route);
 
 /// The prefix that turns a route's key into that of its tombstone (mqtt/tombstones.h). It encodes
 /// an empty tenant and an empty filter, which no route has.

@@ -120,7 +120,7 @@ void Collector::finish(std::string_view tenant, std::size_t fleet_above) {
   }
   const bool is_fleet = found.size() > fleet_above;
   std::erase_if(found, [&](const InboxRoute* one) {
-    return !is_fleet && one->value.has_user && !may_receive_(one->key(), one->tail());
+    return !is_fleet && !may_receive_(one->key(), one->tail());
   });
   if (found.empty()) return;
   auto inboxes = std::make_shared<InboxMatches>();

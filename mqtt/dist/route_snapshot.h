@@ -41,7 +41,6 @@ struct InboxSubscription {
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain_as_published : 1 = false;
   bool no_local : 1 = false;
-  bool has_user : 1 = false;    // False if an earlier release wrote the route without its user.
   std::uint16_t tail_size = 0;  // Length of the user name, which InboxRoute::tail() returns.
 };
 using InboxRoute = topic::MapEntry<InboxSubscription>;

@@ -38,7 +38,6 @@ InboxSubscription subscription_of(const InboxReceiver& inbox) {
           .qos = inbox.qos,
           .retain_as_published = inbox.retain_as_published,
           .no_local = inbox.no_local,
-          .has_user = inbox.user.has_value(),
           .tail_size = static_cast<std::uint16_t>(inbox.user ? inbox.user->size() : 0)};
 }
 
@@ -50,7 +49,7 @@ InboxReceiver receiver_of(const InboxRoute& route) {
           .retain_as_published = subscription.retain_as_published,
           .no_local = subscription.no_local,
           .subscription_id = subscription.id,
-          .user = subscription.has_user ? std::optional(std::string(route.tail())) : std::nullopt};
+          .user = std::string(route.tail())};
 }
 
 }  // namespace

@@ -32,7 +32,6 @@ bool is_valid(const QueueReceiver& queue) { return queue::is_valid_id(queue.queu
 bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 
 bool is_valid(const Route& route) {
-  if (route.tenant == OldMember::kTenant) return true;
   return route.tenant.size() <= kMaxTenantBytes &&
          topic::check_plain_filter(route.filter) == topic::Refusal::none &&
          std::visit([](const auto& receiver) { return is_valid(receiver); }, route.receiver);
@@ -156,6 +155,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
       continue;
     }
     if (Status read = decode_route(record.key, record.value, rebuilt_); !read) return read;
+    if (Status storable = check_storable(rebuilt_); !storable) return storable;
     if (!is_valid(rebuilt_) || !boundary_.contains(record.key)) {
       return Error{"dist: a stored route is not valid, or not of this range"};
     }

@@ -39,7 +39,7 @@ struct InboxReceiver {
   bool no_local = false;              // [MQTT-3.8.3-3]
   std::uint32_t subscription_id = 0;  // 0: none
   /// The session's user name; empty if anonymous. It allows checking permissions before a message
-  /// is queued. Routes written by earlier releases lack it, and are checked only at delivery.
+  /// is queued. Only the removal of a route may lack it.
   std::optional<std::string> user{};
 
   auto operator<=>(const InboxReceiver&) const = default;

@@ -18,8 +18,6 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t
     channel.timeout_us = options_.repeat_us;
   }
   if (channel.to != to || channel.ended) return false;
-  std::string full;
-  if (!channel.reads_short_items && count > 1) items = full = with_full_heads(items);
   if (channel.bytes + items.size() > options_.bytes_max) return false;
   Frame& frame = open_frame(channel);
   frame.items->append(items);
@@ -85,7 +83,6 @@ void DeliverySender::on_ack(const DeliveryAck& ack) {
   if (channel.to.number < ack.to.number) end(channel);  // the node has begun a new epoch
   // Ignore an ack for publications that were never sent.
   if (channel.to != ack.to || ack.through >= channel.next) return;
-  channel.reads_short_items = ack.reads_short_items;
   bool news = false;
   for (; !channel.kept.empty() && channel.kept.front().last() <= ack.through; news = true) {
     take_front(channel);

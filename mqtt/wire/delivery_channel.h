@@ -62,7 +62,6 @@ struct DeliveryAck {
   std::uint16_t channel = 0;
   std::uint64_t through = 0;
   bool gap = false;
-  bool reads_short_items = true;  ///< false from builds that are older than short items
 };
 
 /// Lists the publishers that must pause because their subscribers cannot keep up. Each loop of the
@@ -178,7 +177,6 @@ class DeliverySender {
     std::uint64_t gap_at = 0;
     bool silent = false;
     bool ended = false;
-    bool reads_short_items = false;  ///< an ack has said so
     std::deque<Frame> kept;
   };
 

@@ -250,13 +250,4 @@ bool ItemReader::next(DeliveryItemView& item) {
   return reader_.ok();
 }
 
-std::string with_full_heads(std::string_view items) {
-  std::string full;
-  ItemReader reader(items);
-  for (DeliveryItemView item; reader.next(item);) {
-    ItemWriter().put(full, item.publication, item.sender, item.member);
-  }
-  return full;
-}
-
 }  // namespace skald::wire

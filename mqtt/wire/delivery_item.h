@@ -75,7 +75,4 @@ class ItemReader {
   std::string_view tenant_;
 };
 
-/// Returns the same items, none of them short.
-std::string with_full_heads(std::string_view items);
-
 }  // namespace skald::wire

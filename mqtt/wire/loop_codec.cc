@@ -30,7 +30,6 @@ Result<LoopFrame> read_ack(schema::DeliveryAck::Reader from) {
   read_id(from.getId(), ack);
   ack.through = from.getThrough();
   ack.gap = from.getGap();
-  ack.reads_short_items = from.getReadsShortItems();
   return LoopFrame(ack);
 }
 
@@ -74,7 +73,7 @@ std::string encode(const DeliveryAck& ack) {
     put_id(to.initId(), ack.from, ack.to, ack.channel);
     to.setThrough(ack.through);
     to.setGap(ack.gap);
-    to.setReadsShortItems(ack.reads_short_items);
+    to.setReadsShortItems(true);
   });
 }
 

@@ -61,7 +61,6 @@ void write_filter(const std::filesystem::path& root) {
 }
 
 void write_queue(const std::filesystem::path& root) {
-  using namespace std::string_literals;
   Corpus corpus(root, "queue");
   const auto add_bytes = [&corpus](const std::string& bytes) { corpus.add('\1' + bytes); };
   const inbox::Name name{"t", "c"};
@@ -88,7 +87,6 @@ void write_queue(const std::filesystem::path& root) {
   add_bytes(queue::as_dead_letter("\1\1", "jobs"));
   add_bytes(dist::encode_command(
       dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}));
-  add_bytes("\1\1\1\1\16t\0\1a\0\1\3g\0\1\2c\0\1\6\1\5\1\0\7\0"s);  // adds a dist::OldMember
 }
 
 void write_rights(const std::filesystem::path& root) {

@@ -38,7 +38,7 @@ class LeaseBarrier {
       : node_(node), time_scale_(time_scale) {}
 
   /// Makes clients and wills wait, even with a lease, while routes to queues are still being
-  /// created (OldMembers, DeclaredQueues). Otherwise publishes would miss those queues.
+  /// created (DeclaredQueues). Otherwise publishes would miss those queues.
   void set_lacks_routes(bool lacks) { lacks_routes_ = lacks; }
   bool may_act() const { return !lacks_routes_ && node_.leases().may_act(); }
   bool serves_clients() const;

@@ -175,7 +175,7 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
     return open_.refuse(sink, ReasonCode::quota_exceeded, "the dead letter cannot be stored");
   letter.info = carrier.info;
   letter.tenant = carrier.tenant;
-  // A message from an older release has no envelope. Add one, so that it can be requeued.
+  // A dead letter needs an envelope, so that it can be requeued.
   sink::Envelope envelope;
   if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
     letter = for_sink({letter});

@@ -24,19 +24,14 @@ void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
   const QueueCalls::Done one =
       QueueCalls::after(ended.routes.size(), intent_done(range, ended.intent));
   for (const auto& [filter, incarnation] : ended.routes) {
-    const bool is_shared = topic::is_shared(filter);
-    const QueueCalls::Done both = QueueCalls::after(2, one);
-    is_shared ? calls_.resign(ended.name, filter, incarnation, both) : both();
-    // A shared subscription has no route to the session's inbox, so there is none to remove. A
-    // `$queue/...` filter may have one, because older releases treated it as an ordinary filter.
-    if (is_shared && !filter.starts_with(topic::kQueue)) {
-      both();
+    if (topic::is_shared(filter)) {
+      calls_.resign(ended.name, filter, incarnation, one);
     } else {
       calls_.change_route({.kind = RouteRequest::Kind::remove,
                            .tenant = ended.name.tenant,
                            .filter = filter,
                            .receiver = dist::InboxReceiver{ended.name.client_id, incarnation}},
-                          both);
+                          one);
     }
   }
 }

@@ -2,7 +2,7 @@
 //
 // A backup copies each range at a different moment, so a queue and its members' sessions may
 // disagree. Members are therefore rebuilt from the subscriptions, and routes from the queues.
-// Missing queues are created, because backups from older releases have none. A group that is left
+// A queue that began after its range was copied is created from its members. A group that is left
 // without members ends with the first Tick. All consumers count as disconnected.
 //
 // A pure value, one for the whole backup. It keeps the headers and members of all queues in memory.

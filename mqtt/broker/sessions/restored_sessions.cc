@@ -77,12 +77,12 @@ Status RestoredSessions::take_session(const range::Record& record, std::uint64_t
 Status RestoredSessions::take_subscription(std::string_view filter, std::string_view value,
                                            Out& out) const {
   const std::optional<inbox::Subscription> subscription = inbox::read_subscription(value);
-  topic::Filter parsed = topic::parse_filter(filter, {});
-  // Older releases treated `$queue/#` as an ordinary filter. Restore it as one.
-  if (!parsed.ok() && filter.starts_with(topic::kQueue)) {
-    parsed = {topic::check_plain_filter(filter), {}, filter};
+  const topic::Filter parsed = topic::parse_filter(filter, {});
+  if (!subscription || !parsed.ok()) {
+    return Error{"client " + name_.client_id + " of tenant " + name_.tenant +
+                 " has a subscription from before Skald 1.0.0, to " + std::string(filter) +
+                 ". Restore the backup with 1.0.0, unsubscribe that filter, and make a new backup"};
   }
-  if (!subscription || !parsed.ok()) return unreadable_session();
   if (parsed.shared()) queues_.subscribed(name_, filter, subscription->incarnation);
   if (is_sys(filter) || parsed.shared()) return {};
   dist::InboxReceiver receiver{.inbox = name_.client_id,

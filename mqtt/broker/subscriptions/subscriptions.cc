@@ -352,11 +352,6 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
 ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                           PendingAck& pending) {
   Session& session = from.session();
-  // Look the filter up before validating it. Older releases could store filters that are now
-  // invalid, such as `$queue/#`.
-  if (from.persistent && from.persistent->subscriptions.contains(filter)) {
-    return unsubscribe_kept(from, filter, ack, pending);
-  }
   if (topic::parse_filter(filter).refusal == topic::Refusal::queue_without_filter) {
     const std::size_t size = filter.size();
     if (from.persistent) add_queue_filter(filter, from.persistent->subscriptions);

@@ -165,14 +165,18 @@ BOOST_AUTO_TEST_CASE(subscriptions_have_their_routes) {
   BOOST_TEST(now.has_route("b/#"));
 }
 
-BOOST_AUTO_TEST_CASE(filters_that_were_plain_before_there_were_queues_keep_their_routes) {
+BOOST_AUTO_TEST_CASE(a_filter_from_before_the_first_release_is_refused_by_name) {
   inbox::Range old;
-  const inbox::Incarnation incarnation = old(inbox::attach(60)).incarnation;
-  for (const char* filter : {"$queue/#", "$queue/a", "$queue/+/a", "$queue/"})
-    subscribe(old, incarnation, filter);
-  const Restored now(old);
-  BOOST_TEST(now.persistent == 1U);
-  BOOST_TEST(now.routes.table().size() == 4U);
+  subscribe(old, old(inbox::attach(60)).incarnation, "$queue/#");
+  RestoredQueues queues;
+  RestoredSessions sessions(old.stamp_us, queues);
+  RestoredSessions::Out out;
+  std::string errors;
+  for (const auto& [key, value] : old.records) {
+    if (const Status taken = sessions.take({key, value}, out); !taken)
+      errors += taken.error().message;
+  }
+  BOOST_TEST(errors.find("before Skald 1.0.0, to $queue/#") != std::string::npos, errors);
 }
 
 BOOST_AUTO_TEST_CASE(claims_of_qos_1_return_and_those_of_qos_2_are_handed_over) {

@@ -136,27 +136,30 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   BOOST_CHECK(!machine.apply(context, "\1").ok());
 }
 
-/// Log entries written before shared groups had queues must still apply. In those releases, each
-/// persistent group member had its own route, which recorded where it was connected.
-BOOST_AUTO_TEST_CASE(log_entries_from_before_queues_are_applied) {
+BOOST_AUTO_TEST_CASE(routes_from_before_the_first_release_are_neither_applied_nor_loaded) {
   using namespace std::string_literals;
-  const std::string key = "t\0\1a\0\1\3g\0\1\2c\0\1"s;
-  Machine machine(std::uint64_t{5});
-  machine.boundary_changed({});
-  const auto writes_of = [&](const std::string& kind) {
-    std::string command = "\1\1\1" + kind;
+  const auto applies = [](char change, const std::string& key, const std::string& value) {
+    std::string command = "\1\1\1"s + change;
     put_bytes(command, key);
-    put_bytes(command, "\1\5\1\0\7\0"s);
-    const auto applied = machine.apply({}, command);
-    BOOST_REQUIRE(applied.ok());
-    return applied->writes;
+    put_bytes(command, value);
+    return decode_command(command).ok();
   };
-  const std::string add_within_9 = "\3\x09", attend = "\4", remove = "\2";
-  BOOST_TEST(writes_of(attend).empty());
-  BOOST_TEST(writes_of(add_within_9).at(0).key == key);
-  BOOST_TEST(machine.machine().table().size() == 1U);
-  BOOST_TEST(writes_of(remove).at(0).key == key);
-  BOOST_TEST(machine.machine().table().size() == 0U);
+  const auto loads = [](const std::string& key, const std::string& value) {
+    StateMachine machine;
+    machine.rebuild_start();
+    return machine.rebuild_chunk(std::vector<range::Record>{{key, value}}).ok();
+  };
+  const std::string inbox = "t\0\1a\0\1\2c\0\1"s, queue = "t\0\1$queue/a\0\1\2c\0\1"s;
+  const std::string member = "t\0\1a\0\1\3g\0\1\2c\0\1"s;
+  const std::string user = "\1\5\x11\0\1u"s, no_user = "\1\5\1\0"s;
+  BOOST_TEST((applies(1, inbox, user) && loads(inbox, user)));
+  for (const auto& [key, value] :
+       {std::pair{inbox, no_user}, {queue, user}, {member, no_user + "\7\0"s}}) {
+    BOOST_TEST(!applies(1, key, value));
+    BOOST_TEST(!loads(key, value));
+  }
+  BOOST_TEST((!applies(3, inbox, user) && !applies(4, inbox, user)));
+  BOOST_TEST(applies(2, queue, no_user));  // 1.0.0 proposes this removal
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -118,29 +118,6 @@ BOOST_AUTO_TEST_CASE(inside_a_group) {
   BOOST_CHECK(!group_prefix(route_key({"t", "a", InboxReceiver{"c", 1, {}}})));
 }
 
-BOOST_AUTO_TEST_CASE(the_record_of_a_persistent_member_from_before_queues) {
-  const std::string key = "t\0\1a/#\0\1\3g\0\1\2c\0\1"s;
-  const OldMember member = decode_old_member(key).value();
-  BOOST_TEST((member.tenant == "t" && member.filter == "a/#" && member.group == "g" &&
-              member.client_id == "c"));
-  const std::string away = "\1\5\1\0\7\0"s;
-  std::string online = "\1\5\1\0\7\1"s;
-  put_be64(online, 3);
-  put_be64(online, 77);
-  for (const std::string& value : {away, online}) {
-    const Result<Route> route = decode_route(key, value);
-    BOOST_REQUIRE(route.ok());
-    BOOST_TEST(route->tenant == OldMember::kTenant);
-    BOOST_TEST(std::get<InboxReceiver>(route->receiver).incarnation == 5U);
-    BOOST_TEST(route_key(*route) == key);
-    BOOST_CHECK(*decode_route(key, route_value(*route)) == *route);
-    for (std::size_t cut = 0; cut < value.size(); ++cut) {
-      BOOST_CHECK(!decode_route(key, value.substr(0, cut)).ok());
-    }
-  }
-  for (const Route& route : examples()) BOOST_CHECK(!decode_old_member(route_key(route)));
-}
-
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -133,6 +133,7 @@ const T& pick(Random& random, const std::vector<T>& from) {
 Route random_route(Random& random, LivenessEpoch proposer) {
   const std::string name(1, static_cast<char>('a' + random.below(3)));
   InboxReceiver inbox{name, random.between(1, 5), static_cast<codec::QoS>(random.below(3))};
+  inbox.user = "user";
   inbox.retain_as_published = random.one_in(3);
   inbox.subscription_id = static_cast<std::uint32_t>(random.below(4));
   Receiver receiver = NodeReceiver{proposer};

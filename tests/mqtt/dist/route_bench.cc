@@ -24,7 +24,8 @@ double seconds() {
 Route route_of(int kind, std::size_t i) {
   const std::string number = std::to_string(i);
   const std::string filter = "devices/" + number + "/state";
-  const InboxReceiver inbox{"client-" + number, 1ULL << 60, codec::QoS::at_least_once};
+  const InboxReceiver inbox{
+      "client-" + number, 1ULL << 60, codec::QoS::at_least_once, false, false, 0, ""};
   switch (kind) {
     case 0:
       return {"tenant", filter, NodeReceiver{kLivenessEpoch}};

@@ -34,7 +34,7 @@ RouteResult remove(StateMachine& machine, const Route& route) {
 }
 
 Route inbox(std::uint64_t incarnation, codec::QoS qos = kQos1) {
-  return {"t", "a", InboxReceiver{"c", incarnation, qos}};
+  return {"t", "a", InboxReceiver{"c", incarnation, qos, false, false, 0, "user"}};
 }
 Route session_member(std::uint64_t session, std::uint64_t incarnation) {
   return {"t", "a", GroupReceiver{"g", SessionMember{epoch(1), session, incarnation, 2, kQos1}}};
@@ -126,8 +126,7 @@ BOOST_AUTO_TEST_CASE(earlier_epochs_end_too) {
   BOOST_TEST(machine.table().has_routes(epoch(1, 900)));
 }
 
-/// A persistent session does not match if its user may not read the topic. Routes in the old format
-/// name no user. They always match, and the permission is checked at delivery.
+/// A persistent session does not match if its user may not read the topic.
 BOOST_AUTO_TEST_CASE(inboxes_are_judged) {
   StateMachine machine;
   for (const char* user : {"alice", "bob", ""}) {
@@ -135,13 +134,12 @@ BOOST_AUTO_TEST_CASE(inboxes_are_judged) {
     inbox.user = user;
     add(machine, {"t", "a", inbox});
   }
-  add(machine, {"t", "a", InboxReceiver{"old", 1, kQos1}});
   Matches matches;
   machine.snapshot().match("t", "a", matches,
                            [](std::string_view, std::string_view user) { return user == "alice"; });
-  BOOST_TEST(texts(matches.inboxes.get()).size() == 2U);
+  BOOST_TEST(texts(matches.inboxes.get()).size() == 1U);
   machine.snapshot().match("t", "a", matches);
-  BOOST_TEST(matches.inboxes->inboxes.size() == 4U);
+  BOOST_TEST(matches.inboxes->inboxes.size() == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(the_route_of_a_queue_outlives_the_epoch_that_has_added_it) {

@@ -335,11 +335,6 @@ BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
       wire::decode_loop_frame(wire::encode(DeliveryAck{kSender, kReceiver, 3, 7, true}));
   BOOST_REQUIRE(ack.ok());
   BOOST_TEST((std::get<DeliveryAck>(*ack).through == 7 && std::get<DeliveryAck>(*ack).gap));
-  for (const bool reads : {false, true}) {  // an older build leaves the field false
-    const DeliveryAck sent{.from = kSender, .to = kReceiver, .reads_short_items = reads};
-    const auto got = wire::decode_loop_frame(wire::encode(sent));
-    BOOST_TEST(std::get<DeliveryAck>(*got).reads_short_items == reads);
-  }
   const auto held = wire::decode_loop_frame(
       wire::encode(wire::HeldList{kSender, kReceiver, 3, 1, {5, 1U << 30}}));
   BOOST_REQUIRE(held.ok());
@@ -437,8 +432,6 @@ BOOST_AUTO_TEST_CASE(whatever_differs_from_the_item_before_arrives) {
     sent.push_back(text_of(item));
   }
   BOOST_TEST((texts_of(bytes) == sent));
-  BOOST_TEST((texts_of(wire::with_full_heads(bytes)) == sent));
-  BOOST_TEST(wire::with_full_heads(bytes).size() > bytes.size() + 20'000);
 }
 
 BOOST_AUTO_TEST_CASE(damaged_short_items_are_read_within_their_bytes) {
@@ -448,20 +441,4 @@ BOOST_AUTO_TEST_CASE(damaged_short_items_are_read_within_their_bytes) {
     damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
     BOOST_REQUIRE(!texts_of(damaged).empty());
   }
-}
-
-BOOST_AUTO_TEST_CASE(only_a_node_that_has_said_so_gets_short_items) {
-  DeliverySender sender(kSender, 0);
-  const std::string items = burst(3);
-  const auto send = [&](LivenessEpoch to) {
-    sender.add(to, items, 3, 0);
-    return std::string(sender.take_batches().at(0).items);
-  };
-  BOOST_TEST(send(kReceiver) == wire::with_full_heads(items));
-  sender.on_ack({.from = kSender, .to = kReceiver, .through = 3, .reads_short_items = false});
-  BOOST_TEST(send(kReceiver) == wire::with_full_heads(items));
-  sender.on_ack({.from = kSender, .to = kReceiver, .through = 6});
-  BOOST_TEST(send(kReceiver) == items);
-  // The node has restarted, perhaps with an older build.
-  BOOST_TEST(send({kReceiver.node, EpochNumber{21}}) == wire::with_full_heads(items));
 }
