@@ -397,8 +397,7 @@ class Node {
 
   Status open_directory() {
     if (state_.options.node.data_dir.empty()) return {};
-    auto opened =
-        store::DataDirectory::open(files_, state_.options.node.data_dir, NodeId{random_u64()});
+    auto opened = open_data_directory(files_, state_.options.node.data_dir);
     if (!opened) return opened.error();
     data_ = std::move(*opened);
     state_.epoch.node = data_->node();

@@ -2,10 +2,13 @@
 
 #include <utility>
 
+#include "actors/process/entropy.h"
 #include "actors/state/messages.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
+#include "kv/store/overlay_file_system.h"
+#include "mqtt/stores/format_check.h"
 
 namespace skald::actors {
 
@@ -25,6 +28,24 @@ Result<std::unique_ptr<store::DataStore>> open_data(store::DataDirectory* direct
 }
 
 }  // namespace
+
+Result<std::unique_ptr<store::DataDirectory>> open_data_directory(store::FileSystem& files,
+                                                                  const std::string& path) {
+  const NodeId fresh{random_u64()};
+  const std::string mark = path + "/CHECKED";
+  if (!files.exists(mark) && files.exists(path + "/log")) {
+    store::OverlayFileSystem overlay;
+    const auto view = store::DataDirectory::open(overlay, path, fresh);
+    if (!view) return view.error();
+    if ((*view)->in_use()) {
+      if (Status s = stores::check_formats(**view, path); !s) return s.error();
+    }
+  }
+  auto directory = store::DataDirectory::open(files, path, fresh);
+  // Ignore a failure, as of a full disk: the next start only repeats the check.
+  if (const int file = directory ? files.create(mark) : -1; file >= 0) files.close(file);
+  return directory;
+}
 
 Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* directory,
                                  Background& background) {

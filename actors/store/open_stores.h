@@ -14,6 +14,11 @@
 
 namespace skald::actors {
 
+/// Opens and locks the data directory, or creates it. Refuses one with formats from before Skald
+/// 1.0.0, and leaves that unchanged. The file CHECKED spares later starts the search for them.
+Result<std::unique_ptr<store::DataDirectory>> open_data_directory(store::FileSystem& files,
+                                                                  const std::string& path);
+
 struct OpenedStores {
   // The disk thread, which the caller must start. It must outlive the stores.
   std::unique_ptr<LogWriter> log;

@@ -34,6 +34,7 @@ class BackupFile {
   BackupFile(const BackupFile&) = delete;
   BackupFile& operator=(const BackupFile&) = delete;
 
+  const std::string& path() const { return path_; }
   Status open() {
     file_ = files_.open_read(path_);
     return file_ < 0 ? Status(store::io_error(path_, "open", file_)) : Status{};
@@ -99,12 +100,16 @@ class Restoring {
       return add(range.number, kind, range.boundary, range.level);
     });
     if (!read) return read;
+    if (boundaries[StoreKind::dist].empty()) {
+      return Error{backup_.path() +
+                   ": a build from before Skald 1.0.0 has written it. Restore the backup with "
+                   "1.0.0, and make a new backup"};
+    }
     if (!range::cover_all_keys(boundaries[StoreKind::inbox]) ||
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
     stamp_us_ = std::max(newest_us + timing::kRestoreAheadUs, now_us);
-    if (boundaries[StoreKind::dist].empty()) return add(dist_, StoreKind::dist, {}, 1);
     const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
   }
@@ -239,10 +244,9 @@ class Restoring {
   }
 
   BackupFile& backup_;
-  /// The number of the dist range in the backup file. It keeps its initial value if the file has no
-  /// dist range, as in older backups. The restore fills this range with routes, which it rebuilds
-  /// from the subscriptions and queues because backups do not contain them.
-  std::uint64_t dist_ = ~std::uint64_t{0};
+  /// The number of the dist range in the backup file. The restore adds the routes, which backups
+  /// do not contain, from the subscriptions and queues.
+  std::uint64_t dist_ = 0;
   std::uint64_t stamp_us_ = 0;
   std::uint64_t retained_ = 0;
   broker::RestoredQueues checked_queues_;

@@ -7,6 +7,7 @@
 //   MEMBERS           names and addresses of the other nodes of that cluster; absent: none
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
 //   COUNTERS          how far this directory and those of the other nodes have come
+//   CHECKED           empty; no format here is older than Skald 1.0.0 (actors/store/open_stores.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
 //

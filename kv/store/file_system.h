@@ -52,7 +52,7 @@ class FileSystem {
 };
 
 /// The real file system. Has no state.
-class PosixFileSystem final : public FileSystem {
+class PosixFileSystem : public FileSystem {
  public:
   int open_read(const std::string& path) override;
   int create(const std::string& path) override;

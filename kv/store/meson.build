@@ -6,7 +6,7 @@ store_lib = static_library('skald_store',
         'database.cc', 'disk_engine.cc', 'disk_env.cc', 'disk_log_store.cc', 'extents.cc',
         'file_system.cc', 'files.cc', 'last_synced.cc', 'log_codec.cc', 'log_commit.cc',
         'log_types.cc',
-        'memory_engine.cc', 'memory_log_store.cc', 'record_log.cc',
+        'memory_engine.cc', 'memory_log_store.cc', 'overlay_file_system.cc', 'record_log.cc',
         'replayable.cc', 'write_cache.cc', 'write_failure.cc'),
   include_directories: root, dependencies: [absl_hash, base, leveldb, threads])
 store = declare_dependency(link_with: store_lib, dependencies: [base])
