@@ -4,6 +4,7 @@
 #include <type_traits>
 
 #include "config/accounts.h"
+#include "config/base/release.h"
 #include "config/base/utf8.h"
 #include "config/limits.h"
 #include "config/queues.h"
@@ -105,6 +106,9 @@ constexpr Key kKeys[] = {
   {"node", "data_dir", in<kNode, &N::data_dir>, 0, kMaxPath, "",
    "directory of this node: identity, log and data; empty = keep everything in memory and start "
    "from nothing each time", {}},
+  {"node", "founding_level", in<kNode, &N::founding_level>, 0, kLevelNow, "",
+   "level of the data formats with which this node begins a new cluster, or new data of its own; "
+   "0 = the newest", {}},
   {"node", "disk_reserve_bytes", in<kNode, &N::disk_reserve_bytes>, 0, 1024 * kGiB, "bytes",
    "free space on the disk of `data_dir` below which the node refuses to store more (0x97); keep "
    "it above 128 MB",

@@ -61,8 +61,7 @@ std::string level_text(const ClusterStatus& status) {
       status.ranges, [&](const RangeInfo& range) { return range.level < status.level; });
   if (below > 0) text += "; ranges that have yet to follow: " + std::to_string(below);
   if (status.supported_level <= status.level) return text;
-  return text + "; this release supports " + std::to_string(status.supported_level) +
-         " (see `level`)";
+  return text + "; a raise to " + std::to_string(status.supported_level) + " waits (see `level`)";
 }
 
 }  // namespace

@@ -28,7 +28,8 @@ class StoreEnvironment final : public stores::Node {
     if (!node_.state().founds) return {};
     const range::Replica own{store_of(node_.epoch.node), ReplicaId{1},
                              range::Replica::Role::kVoter};
-    return stores::first_ranges(kind_, kInboxRanges, {own}, Random(random_u64()));
+    return stores::first_ranges(kind_, kInboxRanges, {own}, Random(random_u64()),
+                                node_.options.node.founding_level);
   }
 
   std::uint32_t merge_level(std::uint32_t level) override {

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "config/base/release.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "mqtt/broker/guards.h"
@@ -89,8 +90,8 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
 }
 
 std::vector<range::Descriptor> first_ranges(StoreKind kind, unsigned inbox_ranges,
-                                            const std::vector<range::Replica>& replicas,
-                                            Random ids) {
+                                            const std::vector<range::Replica>& replicas, Random ids,
+                                            std::uint32_t level) {
   std::vector<range::Boundary> boundaries{range::Boundary{}};
   if (kind == StoreKind::inbox) boundaries = inbox::initial_boundaries(inbox_ranges);
   std::vector<range::Descriptor> ranges;
@@ -100,6 +101,7 @@ std::vector<range::Descriptor> first_ranges(StoreKind kind, unsigned inbox_range
     range.boundary = std::move(boundary);
     range.epoch = {1, 1};
     range.replicas = replicas;
+    range.level = level == 0 ? kRelease.level : level;
   }
   return ranges;
 }

@@ -84,9 +84,10 @@ class Service : protected host::Application {
 /// `data` and `node` must outlive the service.
 std::unique_ptr<Service> make_service(Options options, store::DataStore& data, Node& node);
 
-/// The ranges with which a cluster begins, for Environment::first_ranges().
+/// The ranges with which a cluster begins, for Environment::first_ranges(). A `level` of 0 means
+/// the newest of this release.
 std::vector<range::Descriptor> first_ranges(StoreKind kind, unsigned inbox_ranges,
-                                            const std::vector<range::Replica>& replicas,
-                                            Random ids);
+                                            const std::vector<range::Replica>& replicas, Random ids,
+                                            std::uint32_t level = 0);
 
 }  // namespace skald::stores

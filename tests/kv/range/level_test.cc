@@ -8,11 +8,12 @@ namespace skald::range::level_test {
 namespace {
 
 constexpr RangeId kRange{1};
-constexpr std::uint32_t kOlder = kLevelNow;
-constexpr std::uint32_t kNewer = kLevelNow + 1;
+constexpr std::uint32_t kOlder = 1;
+constexpr std::uint32_t kNewer = 2;
 
 RangeOptions with_a_short_log() {
   RangeOptions options;
+  options.level = kOlder;
   options.keep_entries = options.hold_entries = 2;
   return options;
 }

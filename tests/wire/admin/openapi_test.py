@@ -175,7 +175,7 @@ def steer(api, cluster):
     until(lambda: len(api.call("status").ranges) == count + 1, "one range more", READY)
     drained = next(one.id for one in api.call("status").nodes if one.name == "node3")
     api.call("may_stop", node=drained)
-    api.command("level", to=1)
+    api.command("level", to=api.call("status").level)
     api.command("reload")
     api.command("drain", node=drained, rate=10)
     check(any(one.drains for one in api.call("status").nodes), "a node is drained")

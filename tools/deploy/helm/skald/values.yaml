@@ -9,8 +9,9 @@ image:
 # 1, or 3 to 32. Change it by `helm upgrade`, which removes nodes before their pods end.
 replicas: 3
 
-# Raises the level of the data formats once all pods support it (docs/guides/upgrades.md). After that, pods
-# cannot go back to an older release. 0 leaves the level as it is.
+# Raises the level of the data formats once all pods support it (docs/guides/upgrades.md). After
+# that, pods cannot go back to an older release. 0 leaves the level as it is. A new cluster begins
+# at the newest level, unless config.node.founding_level names another.
 level: 0
 
 # Each is a port of the Service, and takes the keys of [[listener]] in docs/reference/configuration.md.
