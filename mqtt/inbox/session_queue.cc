@@ -25,18 +25,6 @@ bool is_expired(mqtt::TimeMs expiry_ms, const range::ApplyContext& context) {
 constexpr std::uint64_t kNumbersOfInserts =
     (std::uint64_t{1} << kIncarnationBits) - 3 * (kMaxLifecycleOperations + 2);
 
-/// Returns the publisher id under which the inbox deduplicates this message. In logs of older
-/// releases, an inbox may get a message twice: through a shared group and through an ordinary
-/// subscription. The group is mixed into the id so that both copies are kept.
-mqtt::Publisher repeater(const mqtt::PublicationInfo& info, const Insert::Target& target) {
-  mqtt::Publisher publisher = info.publisher;
-  if (!target.shared_group.empty()) {
-    publisher.session ^=
-        mqtt::persistent_epoch(target.shared_group, target.shared_filter).node.value;
-  }
-  return publisher;
-}
-
 /// While the node's queues are full, a connected session still accepts messages if it has fewer
 /// than this many queued.
 constexpr std::uint64_t kPassing = 1000;
@@ -80,7 +68,7 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   if (target.route != 0 && target.route < session.birth) return Result::no_inbox;
   Inbox& inbox = *session.inbox;
   const mqtt::PublicationInfo& info = publication.info();
-  const mqtt::Publisher publisher = repeater(info, target);
+  const mqtt::Publisher publisher = info.publisher;
   if (insert.once && was_seen(inbox, publisher, info.sequence)) {
     ++inbox.usage.repeated;
     return Result::done;

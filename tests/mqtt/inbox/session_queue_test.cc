@@ -291,26 +291,6 @@ BOOST_AUTO_TEST_CASE(repetitions_are_dropped) {
   BOOST_TEST(range.queue(kName) == "11 10 13 13");
 }
 
-/// A session gets one copy for its ordinary subscription, and one for each shared group. Each copy
-/// is deduplicated separately.
-BOOST_AUTO_TEST_CASE(repetitions_by_groups_are_their_own) {
-  Range range;
-  range(attach(60));
-  for (int time = 0; time < 2; ++time) {
-    for (const char* group : {"", "g", "h"}) {
-      Insert insert;
-      insert.once = true;
-      insert.targets.push_back({.name = kName,
-                                .subscription_ids = {},
-                                .shared_group = group,
-                                .shared_filter = *group == 0 ? "" : "a"});
-      range.apply(Command{.publications = {from(1, 10)}, .operations = {insert}});
-    }
-  }
-  BOOST_TEST(range.usage().messages == 3U);
-  BOOST_TEST(range.usage().repeated == 3U);
-}
-
 BOOST_AUTO_TEST_CASE(what_is_remembered_of_publishers_is_bounded) {
   Range range;
   Attach mine = attach(60);
