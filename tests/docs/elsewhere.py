@@ -35,7 +35,7 @@ TESTED_BY = [
     (r"\./dev image", "tests/tools/deploy/container.py", "write_archive(program"),
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=2",
      PODS_TEST, "def next_release("),
-    (r"skald ctl level 2", "tests/upgrade/levels_test.py", '"level", "2"'),  # needs a new release
+    (r"skald ctl level 2", "tests/upgrade/pinned_test.py", '"level", "2"'),  # needs level 1
 ]
 
 # Another test reads the first block of this language from the page, and runs it. For

@@ -15,6 +15,7 @@ from tools.testbed import Cluster, Node, WireError, check, equal, free_ports, un
 from tools.testbed.packets import PUBACK, publish
 
 OWN = brokers(None)
+AT_LEVEL_1 = {"node.founding_level": 1}
 
 
 def trial():
@@ -46,39 +47,39 @@ def test_a_single_node_and_its_backups():
     with folder() as place:
         data, backup = os.path.join(place, "data"), os.path.join(place, "backup")
 
-        def start(program=None, restores=False, wait=True):
+        def start(program=None, restores=False, wait=True, env=None):
             if restores:
                 shutil.rmtree(data, ignore_errors=True)
             return Node(arguments=("--port", "0", "--data", data,
                                    *(("--restore", backup) if restores else ())),
-                        program=program, wait=wait)
+                        program=program, wait=wait, env=env)
 
         def has_data(node, level):
             equal(node.subscriber("kept").next().payload, b"value", "the retained message")
             await_level(data, level)
 
-        with start(trial()) as node:
+        with start(trial(), env={"node.founding_level": 2}) as node:
             equal(node.client().ask(publish("kept", "value", 1, 1, retain=True)).type, PUBACK)
-            check("level     1; this release supports 2" in ctl(data, "status"), "status")
+            until(lambda: "level     2; a raise to 3 waits" in ctl(data, "status"), "status")
             ctl(data, "backup", backup)
         for program, restores in ((None, False), (None, True), (trial(), True), (None, False)):
             with start(program, restores) as node:
-                has_data(node, 1)
-                answers(data, "supports only level", "3" if program else "2", fails=True)
+                has_data(node, 2)
+                answers(data, "supports only level", "4" if program else "3", fails=True)
 
         node = start(trial())
-        check("the level is 2 now" in ctl(data, "level", "2"), "the answer")
+        check("the level is 3 now" in ctl(data, "level", "3"), "the answer")
         node.kill()  # the raise is only in the log, and most ranges have not followed
         expect_refusal(start(wait=False))
         with start(trial()) as node:
-            has_data(node, 2)
-            answers(data, "already", "2")
-            answers(data, "cannot be lowered", "1", fails=True)
+            has_data(node, 3)
+            answers(data, "already", "3")
+            answers(data, "cannot be lowered", "2", fails=True)
             ctl(data, "backup", backup)
         expect_refusal(start(wait=False))
         expect_refusal(start(restores=True, wait=False))
         with start(trial(), restores=True) as node:
-            has_data(node, 2)
+            has_data(node, 3)
 
 
 def stop(cluster, index):
@@ -94,23 +95,43 @@ def roll(cluster, program, indexes=(0, 1, 2)):
         cluster.wait_until_ready(READY)
 
 
+@OWN
+@memory(400)
+def test_joining_keeps_the_level_of_the_cluster():
+    """The third node has run alone at the newest level, and gives up its empty ranges."""
+    with Cluster(loops=1, admin=True, start=False) as cluster:
+        with Node(arguments=("--port", "0", "--data", cluster.data(2))):
+            await_level(cluster.data(2), 2)
+        for index, env in enumerate((AT_LEVEL_1, None, None)):
+            cluster.configure(index, cluster.seeds[:1])
+            cluster.start(index, env=env)
+            cluster.wait_until_ready(READY)
+            ctl(cluster.data(0), "ban", "client", f"client-{index}")  # the cluster holds data
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        for index in range(3):
+            answers(cluster.data(index), "the level is 1; all nodes support level 2")
+        answers(cluster.data(1), "the level is 2", "2")
+        for index in range(3):
+            await_level(cluster.data(index), 2)
+
+
 def upgrade(cluster, load):
     first = cluster.data(0)
     for program in (trial(), None):
         roll(cluster, program)
         load.verify()
     roll(cluster, trial(), (0, 1))
-    answers(first, "node3 supports only level 1", "2", fails=True)
+    answers(first, "node3 supports only level 2", "3", fails=True)
     stop(cluster, 2)
-    answers(first, "node3 does not answer", "2", fails=True)
+    answers(first, "node3 does not answer", "3", fails=True)
     roll(cluster, trial(), (2,))
-    answers(first, "the level is 1; all nodes support level 2")
+    answers(first, "the level is 2; all nodes support level 3")
     load.verify()
 
-    answers(first, "the level is 2", "2")
+    answers(first, "the level is 3", "3")
     for index in range(3):
-        await_level(cluster.data(index), 2)
-        until(lambda index=index: ("skald_level", "2") in metrics(cluster, index), "the metric")
+        await_level(cluster.data(index), 3)
+        until(lambda index=index: ("skald_level", "3") in metrics(cluster, index), "the metric")
     load.verify()
 
     stop(cluster, 2)

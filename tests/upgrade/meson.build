@@ -3,6 +3,11 @@ skald_trial = executable('skald-trial', 'trial_release.cc', include_directories:
   dependencies: [commands, actors])
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
   depends: skald_trial, suite: 'wire', timeout: 600)
+dump = executable('dump', 'dump.cc', include_directories: root, dependencies: range)
+foreach name : ['pinned', 'rolling']
+  test('wire-' + name, python, env: python_env, args: [files(name + '_test.py'), skald_program],
+    depends: dump, suite: 'wire', timeout: 600)
+endforeach
 test('wire-manual', python, env: python_env,
   args: [files('../tools/deb/manual_test.py'), skald_program],
   suite: 'wire', timeout: 600)

@@ -34,8 +34,8 @@ def manage(data, *arguments):
     return until(answer, "the range accepts the command", READY)
 
 
-def ask(data, what):
-    return json.loads(ctl(data, "--json", what))
+def ask(data, *what):
+    return json.loads(ctl(data, "--json", *what))
 
 
 @OWN

@@ -1,21 +1,26 @@
-"""A data directory of the last Skald without clusters opens with all that it holds, and grows to
-three nodes. `old_data/make.py` has filled it; `old_data/contents.json` says with what.
-The groups of a directory or backup from before there were queues go on (`old_data/groups.py`)."""
+"""The data directories and backups of Skald 1.0.0 open with all that they hold; pin.py has written
+them. Those of an earlier build are refused, and stay as they are."""
+import contextlib
+import hashlib
 import json
 import os
+import pathlib
+import shutil
 import sys
 import tarfile
 
-from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cluster_test import READY, with_defaults
+from tests.upgrade import pin, stored
+from tests.upgrade.levels_test import await_level
+from tests.wire.admin.ctl_test import ask, ctl
+from tests.wire.cluster.cluster_test import READY
 from tests.wire.harness import brokers, folder, main, memory
-from tests.wire.storage.old_data import groups
-from tools.testbed import Node, check, elapse, equal, until
+from tests.wire.process.node_test import run
+from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, read_properties)
 
 OWN = brokers(None)
-OLD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "old_data")
+DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
 EXPIRY = 0x02
 
 
@@ -159,10 +164,41 @@ def jobs_are_there(account):
         client.close()
 
 
-def all_is_there(nodes, is_restored=False):
-    with open(os.path.join(OLD, "contents.json"), encoding="ascii") as file:
+def records_are_there(data, node, contents):
+    for name, wanted in contents["lists"].items():
+        got = ask(data, name)[name]  # it may have more fields
+        equal([{key: one[key] for key in wanted[0]} for one in got], wanted, name)
+    equal({one["name"]: one["value"] for one in ask(data, "limits", "shop")["limits"]
+           if one["changed"]}, {"TotalConnections": 5}, "limits")
+    meter = node.client(user_name="shop/meter", password=contents["secret"])
+    equal([meter.ask(publish(topic, "", 1, 1)).reason for topic in ("sensors/a", "other")],
+          [0x10, 0x87], "what the role allows")
+
+
+def declared_queues_are_there(data, nodes):
+    queues = {one["name"]: one for one in ask(data, "queues")["queues"]}
+    equal((queues["orders"]["dead_letters"], queues["tasks"]["ordered"]), ("failed", True))
+    for name, topics in (("failed", ["order/bad"]), ("tasks", ["task/1", "task/2"])):
+        worker = Account("alice", {}, nodes).subscriber(f"$queue/{name}")
+        for topic in topics:
+            packet = worker.next()
+            equal((packet.topic, packet.payload.decode()), (topic, f"alice: {topic}"), name)
+            answer(worker, packet)
+        quiet(worker, name)
+
+
+def presence_is_there(nodes):
+    eve = Account("watched/eve", {}, nodes)
+    watcher, state = eve.client("watcher"), eve.subscriber("$SYS/brokers/cluster/state/door")
+    equal([json.loads(one.next().payload)["connected"] for one in (watcher, watcher, state)],
+          [True, False, False], "two events and the state")
+
+
+def all_is_there(cluster, is_restored=False):
+    nodes, data = [node for node in cluster.nodes if node], cluster.data(-1)
+    with open(f"{cluster.folder.name}/contents.json", encoding="ascii") as file:
         contents = json.load(file)
-    for name, one in contents.items():
+    for name, one in contents["accounts"].items():
         account = Account(name, one, nodes)
         retained_are_there(account)
         if not is_restored:  # a restore forgets these packet ids: see restored_sessions.h
@@ -171,80 +207,128 @@ def all_is_there(nodes, is_restored=False):
                                      for session in one["sessions"]
                                      if not session.startswith("crew")})
         jobs_are_there(account)
-    return contents
+    records_are_there(data, nodes[0], contents)
+    declared_queues_are_there(data, nodes)
+    presence_is_there(nodes)
 
 
-def unpack(data, name="data"):
-    with tarfile.open(os.path.join(OLD, name + ".tar.xz")) as archive:
-        archive.extractall(os.path.dirname(data))
-    os.rename(os.path.join(os.path.dirname(data), "data"), data)
+def unpack(name, place):
+    with tarfile.open(os.path.join(DATA, name + ".tar.xz")) as archive:
+        archive.extractall(place)
 
 
-def accounts():
-    return "".join(user(name) for name in ("alice", "home/alice"))
-
-
-def open_alone(name, restores=False):
-    with with_defaults(1) as cluster:
-        cluster.configs[0].write(preamble=accounts(), seeds=None)
-        unpack(cluster.data(0) + ("-unused" if restores else ""), name)
-        cluster.start(0, *(("--restore", f"{cluster.folder.name}/backup") if restores else ()))
-        cluster.wait()
-        all_is_there(cluster.nodes, restores)
-        cluster.stop()
+@contextlib.contextmanager
+def unpacked(name, count=1):
+    with pin.configured(count) as cluster:
+        unpack(name, cluster.folder.name)
+        yield cluster
 
 
 @OWN
-def test_old_data_opens():
-    open_alone("data")
+def test_the_archives_have_every_kind_of_record():
+    with folder() as place:
+        unpack("1.0.0-cluster", place)
+        equal(pin.missing_kinds(place), set(), "missing")
 
 
 @OWN
-def test_data_of_8f8f8531_opens():
-    open_alone("8f8f8531")
-
-
-@OWN
-def test_a_backup_of_8f8f8531_is_restored():
-    open_alone("8f8f8531", restores=True)
+def test_a_node_opens_and_stays_at_level_1_until_it_is_raised():
+    with unpacked("1.0.0-node") as cluster:
+        data = cluster.data(0)
+        cluster.start_all()
+        await_level(data, 1)
+        check("level     1; a raise to 2 waits" in ctl(data, "status"), "status")
+        ctl(data, "level", "2")
+        await_level(data, 2)
+        check("a raise" not in ctl(data, "status"), "status after the raise")
+        all_is_there(cluster)
 
 
 @OWN
 @memory(400)
-def test_old_data_grows_to_three_nodes():
-    with with_defaults() as cluster:
-        for config in cluster.configs:
-            config.write(preamble=accounts())
-        unpack(cluster.data(0))
+def test_a_cluster_opens():
+    with unpacked("1.0.0-cluster", 4) as cluster:
+        cluster.start_all()
+        cluster.wait_until_ready(READY)
+        all_is_there(cluster)
+        equal({one["name"]: one["value"] for one in ask(cluster.data(0), "status")
+               ["balancer_settings"] if one["changed"]}, {"max_ranges": 32}, "settings")
+        await_level(cluster.data(0), 1)
+
+
+@OWN
+def test_a_backup_is_restored():
+    with unpacked("1.0.0-cluster") as cluster:
+        shutil.rmtree(cluster.data(0))
+        cluster.start(0, "--restore", f"{cluster.folder.name}/backup").wait_until_it_serves()
+        all_is_there(cluster, is_restored=True)
+        await_level(cluster.data(0), 1)
+
+
+@OWN
+def test_a_restored_directory_opens_and_its_pending_work_is_done():
+    with unpacked("1.0.0-cluster") as cluster:
+        data, backup = cluster.data(0), f"{cluster.folder.name}/backup"
+        shutil.rmtree(data)
+        os.rename(f"{cluster.folder.name}/restored", data)
+        cluster.start_all()
+        all_is_there(cluster, is_restored=True)
+
+        def is_done():
+            ctl(data, "backup", backup)
+            kinds = stored.kinds_of(stored.read_backup(backup))
+            return kinds.isdisjoint({"ended epoch", *stored.INTENTS.values()})
+        until(is_done, "no intent is left")
+
+
+@OWN
+@memory(400)
+def test_a_node_grows_to_three():
+    with unpacked("1.0.0-node", 3) as cluster:
         cluster.start_all()
         until(lambda: cluster.has_voters(3), "three voters", READY)
         cluster.kill(0)
-        until(lambda: all(cluster.readyz(index)[0] == 200 for index in (1, 2)), "ready", READY)
-        all_is_there(cluster.nodes[1:])
-        cluster.stop()
+        cluster.wait_until_ready(READY)
+        all_is_there(cluster)
+        await_level(cluster.data(1), 1)
 
 
-def open_groups(restores):
+def is_refused(data, backup=None):
+    """data/README.md says what these directories and backups are."""
     with folder() as place:
-        with tarfile.open(os.path.join(OLD, "groups.tar.xz")) as archive:
-            archive.extractall(place)
-        arguments = ("--port", "0", "--data", os.path.join(place, "new" if restores else "data"))
-        first = ("--restore", os.path.join(place, "backup")) if restores else ()
-        node = Node(arguments=arguments + first)
-        groups.publish_new(node)
-        node.kill()
-        with Node(arguments=arguments) as node:
-            groups.all_is_there(node)
+        def hashes():
+            return {path: path.is_dir() or hashlib.sha256(path.read_bytes()).hexdigest()
+                    for path in pathlib.Path(place).rglob("*")}
+        unpack("before-1.0.0", place)
+        before = hashes()
+        code, out, error = run("node", "--port", "0", "--data", f"{place}/{data}",
+                               *(("--restore", f"{place}/{backup}") if backup else ()))
+        equal(code, 1, "exit code")
+        for words in (f"{place}/{backup or data}: ", "from before Skald 1.0.0",
+                      "make a new backup" if backup else "skald ctl backup"):
+            check(words in out + error, f"'{words}' in: {out}{error}")
+        equal(hashes(), before, "the files")
 
 
 @OWN
-def test_groups_from_before_queues_open():
-    open_groups(restores=False)
+def test_a_directory_of_an_earlier_build_is_refused():
+    is_refused("data")
 
 
 @OWN
-def test_groups_from_before_queues_are_restored():
-    open_groups(restores=True)
+def test_old_commands_in_the_log_are_refused():
+    is_refused("log-only")
+
+
+@OWN
+def test_old_records_that_1_0_0_has_kept_are_refused():
+    is_refused("opened")
+    is_refused("new", "opened.backup")
+
+
+@OWN
+def test_a_backup_of_an_earlier_build_is_refused():
+    is_refused("new", "backup")
 
 
 if __name__ == "__main__":
