@@ -293,13 +293,19 @@ def test_a_node_grows_to_three():
         await_level(cluster.data(1), 1)
 
 
-def is_refused(data, backup=None):
-    """data/README.md says what these directories and backups are."""
+def is_refused(data, backup=None, only_log=False):
+    """`data` and `backup` in the archive are of a build that had no queues. Its sessions are in
+    groups, and have `$queue/a` as a plain filter. `opened` is that directory after 1.0.0 has
+    run on it and written `opened.backup`."""
     with folder() as place:
         def hashes():
             return {path: path.is_dir() or hashlib.sha256(path.read_bytes()).hexdigest()
                     for path in pathlib.Path(place).rglob("*")}
         unpack("before-1.0.0", place)
+        if only_log:
+            unpack("1.0.0-node", f"{place}/release")
+            shutil.rmtree(f"{place}/{data}/stores")
+            os.rename(f"{place}/release/data-1/stores", f"{place}/{data}/stores")
         before = hashes()
         code, out, error = run("node", "--port", "0", "--data", f"{place}/{data}",
                                *(("--restore", f"{place}/{backup}") if backup else ()))
@@ -317,7 +323,7 @@ def test_a_directory_of_an_earlier_build_is_refused():
 
 @OWN
 def test_old_commands_in_the_log_are_refused():
-    is_refused("log-only")
+    is_refused("data", only_log=True)
 
 
 @OWN

@@ -9,7 +9,7 @@ import shutil
 import signal
 import sys
 
-from tests.deploy.load import Load
+from tests.tools.deploy.load import Load
 from tests.upgrade import mixed_load, stored
 from tests.upgrade.levels_test import AT_LEVEL_1, await_level, expect_refusal, roll, stop
 from tests.wire.admin.ctl_test import ask, ctl, manage
