@@ -26,6 +26,7 @@ struct Publisher {
   std::uint64_t session = 0;  // for a client: the incarnation with which its session began
 
   bool operator==(const Publisher&) const = default;
+  void fields(auto& f) { f(epoch, session); }
 };
 
 /// Returns an id for a publishing client that is the same on every node. Despite the name,

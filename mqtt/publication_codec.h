@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "mqtt/publication.h"
 
 namespace skald::mqtt {
@@ -20,5 +20,9 @@ void put_publication(std::string& out, const PublicationView& publication);
 PublicationRef read_publication(Reader& reader);
 /// Like the above, but yields a view into the reader's input instead of a copy. False on failure.
 bool read_publication(Reader& reader, PublicationView& publication);
+
+/// These let a field list name a publication. Writing requires that it is not null.
+inline void fields(FieldWriter& f, PublicationRef& one) { put_publication(f.stream(), *one); }
+inline void fields(FieldReader& f, PublicationRef& one) { one = read_publication(f.stream()); }
 
 }  // namespace skald::mqtt

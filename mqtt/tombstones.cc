@@ -1,14 +1,10 @@
 #include "mqtt/tombstones.h"
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 
 namespace skald::mqtt {
 
-namespace {
-
-constexpr std::uint8_t kVersion = 1;
-
-}  // namespace
+constexpr Format kTombstone{1, "tombstone"};
 
 bool Tombstones::outdates(std::string_view key, std::uint64_t number) const {
   const auto found = highest_.find(key);
@@ -34,10 +30,7 @@ void Tombstones::take_writes(std::vector<range::Write>& writes) {
       writes.push_back({range::Write::Kind::erase, key, {}});
       continue;
     }
-    std::string value;
-    put_u8(value, kVersion);
-    put_varint(value, found->second);
-    writes.push_back({range::Write::Kind::put, key, std::move(value)});
+    writes.push_back({range::Write::Kind::put, key, kTombstone.encode(kNoLevel, found->second)});
   }
 }
 
@@ -63,12 +56,8 @@ void Tombstones::boundary_changed(const range::Boundary& boundary) {
 }
 
 Status Tombstones::load(const range::Record& record) {
-  Reader reader(record.value);
-  if (reader.version(kVersion) != kVersion && reader.newer_version() != 0) {
-    return Error{"a tombstone is of a newer version"};
-  }
-  const std::uint64_t number = reader.varint();
-  if (!reader.done()) return Error{"a tombstone is damaged"};
+  std::uint64_t number = 0;
+  if (Status read = kTombstone.read(record.value, number); !read) return read;
   set(std::string(record.key), number);
   return {};
 }

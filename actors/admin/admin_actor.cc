@@ -343,7 +343,7 @@ void AdminActor::use_records(std::uint64_t requester, admin::Question question) 
   }
   const auto files = node_.tenant_rules.newest();
   const auth::DirectoryRef users = files->users->with(node_.records.newest());
-  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms()};
+  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms(), node_.level};
   if (auto listed = admin::list_accounts(question, accounts))
     return answer(requester, std::move(*listed));
   records::Changes changes;

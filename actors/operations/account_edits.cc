@@ -143,7 +143,7 @@ struct Edits {
 }  // namespace
 
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
-  auth::AccountEditor editor(accounts.users, accounts.files);
+  auth::AccountEditor editor(accounts.users, accounts.files, accounts.level);
   Answer answer = Refused{"no actor answers this"};
   Edits edit{editor, accounts.now_ms};
   with_operation(command, [&](const auto& one) {

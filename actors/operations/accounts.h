@@ -19,6 +19,7 @@ struct Accounts {
   const auth::Directory& users;  ///< users from both the files and the stored records
   const config::Options& files;
   std::uint64_t now_ms = 0;  ///< since 1970
+  std::uint32_t level = 1;   ///< the cluster's level
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().

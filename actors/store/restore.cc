@@ -96,6 +96,7 @@ class Restoring {
       const StoreKind kind = *known;
       if (kind == StoreKind::dist) dist_ = range.number;
       newest_us = std::max(newest_us, range.stamp_us);
+      queues_.level = std::max(queues_.level, range.level);
       boundaries[kind].push_back(range.boundary);
       return add(range.number, kind, range.boundary, range.level);
     });

@@ -2,8 +2,7 @@
 //
 // There are two kinds of pieces. In *keys*, the byte order must be the sort order: big-endian
 // numbers of fixed width and `put_ordered` strings. In *values*, size matters: varints and
-// length-prefixed strings. A stored value begins with a version byte (`put_u8`, read by
-// `Reader::version`). So a newer record is rejected with a reason, and never misread.
+// length-prefixed strings. Values are declared as field lists (fields.h).
 //
 // Writing appends to a std::string and cannot fail. Reading never trusts the bytes: after the first
 // piece that does not fit, the Reader has failed for good, and every later piece reads as zero or
@@ -142,18 +141,7 @@ class Reader {
     v.clear();
   }
 
-  /// Reads the version byte of a record, and fails unless it is from 1 to `newest`. After a
-  /// failure, `newer_version()` tells a record of a later release from a damaged one.
-  std::uint8_t version(std::uint8_t newest) {
-    const std::uint8_t v = u8();
-    if (v > newest) newer_version_ = v;
-    if (v == 0 || v > newest) fail();
-    return ok_ ? v : std::uint8_t{0};
-  }
-  /// The record's version if it is from a later release; otherwise 0.
-  std::uint8_t newer_version() const { return newer_version_; }
-
- private:
+  /// Reads a number that `put_be` wrote.
   template <std::unsigned_integral T>
   [[gnu::always_inline]] T be() {
     const std::string_view from = raw(sizeof(T));
@@ -162,9 +150,9 @@ class Reader {
     return static_cast<T>(v);
   }
 
+ private:
   std::string_view rest_;
   bool ok_ = true;
-  std::uint8_t newer_version_ = 0;
 };
 
 }  // namespace skald

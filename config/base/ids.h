@@ -15,6 +15,7 @@ struct Id {
 
   constexpr auto operator<=>(const Id&) const = default;
   constexpr explicit operator bool() const { return value != 0; }
+  void fields(auto& f) { f(value); }
 };
 
 /// The lasting identity of a node, kept in its data directory.
@@ -32,6 +33,13 @@ struct LivenessEpoch {
   EpochNumber number;
 
   constexpr auto operator<=>(const LivenessEpoch&) const = default;
+  void fields(auto& f) { f(node, number); }
+  // Some formats give the node, or both numbers, eight bytes.
+  void fields_with_fixed_node(auto& f) {
+    f.fixed(node.value);
+    f(number);
+  }
+  void fixed_fields(auto& f) { f.fixed(node.value, number.value); }
 };
 
 }  // namespace skald

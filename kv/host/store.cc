@@ -209,8 +209,10 @@ void Store::request_here(wire::Request request, Done done) {
 void Store::propose(RangeId id, std::string bytes) {
   const range::Range* range = find(id);
   if (range == nullptr) return;
-  range::DataRequest command{
-      .boundary_ver = range->epoch().boundary_ver, .channel = {}, .bytes = std::move(bytes)};
+  range::DataRequest command{.boundary_ver = range->epoch().boundary_ver,
+                             .channel = {},
+                             .bytes = std::move(bytes),
+                             .level = range->descriptor().level};
   request_here({id, std::move(command)}, [this, id](const range::Reply& reply) {
     if (Replica* proposer = replica(id)) proposer->proposed(reply);
   });

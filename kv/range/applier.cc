@@ -3,23 +3,20 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "config/base/hex.h"
 #include "kv/range/guards.h"
 
 namespace skald::range {
 namespace {
 
-constexpr std::uint8_t kLocalVersion = 1;
+constexpr Format kStampFormat{1, "range stamp"};
 constexpr std::string_view kStampKey = "s";
 
 }  // namespace
 
 std::pair<std::string, std::string> stamp_record(std::uint64_t stamp_us) {
-  std::string value;
-  put_u8(value, kLocalVersion);
-  put_varint(value, stamp_us);
-  return {std::string(kStampKey), std::move(value)};
+  return {std::string(kStampKey), kStampFormat.encode(kNoLevel, stamp_us)};
 }
 
 const char* describe(Outcome outcome) {
@@ -41,12 +38,7 @@ Applier::Applier(std::unique_ptr<Machine> machine, store::ReplicaRecord record,
 }
 
 Status Applier::load_local(std::string_view key, std::string_view value) {
-  if (key != kStampKey) return channels_.load(key, value);
-  Reader in(value);
-  in.version(kLocalVersion);
-  stamp_us_ = in.varint();
-  if (in.done()) return {};
-  return Error{"range stamp: cannot be read"};
+  return key == kStampKey ? kStampFormat.read(value, stamp_us_) : channels_.load(key, value);
 }
 
 ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "kv/range/descriptor.h"
 #include "kv/store/crc32c.h"
 
@@ -26,33 +26,14 @@ std::uint32_t seal_of(std::uint64_t place, std::uint8_t kind, std::string_view b
   return store::crc32c(body, store::crc32c(head));
 }
 
-BackupRange read_range(Reader& in) {
-  BackupRange range;
-  range.number = in.varint();
-  range.store = in.bytes();
-  range.boundary.start = in.bytes();
-  const std::uint8_t bounded = in.u8();
-  if (bounded > 1) in.fail();
-  if (bounded == 1) range.boundary.end = in.bytes();
-  range.stamp_us = in.varint();
-  range.level = static_cast<std::uint32_t>(in.varint());
-  return range;
-}
-
 }  // namespace
 
-void put_record(std::string& records, const Record& record) {
-  put_bytes(records, record.key);
-  put_bytes(records, record.value);
-}
+void put_record(std::string& records, const Record& record) { FieldWriter{records}(record); }
 
 Result<std::vector<Record>> read_records(std::string_view records) {
   std::vector<Record> found;
   Reader in(records);
-  while (in.ok() && !in.rest().empty()) {
-    const std::string_view key = in.bytes();
-    found.push_back({key, in.bytes()});
-  }
+  while (!in.rest().empty()) FieldReader{in}(found.emplace_back());
   if (!in.ok()) return Error{"records of a backup cannot be read"};
   return found;
 }
@@ -72,13 +53,7 @@ std::string BackupWriter::sealed(std::uint8_t kind, const std::string& body) {
 std::string BackupWriter::add(const BackupBlock& block) {
   std::string body;
   if (const auto* range = std::get_if<BackupRange>(&block)) {
-    put_varint(body, range->number);
-    put_bytes(body, range->store);
-    put_bytes(body, range->boundary.start);
-    put_u8(body, range->boundary.end ? 1 : 0);
-    if (range->boundary.end) put_bytes(body, *range->boundary.end);
-    put_varint(body, range->stamp_us);
-    put_varint(body, range->level);
+    FieldWriter{body}(*range);
     return sealed(static_cast<std::uint8_t>(Kind::range), body);
   }
   const auto& records = std::get<BackupRecords>(block);
@@ -130,7 +105,8 @@ Result<std::optional<BackupBlock>> BackupReader::next() {
   }
   ++blocks_;
   if (kind == static_cast<std::uint8_t>(Kind::range)) {
-    BackupRange range = read_range(rest);
+    BackupRange range;
+    FieldReader{rest}(range);
     if (!rest.done() || !valid(range.boundary)) return damaged;
     return std::optional<BackupBlock>(std::move(range));
   }

@@ -1,8 +1,7 @@
 // The file of a backup: what `skald ctl backup` writes and `skald node --restore` reads.
 //
 //   "skald-backup 1\n", then blocks: be32 size of the body | u8 kind | body | be32 CRC-32C
-//   kind 1  range    varint number | bytes store | bytes start | u8 1, bytes end or u8 0
-//                    | varint stamp_us | varint level
+//   kind 1  range    the fields of BackupRange
 //   kind 2  records  varint number of the range | (bytes key | bytes value)...
 //   kind 3  end      varint count of blocks before it
 // A checksum covers the place of its block in the file, its kind and its body. So the reader
@@ -37,6 +36,7 @@ struct BackupRange {
   std::uint32_t level = 1;
 
   bool operator==(const BackupRange&) const = default;
+  void fields(auto& f) { f(number, store, boundary, stamp_us, level); }
 };
 
 struct BackupRecords {

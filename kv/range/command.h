@@ -28,6 +28,7 @@ struct UserCommand {
   std::string bytes;
 
   bool operator==(const UserCommand&) const = default;
+  void fields(auto& f) { f(channel, seq, boundary_ver, bytes); }
 };
 
 /// Ends a liveness epoch (one period in which a node serves). The range deletes the epoch's command
@@ -38,6 +39,7 @@ struct EndEpochCommand {
   std::string bytes;
 
   bool operator==(const EndEpochCommand&) const = default;
+  void fields(auto& f) { f(epoch, bytes); }
 };
 
 /// Splits the range: `key` and all keys above it move to the new range `child`, on the same stores.
@@ -48,6 +50,7 @@ struct SplitCommand {
   RangeId child;
 
   bool operator==(const SplitCommand&) const = default;
+  void fields(auto& f) { f(epoch, key, child); }
 };
 
 /// Raises the range's level (its data format version), which allows commands and records in the new
@@ -57,6 +60,7 @@ struct SetLevelCommand {
   std::uint32_t level = 0;
 
   bool operator==(const SetLevelCommand&) const = default;
+  void fields(auto& f) { f(level); }
 };
 
 struct Command {
@@ -65,6 +69,7 @@ struct Command {
   std::variant<UserCommand, EndEpochCommand, SplitCommand, SetLevelCommand> body;
 
   bool operator==(const Command&) const = default;
+  void fields(auto& f) { f(level, stamp_us, body); }
 };
 
 std::string encode(const Command& command);
@@ -81,6 +86,10 @@ struct ConfigContext {
   bool recovery = false;  ///< written by a forced recovery after a lost quorum (recovery.cc)
 
   bool operator==(const ConfigContext&) const = default;
+  void fields(auto& f) {
+    f(recovery);
+    f.at_most(2 * raft::kMembersMax, stores);
+  }
 };
 
 std::string encode(const ConfigContext& context);

@@ -4,14 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "config/base/coding.h"
-#include "config/base/finished.h"
+#include "config/base/fields.h"
 #include "kv/range/command_channels.h"
 
 namespace skald::range {
 namespace {
 
-constexpr std::uint8_t kChannelVersion = 1;
+constexpr Format kChannelFormat{1, "command channels"};
 
 static_assert(kChannelWindow <= 256);  // the index of a kept reply takes one byte of the key
 
@@ -30,19 +29,20 @@ std::string end_key(NodeId node) {
   return key;
 }
 
-std::string end_value(EpochNumber number) {
-  std::string value;
-  put_u8(value, kChannelVersion);
-  put_varint(value, number.value);
-  return value;
-}
+std::string end_value(EpochNumber number) { return kChannelFormat.encode(kNoLevel, number); }
+
+struct KeptReply {
+  std::uint64_t seq = 0;
+  std::string_view reply;
+
+  void fields(auto& f) {
+    f(seq);
+    f.rest(reply);
+  }
+};
 
 std::string slot_value(std::uint64_t seq, const std::string& reply) {
-  std::string value;
-  put_u8(value, kChannelVersion);
-  put_varint(value, seq);
-  value += reply;
-  return value;
+  return kChannelFormat.encode(kNoLevel, KeptReply{seq, reply});
 }
 
 }  // namespace
@@ -97,25 +97,14 @@ Status CommandChannels::load(const CommandChannelId& channel, std::size_t slot, 
 
 Status CommandChannels::load(std::string_view key, std::string_view value) {
   Reader k(key);
-  Reader v(value);
   const std::uint8_t tag = k.u8();
-  v.version(kChannelVersion);
-  if (tag == 'e') {
-    const NodeId node{k.be64()};
-    ended_[node] = EpochNumber{v.varint()};
-  } else if (tag == 'l') {
-    CommandChannelId channel;
-    channel.epoch.node.value = k.be64();
-    channel.epoch.number.value = k.be64();
-    channel.number = k.be32();
-    const std::size_t slot = k.u8();
-    const std::uint64_t seq = v.varint();
-    if (k.done() && v.ok()) return load(channel, slot, seq, v.rest());
-  } else {
-    k.fail();
-  }
-  if (k.done() && v.done()) return {};
-  return unreadable(v, "command channels");
+  const NodeId node{k.be64()};
+  if (tag == 'e' && k.done()) return kChannelFormat.read(value, ended_[node]);
+  const CommandChannelId channel{{node, EpochNumber{k.be64()}}, k.be32()};
+  const std::size_t slot = k.u8();
+  if (tag != 'l' || !k.done()) return kChannelFormat.error("a key cannot be read");
+  const Result<KeptReply> kept = kChannelFormat.decode<KeptReply>(value);
+  return kept ? load(channel, slot, kept->seq, kept->reply) : kept.error();
 }
 
 }  // namespace skald::range

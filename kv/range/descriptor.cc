@@ -3,13 +3,12 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
-#include "config/base/coding.h"
-#include "config/base/finished.h"
+#include "config/base/fields.h"
 
 namespace skald::range {
 namespace {
 
-constexpr std::uint8_t kDescriptorVersion = 1;
+constexpr Format kDescriptorFormat{1, "range descriptor"};
 
 bool has(const std::vector<ReplicaId>& sorted, ReplicaId id) {
   return std::binary_search(sorted.begin(), sorted.end(), id);
@@ -71,62 +70,11 @@ bool overlap(const Boundary& a, const Boundary& b) {
 
 bool valid(const Boundary& boundary) { return !boundary.end || boundary.start < *boundary.end; }
 
-/// The encoding has this many unused fields, which are written as zeros.
-constexpr int kUnusedFields = 3;
-
 std::string encode(const Descriptor& descriptor) {
-  std::string out;
-  put_u8(out, kDescriptorVersion);
-  put_varint(out, descriptor.id.value);
-  put_bytes(out, descriptor.boundary.start);
-  put_u8(out, descriptor.boundary.end ? 1 : 0);
-  if (descriptor.boundary.end) put_bytes(out, *descriptor.boundary.end);
-  put_varint(out, descriptor.epoch.conf_ver);
-  put_varint(out, descriptor.epoch.boundary_ver);
-  for (int i = 0; i < kUnusedFields; ++i) put_varint(out, 0);
-  put_varint(out, descriptor.level);
-  put_u8(out, static_cast<std::uint8_t>(descriptor.state));
-  put_varint(out, descriptor.replicas.size());
-  for (const Replica& replica : descriptor.replicas) {
-    put_varint(out, replica.store.value);
-    put_varint(out, replica.id.value);
-    put_u8(out, static_cast<std::uint8_t>(replica.role));
-  }
-  return out;
+  return kDescriptorFormat.encode(descriptor.level, descriptor);
 }
-
 Result<Descriptor> decode_descriptor(std::string_view bytes) {
-  Reader in(bytes);
-  in.version(kDescriptorVersion);
-  Descriptor d;
-  d.id.value = in.varint();
-  d.boundary.start = in.bytes();
-  const std::uint8_t ends = in.u8();
-  if (ends > 1) in.fail();
-  if (ends == 1) d.boundary.end = std::string(in.bytes());
-  d.epoch = {in.varint(), 0};
-  d.epoch.boundary_ver = in.varint();
-  for (int i = 0; i < kUnusedFields; ++i) in.varint();
-  const std::uint64_t level = in.varint();
-  if (level > UINT32_MAX) in.fail();
-  d.level = static_cast<std::uint32_t>(level);
-  d.state = static_cast<Descriptor::State>(in.u8());
-  if (d.state != Descriptor::State::kNormal) in.fail();
-  std::uint64_t count = in.varint();
-  if (count > 2 * raft::kMembersMax) in.fail();
-  for (ReplicaId last; in.ok() && count > 0; --count) {
-    Replica replica;
-    replica.store.value = in.varint();
-    replica.id.value = in.varint();
-    const std::uint8_t role = in.u8();
-    if (role > static_cast<std::uint8_t>(Replica::Role::kDemoting)) in.fail();
-    replica.role = static_cast<Replica::Role>(role);
-    if (replica.id <= last) in.fail();
-    last = replica.id;
-    d.replicas.push_back(replica);
-  }
-  if (!valid(d.boundary)) in.fail();
-  return finished(in, std::move(d), "range descriptor");
+  return kDescriptorFormat.decode<Descriptor>(bytes);
 }
 
 std::string describe(const Descriptor& d) {

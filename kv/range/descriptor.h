@@ -23,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "config/base/ids.h"
@@ -47,6 +48,7 @@ struct Epoch {
 
   auto operator<=>(const Epoch&) const = default;
   std::uint64_t generation() const { return conf_ver >> kGenerationShift; }
+  void fields(auto& f) { f(conf_ver, boundary_ver); }
 };
 
 struct Replica {
@@ -54,17 +56,22 @@ struct Replica {
   /// voter set. kOutgoing and kDemoting vote only in the old set; afterwards, kOutgoing leaves and
   /// kDemoting becomes a learner.
   enum class Role : std::uint8_t { kVoter, kLearner, kIncoming, kOutgoing, kDemoting };
+  friend constexpr Role highest(Role) { return Role::kDemoting; }
 
   StoreId store;
   ReplicaId id;
   Role role = Role::kVoter;
 
   auto operator<=>(const Replica&) const = default;
+  void fields(auto& f) { f(store, id, role); }
 };
+
+bool valid(const Boundary& boundary);
 
 struct Descriptor {
   /// Merging of ranges is not implemented; two values are reserved for it (design.md, "Not now").
   enum class State : std::uint8_t { kNormal = 0, kMergeReserved1 = 1, kMergeReserved2 = 2 };
+  friend constexpr State highest(State) { return State::kNormal; }
 
   RangeId id;
   Boundary boundary;
@@ -77,6 +84,14 @@ struct Descriptor {
 
   const Replica* find(ReplicaId replica) const;
   const Replica* on(StoreId store) const;
+  void fields(auto& f) {
+    std::uint64_t unused = 0;
+    f(id, boundary, epoch, unused, unused, unused, level, state);
+    f.at_most(2 * raft::kMembersMax, replicas);
+    f.check(valid(boundary));
+    ReplicaId last;
+    for (const Replica& one : replicas) f.check(std::exchange(last, one.id) < one.id);
+  }
 };
 
 /// config_of() and replicas_of() convert between a descriptor's replicas and a Raft configuration,
@@ -88,10 +103,18 @@ std::vector<Replica> replicas_of(const raft::Config& config,
 
 /// True if the boundaries share a key.
 bool overlap(const Boundary& a, const Boundary& b);
-bool valid(const Boundary& boundary);
 
 std::string encode(const Descriptor& descriptor);
 Result<Descriptor> decode_descriptor(std::string_view bytes);
+/// Lists a descriptor inside another record, where it has its own size and version.
+void embedded_descriptor(auto& f, Descriptor& descriptor) {
+  std::string bytes = f.reads() ? std::string() : encode(descriptor);
+  f(bytes);
+  if (!f.reads()) return;
+  Result<Descriptor> read = decode_descriptor(bytes);
+  f.check(read.ok());
+  if (read) descriptor = std::move(*read);
+}
 
 /// For logs and traces.
 std::string describe(const Descriptor& descriptor);

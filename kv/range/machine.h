@@ -37,7 +37,7 @@ class Machine {
 
 /// A typed machine. Codec has static functions:
 ///   Result<M::Command> decode_command(std::string_view)
-///   std::string encode_reply(const M::Reply&)
+///   std::string encode_reply(const M::Reply&, std::uint32_t level)
 ///   std::string encode_effect(const M::Effect&), unless that is NoEffect
 template <StateMachine M, class Codec>
 class MachineOf final : public Machine {
@@ -51,8 +51,8 @@ class MachineOf final : public Machine {
     const Result<typename M::Command> decoded = Codec::decode_command(command);
     if (!decoded.ok()) return decoded.error();
     auto applied = machine_.apply(context, *decoded);
-    return MachineResult{std::move(applied.writes), Codec::encode_reply(applied.reply),
-                         bytes(applied.effects)};
+    return MachineResult{std::move(applied.writes),
+                         Codec::encode_reply(applied.reply, context.level), bytes(applied.effects)};
   }
   void boundary_changed(const Boundary& boundary) override { machine_.boundary_changed(boundary); }
   Effects leader_started(std::uint64_t term, std::uint64_t stamp_us) override {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "kv/range/guards.h"
 #include "kv/store/crc32c.h"
 
@@ -10,49 +10,40 @@ namespace skald::range {
 namespace {
 
 using Part = store::DataSnapshot::Part;
-constexpr std::uint8_t kHeadVersion = 1;
+constexpr Format kHeadFormat{1, "snapshot head"};
 /// The speed of a slow network. A chunk does not count as lost before it could have arrived at this
 /// speed.
 constexpr std::uint64_t kBytesPerUs = 8;
+
+struct SnapshotHead {
+  raft::SnapshotMeta meta;
+  Descriptor descriptor;
+
+  void fields(auto& f) {
+    f(meta.index, meta.term);
+    embedded_descriptor(f, descriptor);
+  }
+};
 
 }  // namespace
 
 std::uint32_t checksum(const SnapshotChunk& chunk) {
   std::string bytes;
-  put_varint(bytes, chunk.range.value);
-  put_varint(bytes, chunk.id);
-  put_varint(bytes, chunk.number);
-  put_u8(bytes, static_cast<std::uint8_t>(chunk.part));
-  put_u8(bytes, chunk.last ? 1 : 0);
-  put_bytes(bytes, chunk.head);
-  for (const store::KeyValue& item : chunk.items) {
-    put_bytes(bytes, item.key);
-    put_bytes(bytes, item.value);
-  }
+  FieldWriter f(bytes);
+  f(chunk.range, chunk.id, chunk.number, static_cast<unsigned>(chunk.part), chunk.last, chunk.head);
+  for (const store::KeyValue& item : chunk.items) f(item.key, item.value);
   return store::crc32c(bytes);
 }
 
 std::string encode_head(const raft::SnapshotMeta& meta, const Descriptor& descriptor) {
-  std::string out;
-  put_u8(out, kHeadVersion);
-  put_varint(out, meta.index);
-  put_varint(out, meta.term);
-  put_bytes(out, encode(descriptor));
-  return out;
+  return kHeadFormat.encode(descriptor.level, SnapshotHead{meta, descriptor});
 }
 
 Result<std::pair<raft::SnapshotMeta, Descriptor>> decode_head(std::string_view bytes) {
-  Reader in(bytes);
-  in.version(kHeadVersion);
-  raft::SnapshotMeta meta;
-  meta.index = in.varint();
-  meta.term = in.varint();
-  const std::string_view rest = in.bytes();
-  if (!in.done()) return Error{"snapshot head: cannot be read"};
-  Result<Descriptor> descriptor = decode_descriptor(rest);
-  if (!descriptor.ok()) return descriptor.error();
-  meta.config = config_of(*descriptor);
-  return std::pair(std::move(meta), std::move(*descriptor));
+  SnapshotHead head;
+  if (Status read = kHeadFormat.read(bytes, head); !read) return read.error();
+  head.meta.config = config_of(head.descriptor);
+  return std::pair(std::move(head.meta), std::move(head.descriptor));
 }
 
 void SnapshotSenders::start(const HostReady::Snapshot& request, std::uint64_t now_us) {

@@ -39,6 +39,7 @@ struct CommandChannelId {
   std::uint32_t number = 0;
 
   constexpr auto operator<=>(const CommandChannelId&) const = default;
+  void fields(auto& f) { f(epoch, number); }
 };
 
 /// The log position, time and origin of a command; identical on every replica.
@@ -93,12 +94,15 @@ struct Boundary {
   bool contains(std::string_view key) const { return key >= start && (!end || key < *end); }
 
   bool operator==(const Boundary&) const = default;
+  void fields(auto& f) { f(start, end); }
 };
 
 /// One stored record, as a scan returns it.
 struct Record {
   std::string_view key;
   std::string_view value;
+
+  void fields(auto& f) { f(key, value); }
 };
 
 /// The functions that a range calls on its machine.

@@ -17,6 +17,11 @@ namespace skald::range {
 struct Tombstone {
   ReplicaId highest;
   Descriptor descriptor;
+
+  void fields(auto& f) {
+    f(highest);
+    embedded_descriptor(f, descriptor);
+  }
 };
 
 std::string tombstone_key(RangeId range);
@@ -32,6 +37,8 @@ struct Birth {
   RangeId parent;
   ReplicaId replica;  ///< the parent's replica on this store
   raft::Index index = 0;
+
+  void fields(auto& f) { f(parent, replica, index); }
 };
 
 std::string encode(const Birth& birth);

@@ -3,14 +3,13 @@
 #include <utility>
 
 #include "config/base/assert.h"
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 
 namespace skald::store {
 namespace {
 
-constexpr std::uint8_t kCatalogVersion = 1;
+constexpr Format kCatalogFormat{1, "record of the data store"};
 constexpr Space kOwnSpace = 0;
-constexpr std::uint64_t kMostExtents = 1 << 20;
 
 std::string be64_string(std::uint64_t v) {
   std::string out;
@@ -24,61 +23,8 @@ std::string be32_string(std::uint32_t v) {
   return out;
 }
 
-void put_interval(std::string& out, const Interval& interval) {
-  put_bytes(out, interval.begin);
-  put_u8(out, interval.end.has_value() ? 1 : 0);
-  if (interval.end.has_value()) put_bytes(out, *interval.end);
-}
-
-Interval read_interval(Reader& r) {
-  Interval interval;
-  interval.begin = r.bytes();
-  if (r.u8() != 0) interval.end = r.bytes();
-  return interval;
-}
-
-std::string encode(const ReplicaRecord& record) {
-  std::string out;
-  put_u8(out, kCatalogVersion);
-  put_varint(out, record.replica.value);
-  put_varint(out, record.local_space);
-  put_bytes(out, record.config);
-  put_varint(out, record.extents.size());
-  for (const Extent& extent : record.extents) {
-    put_interval(out, extent.interval);
-    put_varint(out, extent.space);
-  }
-  return out;
-}
-
-ReplicaRecord read_replica(Reader& r) {
-  ReplicaRecord record;
-  record.replica.value = r.varint();
-  record.local_space = static_cast<Space>(r.varint());
-  record.config = r.bytes();
-  std::uint64_t count = r.varint();
-  if (count > kMostExtents) r.fail();
-  for (; r.ok() && count > 0; --count) {
-    Interval interval = read_interval(r);
-    record.extents.push_back({std::move(interval), static_cast<Space>(r.varint())});
-  }
-  return record;
-}
-
-std::string encode(const Applied& applied) {
-  std::string out;
-  put_u8(out, kCatalogVersion);
-  put_varint(out, applied.index);
-  put_varint(out, applied.term);
-  return out;
-}
-
-std::string encode(const Garbage& garbage) {
-  std::string out;
-  put_u8(out, kCatalogVersion);
-  put_varint(out, garbage.space);
-  put_interval(out, garbage.interval);
-  return out;
+std::string catalog_value(const auto&... values) {
+  return kCatalogFormat.encode(kNoLevel, values...);
 }
 
 }  // namespace
@@ -117,46 +63,30 @@ void DataBatch::destroy(const ReplicaRecord& old) {
 
 Status Catalog::load(std::string_view key, std::string_view value) {
   Reader k(key);
-  Reader v(value);
   const char tag = static_cast<char>(k.u8());
-  v.version(kCatalogVersion);
+  const auto read = [&](auto&... values) -> Status {
+    const Status status =
+        k.done() ? kCatalogFormat.read(value, values...) : kCatalogFormat.error("invalid key");
+    return status ? status : Error{status.error().message + " (tag '" + tag + "')"};
+  };
   switch (tag) {
     case 'n':
-      next_space_ = static_cast<Space>(v.varint());
-      next_garbage_ = v.varint();
-      break;
-    case 'a': {
-      Applied& applied = applied_[RangeId{k.be64()}];
-      applied.index = v.varint();
-      applied.term = v.varint();
-      break;
-    }
+      return read(next_space_, next_garbage_);
+    case 'a':
+      return read(applied_[RangeId{k.be64()}]);
     case 'r': {
       const RangeId range{k.be64()};
-      ReplicaRecord record = read_replica(v);
-      record.range = range;
-      replicas_[range] = std::move(record);
-      break;
+      return read(replicas_[range] = {range, {}, 0, {}, {}});
     }
     case 'p':
       pending_.insert(k.be32());
-      break;
-    case 'g': {
-      Garbage& garbage = garbage_[k.be64()];
-      garbage.space = static_cast<Space>(v.varint());
-      garbage.interval = read_interval(v);
-      break;
-    }
+      return read();
+    case 'g':
+      return read(garbage_[k.be64()]);
     default:
       k.fail();
+      return read();
   }
-  if (k.done() && v.done()) return {};
-  const std::string what = "record '" + std::string(1, tag) + "' of the data store";
-  if (v.newer_version() != 0) {
-    return Error{"the " + what + " has version " + std::to_string(v.newer_version()) +
-                 ", this release reads up to " + std::to_string(kCatalogVersion)};
-  }
-  return Error{"the " + what + " cannot be decoded"};
 }
 
 void Catalog::recycle_pending() {
@@ -171,9 +101,7 @@ Space Catalog::allocate_space() {
   SKALD_ASSERT(next_space_ != 0);
   pending_.insert(space);
   put_counters();
-  std::string value;
-  put_u8(value, kCatalogVersion);
-  put('p', be32_string(space), std::move(value));
+  put('p', be32_string(space), catalog_value());
   return space;
 }
 
@@ -199,12 +127,12 @@ void Catalog::apply(const DataBatch& batch) {
     for (const Extent& extent : record.extents) in_use(extent.space);
     in_use(record.local_space);
     replicas_[record.range] = record;
-    put('r', be64_string(record.range.value), encode(record));
+    put('r', be64_string(record.range.value), catalog_value(record));
   }
   for (const auto& [range, applied] : batch.applied) {
     SKALD_ASSERT(replicas_.contains(range));
     applied_[range] = applied;
-    put('a', be64_string(range.value), encode(applied));
+    put('a', be64_string(range.value), catalog_value(applied));
   }
   for (const Garbage& garbage : batch.garbage) add_garbage(garbage);
 }
@@ -212,7 +140,7 @@ void Catalog::apply(const DataBatch& batch) {
 void Catalog::note_deleted(std::uint64_t number, const std::optional<Garbage>& left) {
   if (left.has_value()) {
     garbage_[number] = *left;
-    put('g', be64_string(number), encode(*left));
+    put('g', be64_string(number), catalog_value(*left));
   } else {
     garbage_.erase(number);
     erase('g', be64_string(number));
@@ -235,19 +163,13 @@ void Catalog::erase(char tag, std::string suffix) {
   changes_[tag + std::move(suffix)] = std::nullopt;
 }
 
-void Catalog::put_counters() {
-  std::string value;
-  put_u8(value, kCatalogVersion);
-  put_varint(value, next_space_);
-  put_varint(value, next_garbage_);
-  put('n', {}, std::move(value));
-}
+void Catalog::put_counters() { put('n', {}, catalog_value(next_space_, next_garbage_)); }
 
 void Catalog::add_garbage(Garbage garbage) {
   if (garbage.interval.empty()) return;
   const std::uint64_t number = next_garbage_++;
   put_counters();
-  put('g', be64_string(number), encode(garbage));
+  put('g', be64_string(number), catalog_value(garbage));
   garbage_[number] = std::move(garbage);
 }
 

@@ -18,6 +18,7 @@ struct Applied {
   std::uint64_t term = 0;
 
   bool operator==(const Applied&) const = default;
+  void fields(auto& f) { f(index, term); }
 };
 
 /// Describes where a replica's data is stored. The replica's bookkeeping (command channels,
@@ -31,6 +32,10 @@ struct ReplicaRecord {
   std::string config;
 
   bool operator==(const ReplicaRecord&) const = default;
+  void fields(auto& f) {
+    f(replica, local_space, config);
+    f.at_most(1 << 20, extents);
+  }
 };
 
 /// An interval of keys that no replica uses any more, and that awaits deletion.
@@ -39,6 +44,7 @@ struct Garbage {
   Interval interval;
 
   bool operator==(const Garbage&) const = default;
+  void fields(auto& f) { f(space, interval); }
 };
 
 struct DataWrite {

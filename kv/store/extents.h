@@ -33,6 +33,7 @@ struct Interval {
   }
   bool empty() const { return end.has_value() && *end <= begin; }
   bool operator==(const Interval&) const = default;
+  void fields(auto& f) { f(begin, end); }
 };
 
 Interval intersection(const Interval& a, const Interval& b);
@@ -42,6 +43,7 @@ struct Extent {
   Space space = 0;
 
   bool operator==(const Extent&) const = default;
+  void fields(auto& f) { f(interval, space); }
 };
 
 using Extents = std::vector<Extent>;

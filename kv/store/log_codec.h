@@ -39,11 +39,14 @@ struct GarbageEntries {
   bool empty() const { return next >= end; }
   std::uint64_t size() const { return empty() ? 0 : end - next; }
   bool operator==(const GarbageEntries&) const = default;
+  void fields(auto& f) { f(next, end); }
 };
 
 struct BaseRecord {
   LogBase base;
   std::uint64_t deleted_to = 1;  // entries below this are no longer in the database
+
+  void fields(auto& f) { f(base, deleted_to); }
 };
 
 std::string tag_prefix(Tag tag);

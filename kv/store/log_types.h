@@ -36,6 +36,7 @@ struct HardState {
   std::uint64_t commit = 0;
 
   bool operator==(const HardState&) const = default;
+  void fields(auto& f) { f(term, vote, commit); }
 };
 
 struct LogEntry {
@@ -45,6 +46,11 @@ struct LogEntry {
   std::string data;
 
   bool operator==(const LogEntry&) const = default;
+  void fields(auto& f) {
+    f.fixed(kind);
+    f(term);
+    f.rest(data);
+  }
 };
 
 /// The beginning of a log: entries up to and including `index` are in the data store or a snapshot.
@@ -53,6 +59,7 @@ struct LogBase {
   std::uint64_t term = 0;
 
   bool operator==(const LogBase&) const = default;
+  void fields(auto& f) { f(index, term); }
 };
 
 /// A replica in the log store. It has entries base.index + 1 .. last_index.

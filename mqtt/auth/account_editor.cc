@@ -129,7 +129,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
       return about("role", role, "does not exist; `role set` makes it");
     }
   }
-  replace(key, user.encode());
+  replace(key, user.encode(level_));
   return {};
 }
 
@@ -272,7 +272,7 @@ Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
     if (!Ban::decode(value).holds(now_ms)) replace(records::key_of(Kind::ban, name), "");
     return changes_.size() < kEndedBansAtOnce;
   });
-  changes_.push_back({*key, ban.encode()});
+  changes_.push_back({*key, ban.encode(level_)});
   return {};
 }
 

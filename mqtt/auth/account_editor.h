@@ -45,9 +45,9 @@ class AccountEditor {
   /// Says whether the user must be new (no), must already exist (yes), or may be either (maybe).
   enum class Exists : std::uint8_t { no, yes, maybe };
 
-  /// `users` provides the records. Both arguments must outlive the editor.
-  AccountEditor(const Directory& users, const config::Options& files)
-      : users_(users), table_(*users.records()), files_(files) {}
+  /// `users` provides the records. It and `files` must outlive the editor. `level`: the cluster's.
+  AccountEditor(const Directory& users, const config::Options& files, std::uint32_t level)
+      : users_(users), table_(*users.records()), files_(files), level_(level) {}
 
   Status set_user(const UserEdit& edit, Exists exists);
   Status delete_user(const std::string& login);
@@ -79,6 +79,7 @@ class AccountEditor {
   const Directory& users_;
   const records::Table& table_;
   const config::Options& files_;
+  const std::uint32_t level_;
   records::Changes changes_;
   std::set<std::string> users_set_;  // keys of the users set so far, to detect duplicates
 };

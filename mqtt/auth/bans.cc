@@ -1,12 +1,14 @@
 #include "mqtt/auth/bans.h"
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "config/keys.h"
 #include "config/networks.h"
 
 namespace skald::auth {
 
 namespace {
+
+constexpr Format kBan{1, "ban"};
 
 std::string ban_key(std::string_view kind, std::string_view tenant, std::string_view name) {
   return records::key_of(records::Kind::ban, kind.substr(0, 1))
@@ -35,19 +37,11 @@ bool has_ban(const records::Table& table, const std::string& key, std::uint64_t 
 }  // namespace
 
 Ban Ban::decode(std::string_view value) {
-  Reader in(value);
-  in.version(1);
-  const Ban ban{in.varint(), in.bytes(), in.bytes(), in.bytes(), in.bytes()};
-  return in.done() ? ban : Ban{};
+  Ban ban;
+  return kBan.read(value, ban) ? ban : Ban{};
 }
 
-std::string Ban::encode() const {
-  std::string value;
-  put_u8(value, 1);
-  put_varint(value, until_ms);
-  for (const std::string_view field : {kind, tenant, name, reason}) put_bytes(value, field);
-  return value;
-}
+std::string Ban::encode(std::uint32_t level) const { return kBan.encode(level, *this); }
 
 Result<std::string> Ban::key() const {
   if (name.empty()) return Error{"a ban needs a name"};

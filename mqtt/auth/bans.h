@@ -1,10 +1,9 @@
 // Bans of client ids, users and networks, and the format of their records (mqtt/records/table.h).
 //
 // Does no I/O. Checking a client id or user takes one look-up. Checking an address takes two
-// look-ups for each prefix length in use. The record format is:
-// * Key of a client or user: `c` or `u` | tenant | `/` | name
-// * Key of a network: `a` | u8 prefix length | first address as IPv6
-// * Value: u8 version | varint until | bytes of each other field
+// look-ups for each prefix length in use. The keys are:
+// * For a client or user: `c` or `u` | tenant | `/` | name
+// * For a network: `a` | u8 prefix length | first address as IPv6
 #pragma once
 
 #include <cstdint>
@@ -27,10 +26,11 @@ struct Ban {
 
   /// An unreadable record decodes as a permanent ban.
   static Ban decode(std::string_view value);
-  std::string encode() const;
+  std::string encode(std::uint32_t level) const;
   /// Returns the key of the ban's record, or an error if the ban's kind or name is invalid.
   Result<std::string> key() const;
   bool holds(std::uint64_t now_ms) const { return until_ms == 0 || now_ms < until_ms; }
+  void fields(auto& f) { f(until_ms, kind, tenant, name, reason); }
 };
 
 /// True if a ban that is in force covers the address. `address` must be numeric; any other text

@@ -4,24 +4,20 @@
 #include <openssl/sha.h>
 
 #include "config/base/assert.h"
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "config/base/text.h"
 
 namespace skald::auth {
 
+constexpr Format kStoredUser{1, "user"};
+
 StoredUser StoredUser::decode(std::string_view value) {
-  Reader in(value);
-  in.version(1);
-  const StoredUser user{in.u8() != 0, in.bytes(), in.bytes(), in.bytes(), in.bytes()};
-  return in.done() ? user : StoredUser{.disabled = true};
+  StoredUser user;
+  return kStoredUser.read(value, user) ? user : StoredUser{.disabled = true};
 }
 
-std::string StoredUser::encode() const {
-  std::string value;
-  put_u8(value, 1);
-  put_u8(value, disabled ? 1 : 0);
-  for (const std::string_view field : {hash, digest, roles, client_id}) put_bytes(value, field);
-  return value;
+std::string StoredUser::encode(std::uint32_t level) const {
+  return kStoredUser.encode(level, *this);
 }
 
 bool StoredUser::has_secret(std::string_view secret) const {

@@ -1,7 +1,7 @@
 // A user that an operator has added at run time, and the format of its record
 // (mqtt/records/table.h).
 //
-// Pure. Key: tenant, `/`, user. Value: u8 version | u8 disabled | bytes of each other field.
+// Pure. Key: tenant, `/`, user.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,10 @@ struct StoredUser {
 
   /// A record that cannot be read gives a user that is disabled.
   static StoredUser decode(std::string_view value);
-  std::string encode() const;
+  std::string encode(std::uint32_t level) const;
   /// True if `secret` is the user's generated secret. The digests are compared in constant time.
   bool has_secret(std::string_view secret) const;
+  void fields(auto& f) { f(disabled, hash, digest, roles, client_id); }
 };
 
 std::string stored_user_key(std::string_view tenant, std::string_view user);

@@ -121,6 +121,7 @@ struct Ack {
 };
 
 enum class RetainHandling : std::uint8_t { send = 0, send_if_new = 1, do_not_send = 2 };
+constexpr RetainHandling highest(RetainHandling) { return RetainHandling::do_not_send; }
 
 struct SubscriptionOptions {
   QoS qos = QoS::at_most_once;
@@ -129,6 +130,7 @@ struct SubscriptionOptions {
   RetainHandling retain_handling = RetainHandling::send;
 
   bool operator==(const SubscriptionOptions&) const = default;
+  void fields(auto& f) { f.bits(qos, no_local, retain_as_published, retain_handling); }
 };
 
 struct Subscribe {

@@ -30,6 +30,7 @@ enum class PacketType : std::uint8_t {
 };
 
 enum class QoS : std::uint8_t { at_most_once = 0, at_least_once = 1, exactly_once = 2 };
+constexpr QoS highest(QoS) { return QoS::exactly_once; }
 
 /// MQTT 5.0 table 2-6. 3.x return codes are derived in the encoder.
 enum class ReasonCode : std::uint8_t {

@@ -3,23 +3,18 @@
 #include <utility>
 #include <variant>
 
-#include "config/base/coding.h"
-#include "config/base/finished.h"
+#include "config/base/fields.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::dist {
 namespace {
 
-constexpr std::uint8_t kRecordVersion = 1;
+constexpr Format kRouteValue{1, "value of a route"};
 constexpr std::uint8_t kNode = 1;
 constexpr std::uint8_t kInbox = 2;
 constexpr std::uint8_t kMember = 3;
 constexpr std::uint8_t kQueue = 4;
 constexpr std::uint8_t kSession = 1;  // follows the group in a member's key
-
-constexpr unsigned kRetainAsPublished = 1U << 2;  // flag in the options byte; bits 0-1 are the QoS
-constexpr unsigned kNoLocal = 1U << 3;
-constexpr unsigned kHasUser = 1U << 4;
 
 void put_liveness_epoch(std::string& out, LivenessEpoch epoch) {
   put_be64(out, epoch.node.value);
@@ -58,69 +53,6 @@ struct PutIdentity {
   }
 };
 
-struct PutRest {
-  std::string& out;
-
-  void operator()(const NodeReceiver&) const {}
-  void operator()(const InboxReceiver& inbox) const {
-    put_varint(out, inbox.incarnation);
-    put_u8(out, static_cast<std::uint8_t>(static_cast<unsigned>(inbox.qos) |
-                                          (inbox.retain_as_published ? kRetainAsPublished : 0U) |
-                                          (inbox.no_local ? kNoLocal : 0U) |
-                                          (inbox.user ? kHasUser : 0U)));
-    put_varint(out, inbox.subscription_id);
-    if (inbox.user) put_bytes(out, *inbox.user);
-  }
-  void operator()(const QueueReceiver& queue) const {
-    put_varint(out, queue.incarnation);
-    put_u8(out, queue.declared ? 1 : 0);
-  }
-  void operator()(const SessionMember& session) const {
-    put_varint(out, session.incarnation);
-    put_u8(out, static_cast<std::uint8_t>(session.qos));
-    put_be16(out, session.loop);
-  }
-  void operator()(const GroupReceiver& group) const { (*this)(group.member); }
-};
-
-codec::QoS qos_of(unsigned qos, Reader& reader) {
-  if (qos > 2) reader.fail();
-  return static_cast<codec::QoS>(qos);
-}
-
-struct ReadRest {
-  Reader& reader;
-
-  void operator()(NodeReceiver&) const {}
-  void operator()(InboxReceiver& inbox) const {
-    inbox.incarnation = reader.varint();
-    const unsigned options = reader.u8();
-    const std::uint64_t id = reader.varint();
-    inbox.qos = qos_of(options & ~(kRetainAsPublished | kNoLocal | kHasUser), reader);
-    inbox.retain_as_published = (options & kRetainAsPublished) != 0;
-    inbox.no_local = (options & kNoLocal) != 0;
-    inbox.subscription_id = static_cast<std::uint32_t>(id);
-    if (id > UINT32_MAX) reader.fail();
-    if ((options & kHasUser) != 0) {
-      inbox.user = reader.bytes();
-    } else {
-      inbox.user.reset();
-    }
-  }
-  void operator()(QueueReceiver& queue) const {
-    queue.incarnation = reader.varint();
-    const std::uint8_t declared = reader.u8();
-    if (declared > 1) reader.fail();
-    queue.declared = declared == 1;
-  }
-  void operator()(SessionMember& session) const {
-    session.incarnation = reader.varint();
-    session.qos = qos_of(reader.u8(), reader);
-    session.loop = reader.be16();
-  }
-  void operator()(GroupReceiver& group) const { (*this)(group.member); }
-};
-
 SessionMember read_member(Reader& reader) {
   if (reader.u8() != kSession) reader.fail();
   SessionMember session;
@@ -129,11 +61,13 @@ SessionMember read_member(Reader& reader) {
   return session;
 }
 
-/// Reuses the memory of an InboxReceiver. ReadRest sets its other fields.
+/// Reuses the strings of an InboxReceiver. Its other members get their defaults.
 void read_receiver(Reader& reader, Receiver& receiver) {
   const std::uint8_t kind = reader.u8();
   if (kind == kInbox) {
     auto* inbox = std::get_if<InboxReceiver>(&receiver);
+    if (inbox != nullptr)
+      *inbox = {.inbox = std::move(inbox->inbox), .user = std::move(inbox->user)};
     reader.ordered((inbox != nullptr ? *inbox : receiver.emplace<InboxReceiver>()).inbox);
   } else if (kind == kMember) {
     std::string group = reader.ordered();
@@ -165,11 +99,8 @@ std::string route_key(const Route& route) {
   return key;
 }
 
-std::string route_value(const Route& route) {
-  std::string value;
-  put_u8(value, kRecordVersion);
-  std::visit(PutRest{value}, route.receiver);
-  return value;
+std::string route_value(const Route& route, std::uint32_t level) {
+  return kRouteValue.encode(level, [&](auto& f) { std::visit(f, route.receiver); });
 }
 
 Result<Route> decode_route_key(std::string_view key) {
@@ -196,11 +127,7 @@ const std::string& tombstone_prefix() {
 
 Status decode_route(std::string_view key, std::string_view value, Route& route) {
   if (Status read = read_key(key, route); !read) return read;
-  Reader reader(value);
-  reader.version(kRecordVersion);
-  std::visit(ReadRest{reader}, route.receiver);
-  if (!reader.done()) return unreadable(reader, "value of a route");
-  return {};
+  return kRouteValue.read(value, [&](auto& f) { std::visit(f, route.receiver); });
 }
 
 Result<Route> decode_route(std::string_view key, std::string_view value) {

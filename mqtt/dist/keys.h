@@ -6,12 +6,7 @@
 //   kind 2  inbox    ordered client id
 //   kind 3  member   ordered group | u8 1 | be64 node | be64 epoch | be64 session
 //   kind 4  queue    ordered id
-// Value: u8 version (1), then
-//   node             nothing
-//   inbox            varint incarnation | u8 options | varint subscription id | bytes user (if any)
-//   session member   varint incarnation | u8 qos | be16 loop
-//   queue            varint incarnation | u8 declared
-// Options: qos | retain as published << 2 | no local << 3 | has user << 4.
+// Value: the field list of the receiver (types.h).
 // All receivers of a filter, and all members of a group, are neighbours.
 #pragma once
 
@@ -27,7 +22,7 @@ namespace skald::dist {
 /// Encodes the fields that identify a route. route_value() encodes the remaining fields.
 std::string route_key(const Route& route);
 
-std::string route_value(const Route& route);
+std::string route_value(const Route& route, std::uint32_t level);
 
 /// The inverse of route_key(). Fields that are stored in the record's value are left at zero.
 Result<Route> decode_route_key(std::string_view key);

@@ -98,7 +98,8 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
     return RouteResult::full;
   }
   table_.put(route);
-  writes.push_back({range::Write::Kind::put, std::move(key), route_value(route), !present});
+  writes.push_back(
+      {range::Write::Kind::put, std::move(key), route_value(route, context.level), !present});
   return RouteResult::done;
 }
 

@@ -25,10 +25,14 @@
 
 namespace skald::dist {
 
+// The field list of a receiver is the value of its route's record. The other members are in the key
+// (keys.h).
+
 struct NodeReceiver {
   LivenessEpoch epoch;
 
   auto operator<=>(const NodeReceiver&) const = default;
+  void fields(auto&) {}
 };
 
 struct InboxReceiver {
@@ -43,6 +47,12 @@ struct InboxReceiver {
   std::optional<std::string> user{};
 
   auto operator<=>(const InboxReceiver&) const = default;
+  void fields(auto& f) {
+    f(incarnation);
+    f.bits(qos, retain_as_published, no_local, user);
+    f(subscription_id);
+    if (user) f(*user);
+  }
 };
 
 /// A connected member of a shared group, identified by `epoch` and `session`.
@@ -54,6 +64,10 @@ struct SessionMember {
   codec::QoS qos = codec::QoS::at_most_once;  // granted QoS, shown to operators
 
   auto operator<=>(const SessionMember&) const = default;
+  void fields(auto& f) {
+    f(incarnation, qos);
+    f.fixed(loop);
+  }
 };
 
 struct GroupReceiver {
@@ -61,6 +75,7 @@ struct GroupReceiver {
   SessionMember member;
 
   auto operator<=>(const GroupReceiver&) const = default;
+  void fields(auto& f) { f(member); }
 };
 
 /// The route to a queue, stored under the queue's filter. A declared queue has a second route under
@@ -71,6 +86,7 @@ struct QueueReceiver {
   bool declared = false;
 
   auto operator<=>(const QueueReceiver&) const = default;
+  void fields(auto& f) { f(incarnation, declared); }
 };
 
 using Receiver = std::variant<NodeReceiver, InboxReceiver, GroupReceiver, QueueReceiver>;
@@ -97,11 +113,16 @@ struct RouteChange {
   bool operator==(const RouteChange&) const = default;
 };
 
+/// Limit on the changes in one ChangeRoutes. Never propose more, because the decoder would reject
+/// the command.
+inline constexpr std::size_t kMaxChanges = 65'536;
+
 /// Changes are applied in order and independently: a refused one does not stop the others.
 struct ChangeRoutes {
   std::vector<RouteChange> changes;
 
   bool operator==(const ChangeRoutes&) const = default;
+  void fields(auto& f) { f.at_most(kMaxChanges, changes); }
 };
 
 /// Removes the routes and group members of `epoch` and of all earlier epochs of the same node. One
@@ -112,9 +133,16 @@ struct EndEpoch {
   std::uint32_t limit = 10'000;
 
   bool operator==(const EndEpoch&) const = default;
+  void fields(auto& f) {
+    epoch.fixed_fields(f);
+    f(limit);
+  }
 };
 
 using Command = std::variant<ChangeRoutes, EndEpoch>;
+auto command_fields(auto& command) {
+  return [&command](auto& f) { f.template one_of<ChangeRoutes, EndEpoch>(command, 1); };
+}
 
 /// The result of one RouteChange. The first three values count as success.
 enum class RouteResult : std::uint8_t {
@@ -126,6 +154,7 @@ enum class RouteResult : std::uint8_t {
   foreign_epoch,  // refused: an epoch may only add or remove its own routes
   full,           // refused: the group already has kMaxGroupMembers members
 };
+constexpr RouteResult highest(RouteResult) { return RouteResult::full; }
 
 /// True if a route command was not carried out and never will be.
 constexpr bool is_refused(RouteResult result) { return result >= RouteResult::wrong_range; }
@@ -135,6 +164,10 @@ struct Reply {
   bool more = false;                 // true if an EndEpoch left routes and must be repeated
 
   bool operator==(const Reply&) const = default;
+  void fields(auto& f) {
+    f(more);
+    f.sparse(kMaxChanges, results);
+  }
 };
 
 }  // namespace skald::dist

@@ -132,7 +132,8 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   // which ones were.
   if (was_online && session.inbox->sent_up_to != session.inbox->last) {
     session.inbox->sent_up_to = session.inbox->last;
-    work.put(queue_key(session.key()), queue_value(session.inbox->last, session.inbox->last));
+    work.put(queue_key(session.key()),
+             queue_value(session.inbox->last, session.inbox->last, work.context.level));
   }
 }
 

@@ -329,7 +329,8 @@ void Client::pump(RangeId range, Pipeline& pipeline) {
     const std::uint64_t op = ++last_op_;
     ++pipeline.in_flight;
     pipeline.bytes_in_flight = bytes;
-    router_.submit(op, pipeline.key, encode_command(batch.command));
+    router_.submit(op, pipeline.key,
+                   encode_command(batch.command, router_.level_for(pipeline.key)));
     sent_.emplace(op, Sent{range, std::move(batch), op});
     pipeline.waiting.pop_front();
   }

@@ -1,9 +1,8 @@
 // Encodes and decodes the commands and replies of inbox ranges, for the log and the network.
 //
-// The format is a u8 version, followed by varints and length-prefixed strings
-// (config/base/coding.h). Each payload appears once. Decoding never trusts the bytes, and each
-// value has one encoding. Effects are not encoded here, because the leader's state machine hands
-// them over in memory (machine.h).
+// Their field lists are in types.h. Each payload appears once. Decoding never trusts the bytes, and
+// each value has one encoding. Effects are not encoded here, because the leader's state machine
+// hands them over in memory (machine.h). `level` is the level of the range.
 #pragma once
 
 #include <string>
@@ -15,10 +14,10 @@
 namespace skald::inbox {
 
 /// Requires: no publication is null, including Will::publication.
-std::string encode_command(const Command& command);
+std::string encode_command(const Command& command, std::uint32_t level);
 skald::Result<Command> decode_command(std::string_view bytes);
 
-std::string encode_reply(const Reply& reply);
+std::string encode_reply(const Reply& reply, std::uint32_t level);
 skald::Result<Reply> decode_reply(std::string_view bytes);
 
 }  // namespace skald::inbox

@@ -35,7 +35,7 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
         std::clamp(leaving.sent_up_to.value_or(inbox->last), inbox->sent_up_to, inbox->last);
     if (sent != inbox->sent_up_to) {
       inbox->sent_up_to = sent;
-      work.put(queue_key(session.key()), queue_value(inbox->last, sent));
+      work.put(queue_key(session.key()), queue_value(inbox->last, sent, work.context.level));
     }
   }
   const std::uint64_t stamp_us = leaving.stamp_us;

@@ -23,6 +23,7 @@ enum class EndReason : std::uint8_t {
   internal_error,
   node_down,
 };
+constexpr EndReason highest(EndReason) { return EndReason::node_down; }
 
 /// Returns the reason's name, or an empty string for `unknown`.
 constexpr std::string_view word_for(EndReason reason) {

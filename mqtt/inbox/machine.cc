@@ -14,7 +14,7 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
   StateMachine::Applied applied = machine_.apply(context, *decoded);
   range::Effects effects;
   if (leads_) effects = hold(std::move(applied.effects));
-  return range::MachineResult{std::move(applied.writes), encode_reply(applied.reply),
+  return range::MachineResult{std::move(applied.writes), encode_reply(applied.reply, context.level),
                               std::move(effects)};
 }
 

@@ -9,7 +9,7 @@ namespace skald::inbox {
 
 void StateMachine::add_intent(Work& work, std::string_view prefix, std::uint64_t id,
                               Effect effect) {
-  work.put(intent_key(prefix, id), intent_value(effect));
+  work.put(intent_key(prefix, id), intent_value(effect, work.context.level));
   work.applied.effects.emplace_back(range::EffectScope::outbox, effect);
   keep_intent(id, prefix, std::move(effect));
 }
@@ -89,7 +89,7 @@ std::vector<Evict> StateMachine::evictions() const {
 /// Stores and emits the order to close the session's old connection. Unlike other intents, it does
 /// not delay the new connection's CONNACK, because the old connection's node may be unreachable.
 void StateMachine::evict(Work& work, const Session& session, const Evict& evict) {
-  work.put(intent_key(session.key(), evict.intent), intent_value(evict));
+  work.put(intent_key(session.key(), evict.intent), intent_value(evict, work.context.level));
   work.applied.effects.emplace_back(range::EffectScope::leader_only, evict);
   evictions_[evict.intent] = {std::string(session.key()), evict};
 }

@@ -24,11 +24,15 @@ struct StateQuestion {
   std::uint64_t id = 0;
   Name name;
   Incarnation incarnation = 0;
+
+  void fields(auto& f) { f(id, name, incarnation); }
 };
 struct StateAnswer {
   std::uint64_t id = 0;
   // Absent if this node does not lead the session's range, or the session has another incarnation.
   std::optional<SessionState> state;
+
+  void fields(auto& f) { f(id, state); }
 };
 
 /// Asks for the messages of a queue, starting at `from`.
@@ -38,6 +42,8 @@ struct FetchQuestion {
   Seq from = 0;
   std::uint32_t max_messages = 0;
   std::uint64_t max_bytes = 0;
+
+  void fields(auto& f) { f(id, name, from, max_messages, max_bytes); }
 };
 struct FetchAnswer {
   std::uint64_t id = 0;
@@ -45,17 +51,23 @@ struct FetchAnswer {
   Seq next = 0;
   bool at_tail = false;
   bool failed = false;
+
+  void fields(auto& f) { f(id, messages, next, at_tail, failed); }
 };
 
 /// QoS 0 messages to forward to the sessions' connections.
 struct PassOnQos0 {
   std::vector<Unlogged> items;
+
+  void fields(auto& f) { f(items); }
 };
 
 /// Tells a range's leader that the sender has carried out intents of that range.
 struct CarriedOut {
   std::uint64_t range = 0;
   std::vector<std::uint64_t> intents;
+
+  void fields(auto& f) { f(range, intents); }
 };
 
 /// Deliveries and notifications for sessions that are connected to the receiving node.
@@ -65,6 +77,16 @@ struct PeerBatch {
   std::vector<Settled> settled;
   std::vector<Waiting> waiting;
   std::vector<queue::Claims> claims{};
+
+  void fields(auto& f) {
+    f(deliveries);
+    f.list(evictions, [&f](Evict& one) { one.fields_between_nodes(f); });
+    f(settled, waiting);
+    f.list(claims, [&f](queue::Claims& one) {
+      f.constant(queue::kFormatVersion);
+      f(one);
+    });
+  }
 };
 
 /// Tells a new connection (`owner`) on another node that the session's previous connection has
@@ -73,6 +95,8 @@ struct PreviousGone {
   Owner owner;
   std::string address;  // the peer address of the closed connection; empty if unknown
   std::uint16_t takeovers = 0;
+
+  void fields(auto& f) { f(owner, address, takeovers); }
 };
 
 /// Asks for the claims that a consumer has missed, starting at `from`. They arrive in a PeerBatch;
@@ -81,13 +105,20 @@ struct ClaimsQuestion {
   Name name;  // the queue's name
   queue::ConsumerId consumer;
   std::uint64_t from = 0;
+
+  void fields(auto& f) {
+    f(name);
+    consumer.epoch.fields_with_fixed_node(f);
+    f(consumer.number, from);
+  }
 };
 
+/// The variant index is sent, so add new messages only at the end.
 using PeerMessage = std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0,
                                  CarriedOut, PeerBatch, PreviousGone, ClaimsQuestion>;
 
 /// Requires: no publication is null.
-std::string encode_peer_message(const PeerMessage& message);
+std::string encode_peer_message(const PeerMessage& message, std::uint32_t level);
 skald::Result<PeerMessage> decode_peer_message(std::string_view bytes);
 
 }  // namespace skald::inbox

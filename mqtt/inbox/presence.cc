@@ -56,7 +56,8 @@ void StateMachine::add_event(Work& work, const Session& session, PresenceEvent e
   event.user = session.user();
   Usage& usage = usage_of(event.name.tenant);
   std::string value = intent_value(
-      work.applied.effects.emplace_back(range::EffectScope::outbox, std::move(event)).second);
+      work.applied.effects.emplace_back(range::EffectScope::outbox, std::move(event)).second,
+      work.context.level);
   keep_event(number, {std::string(session.key()), value, &usage});
   work.put(event_key(session.key(), number), std::move(value));
 }

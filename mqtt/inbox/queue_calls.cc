@@ -8,7 +8,7 @@ namespace skald::inbox {
 
 void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)> take) {
   const auto number = [&work] { return has_numbers(work) ? next_number(work) : 0; };
-  queue::Step step{work.context.stamp_us / 1000, work.applied.writes, number};
+  queue::Step step{work.context.stamp_us / 1000, work.applied.writes, number, work.context.level};
   take(step);
   for (queue::Claimed& claimed : step.claimed) {
     work.applied.effects.emplace_back(range::EffectScope::leader_only, std::move(claimed));
@@ -24,7 +24,7 @@ void StateMachine::run(Work& work, const QueueCall& call) {
     const queue::Answer answer =
         queues_.apply(step, {found.key, call.name.tenant, call.name.client_id}, call.operation);
     if (answer.result == queue::Answer::Result::invalid) ++invalid_;
-    work.list(Result::done).answer = queue::encoded(answer);
+    work.list(Result::done).answer = queue::encoded(answer, work.context.level);
   });
 }
 

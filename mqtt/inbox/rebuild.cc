@@ -93,16 +93,9 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   std::optional<SessionRecord> record = read_session(value);
   if (!record || !key.rest.empty() || record->user.size() > kMaxNameBytes) return false;
   Session& session = table_.add(key.hash, key.prefix, record->user);
-  session.incarnation = record->incarnation;
-  session.birth = record->birth;
-  session.expiry_s = record->expiry_s;
-  session.drained = record->drained;
-  session.has_state = record->has_state;
-  session.reason = record->reason;
+  static_cast<SessionBase&>(session) = std::move(static_cast<SessionBase&>(*record));
   if (!record->owner) session.left_ms = record->left_ms;
   if (record->origin) session.origin = std::make_unique<std::string>(*record->origin);
-  session.will = std::move(record->will);
-  session.will_delay_s = record->will_delay_s;
   Usage& usage = usage_of(name_of(key.prefix).tenant);
   ++usage.sessions;
   if (record->owner) ++usage.online;

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,6 +79,16 @@ struct Seen {
   // seen publisher when the table is full.
   Seq last_seq = 0;
   std::vector<std::uint64_t> sequences;  // the sequences seen from done_below on, sorted
+
+  void fields(auto& f) {
+    f(done_below, last_seq);
+    std::uint64_t before = done_below;
+    f.list(sequences, [&](std::uint64_t& sequence) {
+      const std::uint64_t least = before;
+      f.delta(sequence, before);
+      f.check(sequence >= least);
+    });
+  }
 };
 
 // Maximum number of publishers that one inbox remembers for deduplication. Publishers of presence
@@ -134,22 +145,11 @@ struct SessionEntry {
 /// The sessions of one liveness epoch that are online.
 struct EpochSessions;
 
-/// The state of one session. SessionTable creates and destroys it, and maintains the members marked
-/// below.
-struct Session {
-  std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_size}; }
-  std::string_view user() const {
-    return {reinterpret_cast<const char*>(this + 1) + key_size, user_size};
-  }
-  bool online() const { return epoch != nullptr; }
-
+/// The members that a Session and its record have in common. They are copied as a whole.
+struct SessionBase {
   Incarnation incarnation = 0;
   Incarnation birth = 0;
-  mqtt::PublicationRef will;     // null: none
-  std::unique_ptr<Inbox> inbox;  // null: not persistent
-  // The connection's Presence::origin, kept until its "disconnected" event is emitted.
-  std::unique_ptr<std::string> origin;
-  std::uint64_t will_due_us = 0;  // time at which an offline session's will is published
+  mqtt::PublicationRef will;  // null: none
   std::uint32_t will_delay_s = 0;
   std::uint32_t expiry_s = 0;
   // The client was disconnected because its node stopped. Its will is not published if it comes
@@ -157,6 +157,41 @@ struct Session {
   bool drained : 1 = false;
   bool has_state : 1 = false;             // the client has a retained presence state
   EndReason reason = EndReason::unknown;  // the reason for the last (or pending) disconnect
+};
+
+/// The stored record of a session.
+struct SessionRecord : SessionBase {
+  std::string_view user;
+  std::optional<Owner> owner;
+  std::uint64_t left_ms = 0;
+  std::uint64_t will_due_us = 0;
+  std::optional<Quota> quota{};  // present for a persistent session
+  std::uint64_t end_due_us = 0;
+  std::optional<std::string_view> origin{};
+
+  void fields(auto& f) {
+    bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
+    bool drained_bit = drained, state_bit = has_state;
+    f.bits(owner, quota, has_will, drained_bit, has_reason, origin, state_bit);
+    if (f.reads()) drained = drained_bit;
+    if (f.reads()) has_state = state_bit;
+    f(incarnation, birth, expiry_s, user);
+    if (owner) f(*owner);
+    if (quota) f(*quota, end_due_us);
+    if (has_will) f(will_due_us, will_delay_s, will);
+    if (has_reason) f(reason, left_ms);
+    if (origin) f(*origin);
+  }
+};
+
+/// The state of one session. SessionTable creates and destroys it, and maintains the members marked
+/// below.
+struct Session : SessionBase {
+  std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_size}; }
+  std::string_view user() const {
+    return {reinterpret_cast<const char*>(this + 1) + key_size, user_size};
+  }
+  bool online() const { return epoch != nullptr; }
 
   // Maintained by SessionTable:
   std::uint16_t user_size = 0;
@@ -168,6 +203,12 @@ struct Session {
     // While offline: the time of the disconnect, or 0 if unknown. It is set by the state machine.
     std::uint64_t left_ms;
   };
+  std::uint64_t will_due_us = 0;  // time at which an offline session's will is published
+
+  // Maintained by the state machine:
+  std::unique_ptr<Inbox> inbox;  // null: not persistent
+  // The connection's Presence::origin, kept until its "disconnected" event is emitted.
+  std::unique_ptr<std::string> origin;
 };
 
 }  // namespace skald::inbox

@@ -186,7 +186,8 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
   ++inbox.usage.messages;
   inbox.usage.bytes += bytes;
   touch(session);
-  work.put(message_key(session.key(), seq), message_value(target, queued, content.encoded),
+  work.put(message_key(session.key(), seq),
+           message_value(target, queued, content.encoded, work.context.level),
            /*is_new=*/true);
   return seq;
 }
@@ -254,7 +255,8 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
   touch(session);
   erase_message(work, session, seq, queued);
   if (seq == inbox.last) {
-    work.put(queue_key(session.key()), queue_value(inbox.last, inbox.sent_up_to));
+    work.put(queue_key(session.key()),
+             queue_value(inbox.last, inbox.sent_up_to, work.context.level));
   }
 }
 
@@ -296,7 +298,7 @@ void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher&
     all.erase(all.begin());
     ++inbox.usage.forgotten_repeats;
   }
-  work.put(publisher_key(session.key(), publisher), publisher_value(seen));
+  work.put(publisher_key(session.key(), publisher), publisher_value(seen, work.context.level));
 }
 
 void StateMachine::run(Work& work, const Finish& finish) {

@@ -130,7 +130,8 @@ std::vector<std::string> StateMachine::take_touched() {
 }
 
 void StateMachine::put_session(Work& work, const Session& session, bool is_new) const {
-  work.put(session_key(session.key()), session_value(session, table_.owner_of(session)), is_new);
+  work.put(session_key(session.key()),
+           session_value(session, table_.owner_of(session), work.context.level), is_new);
 }
 
 std::optional<std::uint64_t> StateMachine::next_due_us() const {

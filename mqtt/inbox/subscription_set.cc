@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/inbox/pieces.h"
+#include "config/base/fields.h"
+#include "config/base/release.h"
 
 namespace skald::inbox {
 namespace {
@@ -16,11 +17,9 @@ struct PackedEntry {
 
   void write_next(std::string& out, std::string_view name, const Subscription& one) {
     const std::size_t shared = std::ranges::mismatch(name, filter).in1 - name.begin();
-    put_varint(out, shared);
-    put_bytes(out, name.substr(shared));
-    put_options(out, one.options);
-    put_varint(out, std::uint64_t{one.id} << 1 | (one.feed_owed ? 1U : 0U));
-    put_varint(out, one.incarnation ^ subscription.incarnation);
+    Subscription packed = one;
+    packed.incarnation ^= subscription.incarnation;
+    FieldWriter(out, kRelease.level)(shared, name.substr(shared), packed);
     filter = name;
     subscription = one;
   }
@@ -28,10 +27,9 @@ struct PackedEntry {
   void read_next(Reader& reader) {
     filter.resize(reader.varint());
     filter.append(reader.bytes());
-    const codec::SubscriptionOptions options = read_options(reader);
-    const std::uint64_t id = reader.varint();
-    subscription = {options, static_cast<std::uint32_t>(id >> 1),
-                    reader.varint() ^ subscription.incarnation, (id & 1) != 0};
+    const Incarnation before = std::exchange(subscription, {}).incarnation;
+    FieldReader(reader, kRelease.level)(subscription);
+    subscription.incarnation ^= before;
   }
 };
 

@@ -38,7 +38,8 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
                                   .id = subscribe.id,
                                   .incarnation = next_number(work),
                                   .feed_owed = owes_feed(subscribe, is_new ? nullptr : &*present)};
-  work.put(subscription_key(found.key, subscribe.filter), subscription_value(subscription));
+  work.put(subscription_key(found.key, subscribe.filter),
+           subscription_value(subscription, work.context.level));
   inbox.subscriptions.put(subscribe.filter, subscription);
   if (is_new) {
     ++inbox.usage.subscriptions;
@@ -58,7 +59,7 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
   Inbox& inbox = *found.session->inbox;
   const auto present = inbox.subscriptions.find(unsubscribe.filter);
   if (!present) return refuse(work, Result::absent);
-  if (unsubscribe.resigns && topic::is_shared(unsubscribe.filter)) {
+  if (topic::is_shared(unsubscribe.filter)) {
     if (!has_numbers(work)) return refuse(work, Result::invalid);
     const Incarnation incarnation = present->incarnation;
     const std::uint64_t id = next_number(work);
@@ -83,7 +84,8 @@ void StateMachine::run(Work& work, const Fed& fed) {
   }
   subscription->feed_owed = false;
   subscriptions.put(fed.filter, *subscription);
-  work.put(subscription_key(found.key, fed.filter), subscription_value(*subscription));
+  work.put(subscription_key(found.key, fed.filter),
+           subscription_value(*subscription, work.context.level));
 }
 
 /// A second Accept for the same packet id comes from a resent PUBLISH, and is ignored.
@@ -95,7 +97,7 @@ void StateMachine::run(Work& work, const Accept& accept) {
       .packet_id = accept.packet_id, .sequence = accept.sequence, .handed_out = false};
   if (!found.session->inbox->edit_traffic().accepted.emplace(accept.packet_id, accepted).second)
     return;
-  work.put(accepted_key(found.key, accept.packet_id), accepted_value(accepted));
+  work.put(accepted_key(found.key, accept.packet_id), accepted_value(accepted, work.context.level));
 }
 
 void StateMachine::run(Work& work, const HandedOut& handed_out) {
@@ -106,7 +108,8 @@ void StateMachine::run(Work& work, const HandedOut& handed_out) {
   if (accepted == all.end() || accepted->second.handed_out) return;
   if (accepted->second.sequence != handed_out.sequence) return;
   accepted->second.handed_out = true;
-  work.put(accepted_key(found.key, handed_out.packet_id), accepted_value(accepted->second));
+  work.put(accepted_key(found.key, handed_out.packet_id),
+           accepted_value(accepted->second, work.context.level));
 }
 
 void StateMachine::run(Work& work, const Release& release) {

@@ -54,6 +54,7 @@ struct Name {
   std::string client_id;
 
   auto operator<=>(const Name&) const = default;
+  void fields(auto& f) { f(tenant, client_id); }
 };
 
 /// The connection that has the session.
@@ -64,6 +65,10 @@ struct Owner {
   std::uint64_t session = 0;
 
   auto operator<=>(const Owner&) const = default;
+  void fields(auto& f) {
+    epoch.fields_with_fixed_node(f);
+    f(session);
+  }
 };
 
 struct Will {
@@ -71,6 +76,8 @@ struct Will {
   /// expiry_ms holds a duration instead of a deadline.
   mqtt::PublicationRef publication;
   std::uint32_t delay_s = 0;
+
+  void fields(auto& f) { f(delay_s, publication); }
 };
 
 struct Quota {
@@ -79,6 +86,10 @@ struct Quota {
   std::uint32_t max_subscriptions = 10'000;
 
   auto operator<=>(const Quota&) const = default;
+  void fields(auto& f) {
+    f(max_messages, max_bytes, max_subscriptions);
+    f.constant(0);
+  }
 };
 
 /// Requests presence events for a connection. The strings are opaque to the state machine; see
@@ -87,6 +98,8 @@ struct Presence {
   std::string origin;   // included in both "connected" and "disconnected"
   std::string details;  // included only in the "connected" event
   bool keeps_state = false;
+
+  void fields(auto& f) { f(origin, details, keeps_state); }
 };
 
 // -- operations -----------------------------------------------------------------------------------
@@ -120,6 +133,11 @@ struct Attach {
   /// disables the check.
   Incarnation not_after = 0;
   std::optional<Presence> presence{};
+
+  void fields(auto& f) {
+    f(name, owner, user, take_from_others, clean_start, expiry_s, will, quota, may_begin, take_from,
+      may_connect, yields, not_after, presence);
+  }
 };
 
 /// The connection is over. With expiry 0 the session ends too.
@@ -131,6 +149,7 @@ struct Detach {
     // the client reconnects.
     drain,
   };
+  friend constexpr Why highest(Why) { return Why::drain; }
 
   Name name;
   Incarnation incarnation = 0;
@@ -140,6 +159,8 @@ struct Detach {
   Seq sent_up_to = 0;
   EndReason reason = EndReason::unknown;
   std::string details{};  // for the presence event
+
+  void fields(auto& f) { f(name, incarnation, why, expiry_s, sent_up_to, reason, details); }
 };
 
 /// Stores a subscription. The caller adds the route after this has committed, using the incarnation
@@ -155,18 +176,22 @@ struct Subscribe {
   codec::SubscriptionOptions options;
   std::uint32_t id = 0;
   bool may_add = true;  // false: the tenant is at its subscription limit
+
+  void fields(auto& f) { f(name, incarnation, filter, options, id, may_add); }
 };
 
 /// Removes a subscription, after its route has been removed. An earlier connection of the session
-/// may also do this, unless a newer connection has subscribed to the filter again.
+/// may also do this, unless a newer connection has subscribed to the filter again. Removing a
+/// shared subscription also emits RemoveRoutes, and returns the subscription's incarnation.
 struct Unsubscribe {
   Name name;
   Incarnation incarnation = 0;
   std::string filter;
-  /// If set, removing a shared subscription also emits RemoveRoutes and returns the subscription's
-  /// incarnation. It is false only in log entries from releases that had no queues for shared
-  /// groups.
-  bool resigns = true;
+
+  void fields(auto& f) {
+    f(name, incarnation, filter);
+    f.constant(1);
+  }
 };
 
 /// Records an incoming QoS 2 PUBLISH of the session, before it is dispatched.
@@ -175,6 +200,8 @@ struct Accept {
   Incarnation incarnation = 0;
   std::uint16_t packet_id = 0;
   std::uint64_t sequence = 0;  // the publisher's sequence number
+
+  void fields(auto& f) { f(name, incarnation, packet_id, sequence); }
 };
 
 /// Records that a QoS 2 publish (see Accept) has reached all receivers. If the client resends it,
@@ -185,6 +212,8 @@ struct HandedOut {
   Incarnation incarnation = 0;
   std::uint16_t packet_id = 0;
   std::uint64_t sequence = 0;  // as in Accept; identifies the publish even after a takeover
+
+  void fields(auto& f) { f(name, incarnation, packet_id, sequence); }
 };
 
 /// Records a PUBREL, before PUBCOMP is sent.
@@ -192,6 +221,8 @@ struct Release {
   Name name;
   Incarnation incarnation = 0;
   std::uint16_t packet_id = 0;
+
+  void fields(auto& f) { f(name, incarnation, packet_id); }
 };
 
 /// Inserts one publication into the queues of many sessions.
@@ -208,6 +239,10 @@ struct Insert {
     // Only for a HandOver: the name and the filter of the shared group.
     std::string shared_group;
     std::string shared_filter;
+
+    void fields(auto& f) {
+      f(name, route, qos, retain, subscription_ids, shared_group, shared_filter);
+    }
   };
 
   std::uint32_t publication = 0;  // index in Command::publications
@@ -226,12 +261,22 @@ struct Insert {
   /// Store the publication once per hash bucket of sessions (keys.h) instead of once per queue. The
   /// queues refer to that copy.
   bool shares = false;
+
+  void fields(auto& f) {
+    unsigned room = !has_room ? 0 : only_passing ? 2 : 1;
+    f(publication, once, done_below, retained_feed, room, shares, targets);
+    f.check(room <= 2);
+    if (f.reads()) has_room = room != 0;
+    if (f.reads()) only_passing = room == 2;
+  }
 };
 
 /// A QoS 0 message for a persistent session. It bypasses the log.
 struct Unlogged {
   mqtt::PublicationRef publication;
   Insert::Target target;
+
+  void fields(auto& f) { f(target, publication); }
 };
 
 /// Removes the messages that the client has finished by PUBACK, PUBCOMP or a negative PUBREC.
@@ -241,6 +286,8 @@ struct Finish {
   Name name;
   Incarnation incarnation = 0;
   std::vector<Seq> seqs;
+
+  void fields(auto& f) { f(name, incarnation, seqs); }
 };
 
 /// Records a PUBREC, before PUBREL is sent. From then on only the message's id is kept.
@@ -248,6 +295,8 @@ struct Received {
   Name name;
   Incarnation incarnation = 0;
   Seq seq = 0;
+
+  void fields(auto& f) { f(name, incarnation, seq); }
 };
 
 /// Proposed by the range itself. Handles the sessions and wills that are due by the command's
@@ -255,6 +304,8 @@ struct Received {
 /// one session. Repeat it until next_due_us() is in the future.
 struct Tick {
   std::uint32_t limit = 1000;
+
+  void fields(auto& f) { f(limit); }
 };
 
 /// Ends this liveness epoch and all earlier epochs of the same node. Later Ticks detach the
@@ -262,12 +313,16 @@ struct Tick {
 /// queued messages are treated as possibly sent.
 struct EndEpoch {
   LivenessEpoch epoch;
+
+  void fields(auto& f) { epoch.fields_with_fixed_node(f); }
 };
 
 /// Removes the intents and presence events that have been carried out.
 struct OutboxDone {
   std::vector<std::uint64_t> intents;
   std::vector<std::uint64_t> events{};  // numbers of the published presence events
+
+  void fields(auto& f) { f(intents, events); }
 };
 
 /// Records that all retained messages of a subscription are sent or queued. Nobody waits for the
@@ -279,12 +334,20 @@ struct Fed {
   // The subscription's incarnation. If the client has subscribed again since, the operation is
   // ignored.
   Incarnation route = 0;
+
+  void fields(auto& f) { f(name, incarnation, filter, route); }
 };
 
 /// An operation on the queue that has this name (mqtt/queue/names.h). Always has a result.
 struct QueueCall {
   Name name;
   queue::Operation operation;
+
+  void fields(auto& f) {
+    f(name);
+    f.constant(queue::kFormatVersion);
+    f(operation);
+  }
 };
 
 /// Moves a QoS 2 message from a shared group's queue into the inbox of the persistent member it was
@@ -303,6 +366,12 @@ struct HandOver {
   // duplicates.
   std::uint64_t done_below = 0;
   mqtt::PublicationRef message;
+
+  void fields(auto& f) {
+    f(name, filter, route);
+    consumer.epoch.fields_with_fixed_node(f);
+    f(consumer.number, claim, done_below, message);
+  }
 };
 
 /// Updates the quota that Attach has set. Used when the limits change while the client is
@@ -311,8 +380,11 @@ struct SetQuota {
   Name name;
   Incarnation incarnation = 0;
   Quota quota;
+
+  void fields(auto& f) { f(name, incarnation, quota); }
 };
 
+/// The variant index is stored in the log, so add new operations only at the end.
 using Operation =
     std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release, Insert, Finish,
                  Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall, HandOver, SetQuota>;
@@ -322,6 +394,8 @@ struct Command {
   // Inserts refer to these by index, so that the command contains each payload only once.
   std::vector<mqtt::PublicationRef> publications;
   std::vector<Operation> operations;
+
+  void fields(auto& f) { f(publications, operations); }
 };
 
 // -- replies --------------------------------------------------------------------------------------
@@ -355,6 +429,7 @@ enum class Result : std::uint8_t {
   // same command has already attached this session.
   late,
 };
+constexpr Result highest(Result) { return Result::late; }
 
 /// The result of one operation. A Reply omits successes that return no data, so that the reply to a
 /// batch of inserts is small.
@@ -379,12 +454,23 @@ struct OperationResult {
   std::string answer{};  // QueueCall: an encoded queue::Answer
 
   bool operator==(const OperationResult&) const = default;
+  void fields(auto& f) {
+    bool has_user = !user.empty();
+    bool has_answer = !answer.empty();
+    f(operation, target, result);
+    f.bits(session_present, replaced, previous, has_user, unsettled, has_answer);
+    f(incarnation, birth);
+    if (previous) f(*previous);
+    if (has_user) f(user);
+    if (has_answer) f(answer);
+  }
 };
 
 struct Reply {
   std::vector<OperationResult> results;
 
   bool operator==(const Reply&) const = default;
+  void fields(auto& f) { f(results); }
 };
 
 // -- effects --------------------------------------------------------------------------------------
@@ -417,6 +503,11 @@ struct Deliver {
   // The range leader that sent this. Set only for QoS 0, which has no seq by which to detect
   // reordering.
   Leader leader{};
+
+  void fields(auto& f) {
+    f(owner, incarnation, seq, qos, retain, subscription_ids, is_fed, publication, leader.range,
+      leader.term, leader.boundary_ver);
+  }
 };
 
 /// Tells the connection `owner` to close with reason 0x8E, because the connection `to` is taking
@@ -429,6 +520,9 @@ struct Evict {
   Owner to;
   std::uint64_t intent = 0;  // the intent's id, or 0 if the session was not taken by force
   std::uint64_t range = 0;   // the range that owns the intent
+
+  void fields(auto& f) { f(owner.epoch, owner.session, to.epoch, to.session); }
+  void fields_between_nodes(auto& f) { f(owner, to, intent, range); }
 };
 
 /// Tells a connection that may have missed deliveries that its queue has messages up to `last`.
@@ -436,12 +530,16 @@ struct Waiting {
   Owner owner;
   Incarnation incarnation = 0;
   Seq last = 0;
+
+  void fields(auto& f) { f(owner, incarnation, last); }
 };
 
 /// Tells a connection that the wills and route removals of the session's earlier connections are
 /// all done. Only the leader emits this.
 struct Settled {
   Owner owner;
+
+  void fields(auto& f) { f(owner); }
 };
 
 /// An intent to publish a will. Leaders repeat it until OutboxDone is applied, and receivers
@@ -451,6 +549,8 @@ struct PublishWill {
   Name name;         // the session that left the will
   std::string user;  // the user's rights are checked again when the will is published
   mqtt::PublicationRef publication;
+
+  void fields(auto& f) { f(user, publication); }
 };
 
 /// An intent to clean up after ended subscriptions: remove their routes, or for shared
@@ -459,18 +559,24 @@ struct RemoveRoutes {
   struct Route {
     std::string filter;  // the full filter, including any $share/<group>/ prefix
     Incarnation incarnation = 0;
+
+    void fields(auto& f) { f(filter, incarnation); }
   };
   std::uint64_t intent = 0;
   Name name;
   std::vector<Route> routes;
+
+  void fields(auto& f) { f(routes); }
 };
 
 /// A client's connect or disconnect event, stored until it is published. Events are numbered and
 /// limited separately from other outbox entries, so no CONNACK or will waits for them.
 struct PresenceEvent {
   enum class Kind : std::uint8_t { none, connected, disconnected };
+  friend constexpr Kind highest(Kind) { return Kind::disconnected; }
   /// The change of the client's retained state.
   enum class State : std::uint8_t { none, set, clear };
+  friend constexpr State highest(State) { return State::clear; }
 
   std::uint64_t number = 0;  // same format as an Incarnation
   Name name{};
@@ -481,6 +587,8 @@ struct PresenceEvent {
   std::string user{};
   std::string origin{};
   std::string details{};
+
+  void fields(auto& f) { f(kind, state, reason, connected_us, user, origin, details); }
 };
 
 using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled, queue::Claimed,
@@ -495,6 +603,7 @@ struct Subscription {
   bool feed_owed = false;       // retained messages are still to be sent; cleared by Fed
 
   bool operator==(const Subscription&) const = default;
+  void fields(auto& f) { f(options, id, incarnation, feed_owed); }
 };
 
 /// An incoming QoS 2 PUBLISH whose PUBREL has not arrived yet.
@@ -502,6 +611,8 @@ struct Accepted {
   std::uint16_t packet_id = 0;
   std::uint64_t sequence = 0;
   bool handed_out = false;
+
+  void fields(auto& f) { f(sequence, handed_out); }
 };
 
 struct SessionState {
@@ -513,6 +624,12 @@ struct SessionState {
   Seq head = 0;               // the oldest unfinished message, or last + 1 if there is none
   Seq last = 0;               // the newest message; 0: never had one
   Seq sent_up_to = 0;         // messages up to here may have been sent, and so need DUP
+
+  void fields(auto& f) {
+    f(incarnation, birth, subscriptions);
+    f.list(accepted, [&f](Accepted& one) { f(one.packet_id, one); });
+    f(received, head, last, sent_up_to);
+  }
 };
 
 /// One queued message, as it is stored.
@@ -524,6 +641,20 @@ struct Message {
   std::vector<std::uint32_t> subscription_ids;
   std::string shared_group;
   std::string shared_filter;
+
+  void fields(auto& f) {
+    f(seq, qos, retain, subscription_ids, shared_group, shared_filter, publication);
+  }
+  /// The stored record up to its content. It is written from an Insert::Target, and read into a
+  /// Message. `shares`: the content is a reference to a shared payload.
+  static void stored_fields(auto& f, auto& one, bool& outside_quota, bool& shares) {
+    bool is_qos2 = one.qos == codec::QoS::exactly_once;
+    f.bits(one.retain, is_qos2, outside_quota, shares);
+    f(one.subscription_ids, one.shared_group, one.shared_filter);
+    if constexpr (std::is_same_v<decltype(one), Message&>) {
+      if (is_qos2) one.qos = codec::QoS::exactly_once;
+    }
+  }
 };
 
 }  // namespace skald::inbox

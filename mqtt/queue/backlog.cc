@@ -37,13 +37,14 @@ void Backlog::drop_below(Offset end, Counter reason) {
   header_.counters.*reason += segments_.drop_fresh(end);
 }
 
-void Backlog::write(std::string_view prefix, Writes& writes, std::size_t writes_max) {
-  segments_.write(prefix, writes, writes_max);
+void Backlog::write(std::string_view prefix, Writes& writes, std::size_t writes_max,
+                    std::uint32_t level) {
+  segments_.write(prefix, writes, writes_max, level);
   for (const Offset offset : changed_) {
     std::string key = key_of(prefix, Tag::returned, offset);
     const Returned* history = history_of(offset);
     history == nullptr ? erase(writes, std::move(key))
-                       : put(writes, std::move(key), encoded(*history));
+                       : put(writes, std::move(key), encoded(*history, level));
   }
   changed_.clear();
 }

@@ -46,7 +46,7 @@ class Backlog {
   void drop_below(Offset end, Counter reason);
 
   // See Segments::write() and Segments::load().
-  void write(std::string_view prefix, Writes& writes, std::size_t writes_max);
+  void write(std::string_view prefix, Writes& writes, std::size_t writes_max, std::uint32_t level);
   bool load(Offset offset, Returned history);
   bool load_claimed(Offset offset) {
     return returned_.erase(offset) == 1 || segments_.keep(offset);

@@ -1,36 +1,18 @@
-// Encodes and decodes the operations, answers and records of queues. The encoding is a version byte
-// (1), followed by the fields as varints and length-prefixed strings (config/base/coding.h).
-// Decoding treats its input as untrusted.
-//
-// In the templates below, T may be Operation, Answer, Claims, a record type from records.h, or
-// std::uint64_t.
+// Encodes and decodes the operations, answers and records of queues.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
+#include "mqtt/queue/types.h"
 
 namespace skald::queue {
 
-template <class T>
-void encode(std::string& out, const T& value);
-/// Fails the reader if the bytes do not encode a T.
-template <class T>
-void decode(Reader& reader, T& value);
+inline constexpr Format kFormat{kFormatVersion, "queue"};
 
-template <class T>
-std::string encoded(const T& value) {
-  std::string out;
-  encode(out, value);
-  return out;
-}
-/// False if the bytes are not exactly one T.
-template <class T>
-bool decode(std::string_view bytes, T& value) {
-  Reader reader(bytes);
-  decode(reader, value);
-  return reader.done();
-}
+std::string encoded(const auto& value, std::uint32_t level) { return kFormat.encode(level, value); }
+/// False if the bytes are not exactly one such value.
+bool decode(std::string_view bytes, auto& value) { return kFormat.read(bytes, value).ok(); }
 
 }  // namespace skald::queue

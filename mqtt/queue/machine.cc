@@ -71,7 +71,7 @@ void Machine::end_command(Step& step) {
   }
   touched_.clear();
   ticked_ = false;
-  recent_.write(step.writes, Step::kWritesMax, step.now_ms);
+  recent_.write(step.writes, Step::kWritesMax, step.now_ms, step.level);
 }
 
 void Machine::index(Entry& entry) {

@@ -172,7 +172,7 @@ Answer Queue::run(Step& step, const Join& join) {
   }
   if (member.is_persistent() && members_[rest] < member.incarnation) {
     members_[rest] = member.incarnation;
-    put(step.writes, key_of(prefix_, Tag::member, rest), encoded(member.incarnation));
+    put(step.writes, key_of(prefix_, Tag::member, rest), encoded(member.incarnation, step.level));
   }
   if (consumes) {
     if (!has_active()) header_.admission.progress_ms = step.now_ms;
@@ -379,11 +379,11 @@ void Queue::end_command(Step& step) {
                         &Counters::dropped_expired);
   }
   assign(header_, backlog_, consumers_);
-  backlog_.write(prefix_, step.writes, Step::kWritesMax);
+  backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
   write_consumers(step);
   std::string key = key_of(prefix_, Tag::header);
   is_erased() ? erase(step.writes, std::move(key))
-              : put(step.writes, std::move(key), encoded(header_));
+              : put(step.writes, std::move(key), encoded(header_, step.level));
 }
 
 void Queue::write_consumers(Step& step) {
@@ -399,7 +399,7 @@ void Queue::write_consumers(Step& step) {
     }
     ++at;
     if (!std::exchange(consumer.changed, false)) continue;
-    put(step.writes, key(id), encoded(consumer));
+    put(step.writes, key(id), encoded(consumer, step.level));
     const std::uint32_t count = std::exchange(consumer.new_claims, 0);
     if (is_transfer(consumer.stage)) {
       step.claimed.push_back({prefix_, id, 0});

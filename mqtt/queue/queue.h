@@ -28,6 +28,7 @@ struct Step {
   /// Allocates a unique, increasing number (inbox::Incarnation); 0: the command has used up its
   /// supply.
   absl::FunctionRef<std::uint64_t()> next_number;
+  std::uint32_t level;  ///< range::ApplyContext::level
   std::vector<Claimed> claimed{};
   std::vector<Reroute> reroutes{};
 };

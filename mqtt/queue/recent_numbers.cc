@@ -52,9 +52,10 @@ RecentNumbers::Keys::iterator RecentNumbers::forget(Keys::iterator at) {
   return keys_.erase(at);
 }
 
-void RecentNumbers::write(Writes& writes, std::size_t writes_max, std::uint64_t now_ms) {
+void RecentNumbers::write(Writes& writes, std::size_t writes_max, std::uint64_t now_ms,
+                          std::uint32_t level) {
   for (const std::string_view key : changed_) {
-    put(writes, std::string(key), encoded(keys_.find(key)->second));
+    put(writes, std::string(key), encoded(keys_.find(key)->second, level));
   }
   changed_.clear();
   while (!by_time_.empty()) {

@@ -31,7 +31,7 @@ class RecentNumbers {
   void add(const std::string& key, std::uint64_t number, std::uint64_t all_below,
            std::uint64_t now_ms);
   /// Writes changed records, and erases expired keys until there are `writes_max` writes.
-  void write(Writes& writes, std::size_t writes_max, std::uint64_t now_ms);
+  void write(Writes& writes, std::size_t writes_max, std::uint64_t now_ms, std::uint32_t level);
   std::optional<std::uint64_t> next_due_ms() const;
 
   bool load(const range::Record& record);

@@ -63,6 +63,8 @@ struct Admission {
   /// The last time that the queue made progress. It is updated when a Settle frees bytes, when the
   /// first consumer joins, and when an Append finds the queue at most half full.
   std::uint64_t progress_ms = 0;
+
+  void fields(auto& f) { f(mark, progress_ms); }
 };
 
 struct Header {
@@ -76,6 +78,8 @@ struct Header {
   std::uint64_t turns = 0;  ///< counter from which Consumer::turn is taken
   Admission admission;
   Counters counters;
+
+  void fields(auto& f) { f(birth, route, settings, head, next, turns, admission, counters); }
 };
 
 struct Segment {
@@ -87,6 +91,8 @@ struct Segment {
   // The following fields exist only in memory.
   std::uint16_t fresh = 0;    ///< messages that were never claimed or dropped
   std::uint16_t present = 0;  ///< fresh, claimed and returned messages
+
+  void fields(auto& f) { f(bytes, first_ms, last_ms, marks); }
 };
 
 /// The delivery history of a message that a consumer has given back. It is kept until the message
@@ -95,6 +101,8 @@ struct Returned {
   std::uint32_t tries = 0;
   bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
   std::vector<ConsumerId> passed_by;
+
+  void fields(auto& f) { f(tries, is_suspect, passed_by); }
 };
 
 struct Claim {
@@ -120,6 +128,15 @@ struct Consumer {
   // Not stored; valid only while a command is applied.
   bool changed = false;
   std::uint32_t new_claims = 0;
+
+  void fields(auto& f) {
+    f(stage, member, qos, credit, last, turn, until);
+    Claim before;  // nearly every difference takes one byte
+    f.list(claims, [&](Claim& claim) {
+      f.delta(claim.number, before.number);
+      f.delta(claim.offset, before.offset);
+    });
+  }
 };
 
 /// Recently seen sequence numbers or incarnations, as intervals; see RecentNumbers.
@@ -127,10 +144,14 @@ struct Recent {
   struct Run {
     std::uint64_t from = 0;
     std::uint64_t to = 0;  ///< exclusive
+
+    void fields(auto& f) { f(from, to); }
   };
 
   std::uint64_t until_ms = 0;
   std::vector<Run> runs;  ///< sorted; no two runs overlap or touch
+
+  void fields(auto& f) { f(until_ms, runs); }
 };
 
 }  // namespace skald::queue

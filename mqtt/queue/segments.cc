@@ -175,7 +175,8 @@ Offset Segments::end_at(std::uint64_t until_ms) const {
   return header_.next;
 }
 
-void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes_max) {
+void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes_max,
+                     std::uint32_t level) {
   while (!garbage_.empty() && writes.size() < writes_max) {
     const auto at = segments_.find(*garbage_.begin());
     const auto& [first, segment] = *at;
@@ -189,7 +190,7 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
     segments_.erase(at);
   }
   for (const Offset first : changed_) {
-    put(writes, key_of(prefix, Tag::segment, first), encoded(segments_.at(first)));
+    put(writes, key_of(prefix, Tag::segment, first), encoded(segments_.at(first), level));
   }
   changed_.clear();
 }

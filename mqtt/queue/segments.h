@@ -63,7 +63,7 @@ class Segments {
 
   /// Writes the changed segments. Also erases segments without present messages, as long as
   /// `writes` has fewer than `writes_max` entries.
-  void write(std::string_view prefix, Writes& writes, std::size_t writes_max);
+  void write(std::string_view prefix, Writes& writes, std::size_t writes_max, std::uint32_t level);
   // To rebuild, load() each segment, then keep() each claimed or returned message. Both return
   // false if the records are inconsistent.
   bool load(Offset first, Segment segment);

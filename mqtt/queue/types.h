@@ -20,6 +20,9 @@ namespace skald::queue {
 
 using Offset = std::uint64_t;
 
+/// The version byte before each operation, answer, batch of claims and record.
+inline constexpr std::uint8_t kFormatVersion = 1;
+
 /// Maximum number of open claims of one consumer.
 inline constexpr std::uint32_t kMaxCredit = 1024;
 /// Maximum number of members of a queue, unless Join::max_members sets another limit.
@@ -30,6 +33,7 @@ inline constexpr std::size_t kMaxBlockMessages = 256;
 inline constexpr std::size_t kMaxReturned = 4096;
 
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
+constexpr WhenFull highest(WhenFull) { return WhenFull::drop_oldest; }
 
 /// The settings of a queue. An operator chooses them for a declared queue; for other queues, see
 /// Header::settings.
@@ -44,6 +48,9 @@ struct Settings {
   std::string dead_letters{};
 
   bool operator==(const Settings&) const = default;
+  void fields(auto& f) {
+    f(ordered, max_bytes, max_age_s, when_full, max_deliveries, dead_letters);
+  }
 };
 
 struct ConsumerId {
@@ -55,6 +62,7 @@ struct ConsumerId {
   std::uint64_t number = 0;
 
   auto operator<=>(const ConsumerId&) const = default;
+  void fields(auto& f) { f(epoch, number); }
 };
 
 /// The subscription behind a consumer.
@@ -66,6 +74,7 @@ struct Member {
   std::uint64_t incarnation = 0;  ///< the subscription's incarnation; 0: the session is transient
 
   bool is_persistent() const { return incarnation != 0; }
+  void fields(auto& f) { f(client_id, by_name, incarnation); }
 };
 
 // -- operations -----------------------------------------------------------------------------------
@@ -78,6 +87,8 @@ struct Append {
     std::uint32_t bytes = 0;  ///< encoded size in the block
     codec::QoS qos = codec::QoS::at_least_once;
     std::uint8_t hash = 0;  ///< hash byte of the topic
+
+    void fields(auto& f) { f(bytes, qos, hash); }
   };
   /// Identifies a message that its publisher may resend, so that the queue can deduplicate it.
   struct Once {
@@ -85,6 +96,8 @@ struct Append {
     mqtt::Publisher publisher;
     std::uint64_t sequence = 0;
     std::uint64_t done_below = 0;
+
+    void fields(auto& f) { f(message, publisher, sequence, done_below); }
   };
   /// The room left on the node and in the tenant's quota. The queue's own limit also applies.
   enum class Room : std::uint8_t {
@@ -94,6 +107,7 @@ struct Append {
     passing,
     none,
   };
+  friend constexpr Room highest(Room) { return Room::none; }
 
   std::uint64_t route = 0;  ///< the incarnation of the route by which the sender found the queue
   std::uint64_t group_bytes = 0;  ///< the queue's byte limit; ignored by a declared queue
@@ -103,6 +117,8 @@ struct Append {
   std::vector<Head> heads{};
   std::vector<Once> once{};
   std::string block{};  ///< publications (mqtt/publication_codec.h), one after the other
+
+  void fields(auto& f) { f(route, group_bytes, timeout_ms, room, heads, once, block); }
 };
 
 /// Adds a member or consumer. Creates the queue if there is none.
@@ -115,6 +131,8 @@ struct Join {
   std::uint32_t credit = 1;
   std::uint32_t max_members = 0;  ///< member limit of the queue; 0 means kMaxMembers
   bool may_found = true;          ///< false: do not create the queue, as the tenant is at its limit
+
+  void fields(auto& f) { f(consumer, member, qos, credit, max_members, may_found); }
 };
 
 enum class Outcome : std::uint8_t {
@@ -127,6 +145,7 @@ enum class Outcome : std::uint8_t {
   unsent,    ///< requeued without counting a try
   in_doubt,  ///< dropped, because it may have reached a session that has since ended
 };
+constexpr Outcome highest(Outcome) { return Outcome::in_doubt; }
 
 /// Reports the outcomes of a consumer's claims. Claims that are not open are ignored.
 struct Settle {
@@ -134,6 +153,8 @@ struct Settle {
     std::uint64_t first = 0;
     std::uint32_t count = 1;
     Outcome outcome = Outcome::done;
+
+    void fields(auto& f) { f(first, count, outcome); }
   };
 
   ConsumerId consumer;
@@ -148,6 +169,7 @@ struct Settle {
       runs.push_back({claim, 1, outcome});
     }
   }
+  void fields(auto& f) { f(consumer, runs, credit); }
 };
 
 /// The consumer takes no further claims. Its claims above `sent_up_to` are requeued.
@@ -158,11 +180,15 @@ struct Leave {
   /// them after UNSUBSCRIBE [MQTT-3.10.4-3]. If false, sent QoS 1 messages are requeued. Sent
   /// messages of any other QoS never go to another member [MQTT-4.8.2-5].
   bool keeps_sent = false;
+
+  void fields(auto& f) { f(consumer, sent_up_to, keeps_sent); }
 };
 
 /// The subscription of a persistent member has ended. A late Join for it is refused.
 struct Resign {
   Member member;
+
+  void fields(auto& f) { f(member); }
 };
 
 // The following operations come from operators.
@@ -172,6 +198,8 @@ struct Resign {
 struct Declare {
   Settings settings;
   bool may_found = true;  ///< false: do not create the queue, as the tenant is at its limit
+
+  void fields(auto& f) { f(settings, may_found); }
 };
 /// Turns a declared queue into an ordinary shared group, which ends once it has no members.
 struct Undeclare {};
@@ -191,6 +219,8 @@ struct Route {
   /// Increases with each change, even when an ended queue is recreated under the same name.
   std::uint64_t incarnation = 0;
   bool declared = false;
+
+  void fields(auto& f) { f(incarnation, declared); }
 };
 
 struct Answer {
@@ -204,6 +234,7 @@ struct Answer {
     invalid,
     fenced,  ///< the liveness epoch of the sender has ended; an earlier try may have been applied
   };
+  friend constexpr Result highest(Result) { return Result::fenced; }
 
   Result result = Result::done;
   Route route{};  ///< The queue's current route. Set for Join, Declare and Undeclare.
@@ -214,6 +245,8 @@ struct Answer {
   std::vector<std::uint32_t> left_out{};
   /// True: publishers of `left_out` get an error; false: those messages are dropped silently.
   bool refuses = false;
+
+  void fields(auto& f) { f(result, route, amount, left_out, refuses); }
 };
 
 enum class Stage : std::uint8_t {
@@ -228,6 +261,7 @@ enum class Stage : std::uint8_t {
   dead_letters,  ///< takes messages to the dead-letter queue
   moves_back,    ///< returns dead letters to their original queues
 };
+constexpr Stage highest(Stage) { return Stage::moves_back; }
 constexpr bool is_transfer(Stage stage) { return stage >= Stage::hands_over; }
 
 /// Tells the range's leader to send a consumer its claims, starting at claim number `from`.
@@ -241,10 +275,13 @@ struct Claimed {
 /// subscriber's loop adds the route itself.
 struct Reroute {
   enum class Change : std::uint8_t { declared, undeclared, ended };
+  friend constexpr Change highest(Change) { return Change::ended; }
 
   std::uint64_t intent = 0;  ///< the intent's id, which is also the route's new incarnation
   std::string prefix;
   Change change = Change::ended;
+
+  void fields(auto& f) { f(change); }
 };
 
 /// The leader sends this batch to a consumer. It holds all of the consumer's open claims with
@@ -259,6 +296,8 @@ struct Claims {
   bool ordered = false;
   std::vector<std::uint64_t> numbers{};
   std::string messages{};  ///< one encoded publication for each entry of `numbers`, concatenated
+
+  void fields(auto& f) { f(consumer, from, to, lowest, last, ordered, numbers, messages); }
 };
 
 /// Asks a loop on the leader's node to move claimed messages to an inbox or to another queue. The
@@ -289,9 +328,14 @@ struct Counters {
   std::uint64_t dropped_deliveries = 0;  ///< reached max_deliveries, with no dead-letter queue
   std::uint64_t dropped_purged = 0;
   std::uint64_t dropped_with_end = 0;
+
+  void fields(auto& f) {
+    f(appended, repeated, refused, dropped_full, returned, settled, dead_letters, dropped_oldest,
+      dropped_expired, dropped_passed, dropped_in_doubt, dropped_deliveries, dropped_purged,
+      dropped_with_end);
+  }
 };
 using Counter = std::uint64_t Counters::*;
-/// All counters, in their stored order.
 inline constexpr Counter kCounters[] = {
     &Counters::appended,       &Counters::repeated,         &Counters::refused,
     &Counters::dropped_full,   &Counters::returned,         &Counters::settled,

@@ -1,7 +1,6 @@
 // The command that changes operators' records, as encoded in the log of the dist range.
 //
-// u8 kCommandMark | be64 node | varint number, then for each change:
-// bytes key | bytes value | u8 is conditional | bytes expected. The reply is one byte, a Verdict.
+// The reply is one byte, a Verdict.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +26,8 @@ struct Change {
   /// Precondition: the record's current value. An empty string means that the record must not
   /// exist; nullopt means no precondition.
   std::optional<std::string> expected{};
+
+  void fields(auto& f) { f(key, value, expected); }
 };
 using Changes = std::vector<Change>;
 
@@ -35,6 +36,12 @@ struct Command {
   NodeId node;               ///< the proposer, which sends one command at a time
   std::uint64_t number = 0;  ///< grows with each command of that node
   Changes changes;
+
+  void fields(auto& f) {
+    f.fixed(node.value);
+    f(number);
+    f.list_to_end(changes, [&f](Change& change) { f(change); });
+  }
 };
 
 enum class Verdict : char { done = 'd', conflict = 'c', full = 'f' };

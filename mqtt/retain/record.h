@@ -1,8 +1,6 @@
 // The stored record of a retained message.
 //
 // Key: ordered tenant | ordered topic (config/base/coding.h).
-// Value: u8 version (1) | varint stamp_ms | varint expiry_ms | u8 qos | be64 publisher node
-//        | be64 epoch | be64 session | varint sequence | bytes properties | bytes payload.
 #pragma once
 
 #include <string>
@@ -14,7 +12,7 @@
 namespace skald::retain {
 
 std::string record_key(std::string_view tenant, std::string_view topic);
-std::string record_value(const mqtt::Publication& publication);
+std::string record_value(const mqtt::Publication& publication, std::uint32_t level);
 /// The inverse of record_key() and record_value(). Fails on data that no command could have stored.
 Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_view value);
 
@@ -28,7 +26,7 @@ std::string tombstone_key(const mqtt::Publication& publication, std::uint64_t se
 bool is_message_key(std::string_view key);
 
 /// The key of the record that holds the number of the newest publish (Reply::first_number). It
-/// encodes an empty tenant and topic. Value: u8 version (1) | varint number.
+/// encodes an empty tenant and topic.
 inline std::string number_key() { return record_key("", ""); }
 std::string number_value(std::uint64_t number);
 Result<std::uint64_t> decode_number(std::string_view value);

@@ -50,14 +50,14 @@ bool may_come_again(const mqtt::PublicationInfo& info) {
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
-  if (const auto* store = std::get_if<Store>(&command))
-    return apply_store(context.stamp_us, *store);
+  if (const auto* store = std::get_if<Store>(&command)) return apply_store(context, *store);
   return apply_expire(context.stamp_us / 1000, std::get<Expire>(command));
 }
 
-StateMachine::Applied StateMachine::apply_store(std::uint64_t stamp_us, const Store& command) {
+StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& context,
+                                                const Store& command) {
   Applied applied;
-  number_ = std::max(number_, stamp_us);
+  number_ = std::max(number_, context.stamp_us);
   applied.reply.first_number = number_ + 1;
   std::vector<std::string> keys;
   for (const mqtt::PublicationRef& publication : command.publications) {
@@ -77,7 +77,7 @@ StateMachine::Applied StateMachine::apply_store(std::uint64_t stamp_us, const St
       applied.writes.push_back({range::Write::Kind::erase, std::move(keys[i]), {}});
     } else if (&**now == &publication) {
       applied.writes.push_back(
-          {range::Write::Kind::put, std::move(keys[i]), record_value(publication)});
+          {range::Write::Kind::put, std::move(keys[i]), record_value(publication, context.level)});
     }
   }
   tombstones_.take_writes(applied.writes);

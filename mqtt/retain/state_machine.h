@@ -84,7 +84,7 @@ class StateMachine {
   void count(const mqtt::Publication& publication, const mqtt::PublicationRef& old);
   void forget_expiry(const mqtt::Publication& publication);
   bool remove(std::string_view tenant, std::string_view topic);
-  Applied apply_store(std::uint64_t stamp_us, const Store& command);
+  Applied apply_store(const range::ApplyContext& context, const Store& command);
   Applied apply_expire(std::uint64_t now_ms, const Expire& command);
 
   const Messages::Tries& tries() const { return messages_->tries(); }

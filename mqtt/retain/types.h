@@ -11,12 +11,17 @@
 
 namespace skald::retain {
 
+/// Maximum number of publications in one Store command. The decoder rejects a larger command, so
+/// proposers must keep to this limit.
+inline constexpr std::size_t kMaxPublications = 65'536;
+
 /// Limits of one tenant.
 struct Limits {
   std::uint64_t max_messages = 1'000'000;
   std::uint64_t max_bytes = 1U << 30;  // maximum sum of Publication::size_bytes()
 
   bool operator==(const Limits&) const = default;
+  void fields(auto& f) { f(max_messages, max_bytes); }
 };
 
 /// A batch of publishes with RETAIN set, in order. An empty payload clears its topic
@@ -30,20 +35,32 @@ struct Store {
     std::uint64_t max_bytes = 0;
 
     bool operator==(const Limit&) const = default;
+    void fields(auto& f) { f(tenant, max_messages, max_bytes); }
   };
   std::vector<Limit> limits{};
   /// Limits for every tenant. They are part of the command, so that it has the same result when it
   /// is applied again after a restart, or on another replica.
   Limits most{};
+
+  void fields(auto& f) {
+    f.at_most(kMaxPublications, publications);
+    f.at_most(publications.size(), limits);  // one for each tenant
+    f(most);
+  }
 };
 
 /// Removes messages that have expired by the command's stamp, at most `limit` of them. The proposer
 /// repeats it while the reply says that there are more.
 struct Expire {
   std::uint32_t limit = 10'000;
+
+  void fields(auto& f) { f(limit); }
 };
 
 using Command = std::variant<Store, Expire>;
+auto command_fields(auto& command) {
+  return [&command](auto& f) { f.template one_of<Store, Expire>(command, 1); };
+}
 
 enum class StoreResult : std::uint8_t {
   done,         // stored, cleared, or ignored as a duplicate or outdated
@@ -51,6 +68,7 @@ enum class StoreResult : std::uint8_t {
   wrong_range,  // refused: outside this range's boundary
   invalid,      // refused: no valid topic name
 };
+constexpr StoreResult highest(StoreResult) { return StoreResult::invalid; }
 
 constexpr bool is_refused(StoreResult result) { return result != StoreResult::done; }
 
@@ -59,10 +77,16 @@ struct Reply {
   bool more = false;                 // for Expire: expired messages remain, so repeat the command
   /// The number assigned to the command's first publication; the others are numbered consecutively.
   /// These numbers order all retained publishes. They derive from command stamps, so they keep
-  /// growing after a restore. 0 in the reply to an Expire, and in replies of an older format.
+  /// growing after a restore. 0 in the reply to an Expire.
   std::uint64_t first_number = 0;
 
   bool operator==(const Reply&) const = default;
+  void fields(auto& f) {
+    f(first_number);
+    f.constant(3);
+    f(more);
+    f.sparse(kMaxPublications, results);
+  }
 };
 
 }  // namespace skald::retain

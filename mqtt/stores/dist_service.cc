@@ -89,13 +89,13 @@ void DistService::carry_out(NodeLiveness::Ready todo, const range::Range& dist) 
   }
   for (const NodeId node : todo.hear_of_lapsed) {
     store().tell(node, host::Frame::Channel::control,
-                 liveness::encode_liveness_message(todo.lapsed));
+                 liveness::encode_liveness_message(todo.lapsed, this->node().level()));
   }
   tell_lapsed();
   if (!todo.renewal) return;
   if (const NodeId at = store().placement().leader_elsewhere(id)) {
     store().tell(at, channel_for(liveness_.until_us() == 0),
-                 liveness::encode_liveness_message(*todo.renewal));
+                 liveness::encode_liveness_message(*todo.renewal, node().level()));
   } else {
     take(liveness_.answer(*todo.renewal, dist, node().now_us()));
   }
@@ -122,14 +122,14 @@ void DistService::hear(NodeId from, std::string_view bytes) {
   } else if (const auto* answer = std::get_if<liveness::RenewalAnswer>(&*message)) {
     take(*answer);
   } else if (const auto* lapsed = std::get_if<liveness::Lapsed>(&*message)) {
-    liveness_.take(*lapsed, node().now_us());
+    liveness_.take(*lapsed, this->node().now_us());
     tell_lapsed();
   } else if (const range::Range* dist = dist_range()) {
     const auto& renewal = std::get<liveness::Renewal>(*message);
     const host::Frame::Channel channel = channel_for(liveness_.is_new(renewal.epoch));
-    store().tell(
-        from, channel,
-        liveness::encode_liveness_message(liveness_.answer(renewal, *dist, node().now_us())));
+    store().tell(from, channel,
+                 liveness::encode_liveness_message(
+                     liveness_.answer(renewal, *dist, node().now_us()), node().level()));
   }
 }
 

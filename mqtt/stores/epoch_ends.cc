@@ -15,12 +15,13 @@ liveness::EndEpochDriver::Tables table_of(StoreKind kind, const route::RouteTabl
 }  // namespace
 
 /// The command that ends a liveness epoch in the state machines of this kind of store.
-std::string EpochEnds::command(LivenessEpoch epoch) const {
-  if (kind_ == StoreKind::dist) return dist::encode_command(dist::EndEpoch{epoch, sweep_});
+std::string EpochEnds::command(LivenessEpoch epoch, const range::Descriptor* range) const {
+  const std::uint32_t level = range == nullptr ? 1 : range->level;
+  if (kind_ == StoreKind::dist) return dist::encode_command(dist::EndEpoch{epoch, sweep_}, level);
   if (kind_ != StoreKind::inbox) return {};
   inbox::Command command;
   command.operations.emplace_back(inbox::EndEpoch{epoch});
-  return inbox::encode_command(command);
+  return inbox::encode_command(command, level);
 }
 
 std::vector<EpochEnds::EndRequest> EpochEnds::tick(std::uint64_t now_us,
@@ -29,7 +30,8 @@ std::vector<EpochEnds::EndRequest> EpochEnds::tick(std::uint64_t now_us,
   for (const auto& due : driver_.tick(now_us, table_of(kind_, known))) {
     end_requests.push_back(
         {due.epoch, due.range,
-         range::ManageRequest{0, {}, range::EndEpoch{due.epoch, command(due.epoch)}}});
+         range::ManageRequest{
+             0, {}, range::EndEpoch{due.epoch, command(due.epoch, known.range(due.range))}}});
   }
   return end_requests;
 }
@@ -44,10 +46,11 @@ std::optional<EpochEnds::EndRequest> EpochEnds::answered(LivenessEpoch epoch, Ra
   if (kind_ == StoreKind::dist && SKALD_GUARD(broker::Guard::kSweptWhole)) {
     const auto decoded = dist::decode_reply(reply.bytes);
     if (decoded && decoded->more) {
-      return EndRequest{
-          epoch, id,
-          range::DataRequest{
-              .boundary_ver = range->epoch.boundary_ver, .channel = {}, .bytes = command(epoch)}};
+      return EndRequest{epoch, id,
+                        range::DataRequest{.boundary_ver = range->epoch.boundary_ver,
+                                           .channel = {},
+                                           .bytes = command(epoch, range),
+                                           .level = range->level}};
     }
   }
   driver_.on_done(epoch, static_cast<store::StoreNumber>(kind_), range->boundary);

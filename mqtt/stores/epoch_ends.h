@@ -46,7 +46,7 @@ class EpochEnds {
   std::vector<LivenessEpoch> take_ended(const route::RouteTable& known);
 
  private:
-  std::string command(LivenessEpoch epoch) const;
+  std::string command(LivenessEpoch epoch, const range::Descriptor* range) const;
 
   const StoreKind kind_;
   const std::uint32_t sweep_;

@@ -10,7 +10,8 @@
 namespace skald::stores {
 
 void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
-  store_.tell(to, host::Frame::Channel::bulk, inbox::encode_peer_message(message));
+  store_.tell(to, host::Frame::Channel::bulk,
+              inbox::encode_peer_message(message, service_.node().level()));
 }
 
 // -- questions of this node's loops

@@ -110,7 +110,7 @@ void InboxReplica::propose_some(bool due, bool with_events) {
   }
   done_proposed_ = std::exchange(done_, {});
   proposing_ = true;
-  service_.store().propose(id(), inbox::encode_command(command));
+  service_.store().propose(id(), inbox::encode_command(command, range().descriptor().level));
 }
 
 /// Handles the reply to propose_some(). If the command was refused or its outcome is unknown, the

@@ -35,8 +35,8 @@ std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range:
 
 void InboxService::on_round_end() {
   for (auto& [node, batch] : std::exchange(out_.elsewhere, {})) {
-    store().tell(node, host::Frame::Channel::bulk, inbox::encode_peer_message(std::move(batch)),
-                 kPeerBatch);
+    store().tell(node, host::Frame::Channel::bulk,
+                 inbox::encode_peer_message(std::move(batch), this->node().level()), kPeerBatch);
   }
   if (!epoch().number) return;
   for (std::size_t loop = 0; loop < out_.batches.size(); ++loop) {

@@ -25,6 +25,7 @@ class Node : public host::Environment {
   /// Reports the data format level of one range. Returns the cluster's level, which is the highest
   /// level reported on this node so far.
   virtual std::uint32_t merge_level(std::uint32_t level) = 0;
+  std::uint32_t level() { return merge_level(1); }
 
   // -- for dist
 

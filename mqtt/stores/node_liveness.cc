@@ -30,7 +30,7 @@ NodeLiveness::Ready NodeLiveness::tick(const range::Range& dist, LivenessEpoch s
     ready.begin = range::DataRequest{.boundary_ver = dist.epoch().boundary_ver,
                                      .channel = {self, kLivenessChannel},
                                      .seq = 1,
-                                     .bytes = dist::encode_command(dist::ChangeRoutes{})};
+                                     .bytes = dist::encode_command(dist::ChangeRoutes{}, 1)};
   }
   if (now_us - renewed_us_ >= timing::kRenewUs) {
     renewed_us_ = now_us;

@@ -22,7 +22,8 @@ class RetainReplica final : public host::Replica {
     const auto due = next_due_ms();
     if (!due || *due > service_.store().wall_ms()) return;
     is_expiring_ = true;
-    service_.store().propose(id(), retain::encode_command(retain::Expire{}));
+    service_.store().propose(id(),
+                             retain::encode_command(retain::Expire{}, range().descriptor().level));
   }
   void proposed(const range::Reply&) override { is_expiring_ = false; }
 

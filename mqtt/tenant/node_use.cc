@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "config/limits.h"
 
 namespace skald::tenant {
@@ -11,7 +11,7 @@ namespace {
 
 using config::TenantKey;
 
-constexpr std::uint8_t kVersion = 1;
+constexpr Format kReport{1, "use of tenants"};
 
 /// Returns the number that identifies a total in a report. These numbers must never change, so add
 /// new totals at the end of TenantKey.
@@ -23,47 +23,43 @@ static_assert(number_of(TenantKey::total_retain_topics) == 8);
 static_assert(number_of(TenantKey::total_retain_match_bytes_per_second) == 20);
 static_assert(number_of(TenantKey::total_queue_bytes) == 22);
 
-std::vector<TotalUse> read_totals(Reader& reader) {
-  std::vector<TotalUse> totals;
-  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) {
-    const std::size_t number = reader.u8();
-    const std::uint64_t used = reader.varint();
-    const std::uint64_t led = reader.varint();
-    if (used > kMostUsed || led > kMostUsed) reader.fail();
-    if (number >= config::kTenantTotals) continue;
-    totals.push_back({static_cast<TenantKey>(number + config::kTenantSettings), used, led});
-  }
-  return totals;
+using Report = std::vector<std::pair<std::string_view, std::vector<TotalUse>>>;
+
+/// An unknown total is read as TotalUse{}, whose key is no total.
+void total_fields(auto& f, TotalUse& one) {
+  std::uint8_t number = number_of(one.total);
+  std::uint64_t used = std::min(one.used, kMostUsed), led = std::min(one.led, kMostUsed);
+  f.fixed(number);
+  f(used, led);
+  f.check(used <= kMostUsed && led <= kMostUsed);
+  if (f.reads() && number < config::kTenantTotals)
+    one = {static_cast<TenantKey>(number + config::kTenantSettings), used, led};
+}
+
+void report_fields(auto& f, Report& report) {
+  f.list_to_end(report, [&](auto& tenant) {
+    f.check(report.size() <= config::kMaxTenants);
+    f(tenant.first);
+    f.list(tenant.second, [&f](TotalUse& one) { total_fields(f, one); });
+  });
 }
 
 }  // namespace
 
 std::string encode(const NodeUse& use) {
-  std::string bytes;
-  put_u8(bytes, kVersion);
-  for (const auto& [tenant, totals] : use) {
-    put_bytes(bytes, tenant);
-    put_varint(bytes, totals.size());
-    for (const TotalUse& one : totals) {
-      put_u8(bytes, number_of(one.total));
-      put_varint(bytes, std::min(one.used, kMostUsed));
-      put_varint(bytes, std::min(one.led, kMostUsed));
-    }
-  }
-  return bytes;
+  Report report(use.begin(), use.end());
+  return kReport.encode(kNoLevel, [&](auto& f) { report_fields(f, report); });
 }
 
 Result<NodeUse> decode_node_use(std::string_view bytes) {
-  Reader reader(bytes);
-  reader.version(kVersion);
+  Report report;
+  const Status read = kReport.read(bytes, [&](auto& f) { report_fields(f, report); });
+  if (!read) return read.error();
   NodeUse use;
-  while (reader.ok() && !reader.done()) {
-    const std::string_view tenant = reader.bytes();
-    if (use.size() >= config::kMaxTenants) reader.fail();
-    use.insert_or_assign(std::string(tenant), read_totals(reader));
+  for (auto& [tenant, totals] : report) {
+    std::erase(totals, TotalUse{});
+    use.insert_or_assign(std::string(tenant), std::move(totals));
   }
-  if (reader.newer_version() != 0) return Error{"use of tenants: told by a later release"};
-  if (!reader.ok()) return Error{"use of tenants: cannot be read"};
   return use;
 }
 

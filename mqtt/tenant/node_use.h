@@ -2,10 +2,6 @@
 //
 // The report includes a resource (a "total") only if it has a limit and is in use. A report with
 // more than config::kMaxTenants tenants is refused.
-//
-// Format: u8 version, then
-// * per tenant: bytes name | varint count | that many totals
-// * per total: u8 number | varint used | varint led
 #pragma once
 
 #include <cstdint>

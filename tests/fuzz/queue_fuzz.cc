@@ -27,7 +27,9 @@ void apply_all(Reader reader) {
   Replica leader, follower;
   for (int left = 50; left > 0; --left) {
     Operation operation;
-    decode(reader, operation);
+    FieldReader f(reader, 1);
+    f.constant(kFormatVersion);
+    f(operation);
     if (!reader.ok()) return;
     for (Replica* replica : {&leader, &follower}) {
       replica->command([&](Step& step) { replica->apply(step, id, operation); });
@@ -50,7 +52,8 @@ void apply_all(Reader reader) {
 template <class... T>
 void decode_as_each(std::string_view bytes) {
   const auto check = [bytes](auto value) {
-    if (decode(bytes, value) && encoded(value) != bytes) fuzz::fault("a value has two encodings");
+    if (decode(bytes, value) && encoded(value, 1) != bytes)
+      fuzz::fault("a value has two encodings");
   };
   (check(T{}), ...);
 }
@@ -62,13 +65,13 @@ void decode_all(std::string_view bytes) {
   if (origin && as_dead_letter(origin->properties, origin->name, origin->reason) != bytes)
     fuzz::fault("a wrong origin");
   if (const auto read = inbox::decode_command(bytes);
-      read && !inbox::decode_command(inbox::encode_command(*read)))
+      read && !inbox::decode_command(inbox::encode_command(*read, 1)))
     fuzz::fault("a command of inboxes does not come back");
   if (const auto read = inbox::decode_peer_message(bytes);
-      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read)))
+      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read, 1)))
     fuzz::fault("a message of a peer does not come back");
   if (const auto read = dist::decode_command(bytes);
-      read && !dist::decode_command(dist::encode_command(*read)))
+      read && !dist::decode_command(dist::encode_command(*read, 1)))
     fuzz::fault("a command of dist does not come back");
 }
 

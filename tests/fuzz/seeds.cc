@@ -67,26 +67,26 @@ void write_queue(const std::filesystem::path& root) {
   std::string script(1, '\0');
   queue::Replica replica;
   for (const queue::Operation& operation : queue::every_operation()) {
-    corpus.add(script += queue::encoded(operation));
-    add_bytes(inbox::encode_command({{}, {inbox::QueueCall{name, operation}}}));
+    corpus.add(script += queue::encoded(operation, 1));
+    add_bytes(inbox::encode_command({{}, {inbox::QueueCall{name, operation}}}, 1));
     replica.command([&](queue::Step& step) {
-      add_bytes(queue::encoded(replica.apply(step, "$share/g/a", operation)));
+      add_bytes(queue::encoded(replica.apply(step, "$share/g/a", operation), 1));
     });
     for (const range::Write& write : replica.writes) add_bytes(write.value);
     for (const auto& [prefix, consumer, from] : replica.claimed) {
       inbox::PeerBatch batch;
       batch.claims = {replica.blocks().claims(*replica.machine.find(prefix), consumer, from)};
-      add_bytes(queue::encoded(batch.claims[0]));
-      add_bytes(inbox::encode_peer_message(batch));
+      add_bytes(queue::encoded(batch.claims[0], 1));
+      add_bytes(inbox::encode_peer_message(batch, 1));
     }
   }
   const auto message = mqtt::Publication::make({}, "t", "a", "", "x");
   add_bytes(
-      inbox::encode_command({{}, {inbox::HandOver{name, "$share/g/a", 1, {}, 2, 1, message}}}));
-  add_bytes(inbox::encode_peer_message(inbox::ClaimsQuestion{name, {}, 1}));
+      inbox::encode_command({{}, {inbox::HandOver{name, "$share/g/a", 1, {}, 2, 1, message}}}, 1));
+  add_bytes(inbox::encode_peer_message(inbox::ClaimsQuestion{name, {}, 1}, 1));
   add_bytes(queue::as_dead_letter("\1\1", "jobs"));
   add_bytes(dist::encode_command(
-      dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}));
+      dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}, 1));
 }
 
 void write_rights(const std::filesystem::path& root) {

@@ -164,7 +164,7 @@ void pin_inbox_commands() {
       QueueCall{kName, queue::Resign{member()}},
       HandOver{kName, "f/+", 201, kConsumer, 202, 203, message()},
       SetQuota{kName, 201, kQuota}};
-  const auto encode = OF(encode_command(v));
+  const auto encode = OF(encode_command(v, 1));
   for (const Operation& one : operations)
     pin("inbox.command." + std::to_string(one.index()), Command{{}, {one}}, encode, decode_command);
   pin("inbox.command", Command{{message(), message()}, {Tick{1}, Tick{2}}}, encode, decode_command);
@@ -179,7 +179,7 @@ void pin_inbox_commands() {
                                flag(5) ? "user" : "",
                                flag(4),
                                flag(7) ? "answer" : ""};
-  pin("inbox.reply", Reply{{result, {}}}, OF(encode_reply(v)), decode_reply);
+  pin("inbox.reply", Reply{{result, {}}}, OF(encode_reply(v, 1)), decode_reply);
 
   const SessionState state{
       202, 203, {{"f/+", {options(), 204, 205, flag(1)}}}, {{206, 207, flag(2)}}, {208, 209}, 210,
@@ -195,7 +195,7 @@ void pin_inbox_commands() {
        PeerBatch{
            {deliver}, {{kOwner, kOther, 207, 208}}, {{kOther}}, {{kOwner, 209, 210}}, {claims()}},
        PeerBatch{}, PreviousGone{kOwner, "address", 201}, ClaimsQuestion{kName, kConsumer, 201}},
-      OF(encode_peer_message(v)), decode_peer_message);
+      OF(encode_peer_message(v, 1)), decode_peer_message);
 }
 
 /// Encodes the session that has the contents of `record`.
@@ -223,7 +223,7 @@ std::string encode_session(const inbox::SessionRecord& record) {
     session.inbox->quota = &*record.quota;
     session.inbox->end_due_us = record.end_due_us;
   }
-  return session_value(session, record.owner);
+  return session_value(session, record.owner, 1);
 }
 
 void pin_session() {
@@ -257,13 +257,13 @@ void pin_inbox_records() {
     pin("inbox.key", key);
     BOOST_CHECK(parse_key(key).ok());
   }
-  pin("inbox.queue", std::pair(201U, 202U), OF(queue_value(v.first, v.second)), read_queue);
-  pin("inbox.subscription", Subscription{options(), 201, 202, flag(1)}, OF(subscription_value(v)),
-      read_subscription);
-  pin("inbox.accepted", Accepted{201, 202, flag(1)}, OF(accepted_value(v)), read_accepted);
+  pin("inbox.queue", std::pair(201U, 202U), OF(queue_value(v.first, v.second, 1)), read_queue);
+  pin("inbox.subscription", Subscription{options(), 201, 202, flag(1)},
+      OF(subscription_value(v, 1)), read_subscription);
+  pin("inbox.accepted", Accepted{201, 202, flag(1)}, OF(accepted_value(v, 1)), read_accepted);
   pin("inbox.received", received_value());
   BOOST_CHECK(is_received(received_value()));
-  pin("inbox.publisher", Seen{201, 202, {203, 500}}, OF(publisher_value(v)), read_publisher);
+  pin("inbox.publisher", Seen{201, 202, {203, 500}}, OF(publisher_value(v, 1)), read_publisher);
   pin("inbox.ended_epoch", 201U, ended_epoch_value, read_ended_epoch);
   pin_each<Effect>(
       "inbox.intent",
@@ -272,13 +272,13 @@ void pin_inbox_records() {
        PresenceEvent{1, kName, up_to(PresenceEvent::Kind::disconnected),
                      flag(1) ? PresenceEvent::State::set : PresenceEvent::State::clear, reason(),
                      201, "user", "origin", "details"}},
-      OF(intent_value(v)), OF(read_intent(1, prefix, v)));
+      OF(intent_value(v, 1)), OF(read_intent(1, prefix, v)));
 
   std::string content;
   mqtt::put_publication(content, *message());
   pin("inbox.payload", payload_value(content));
   const std::string value =
-      message_value(target(), {201, 202, flag(1), flag(3) ? 203U : 0U}, content);
+      message_value(target(), {201, 202, flag(1), flag(3) ? 203U : 0U}, content, 1);
   pin("inbox.message", value);
   const Message read = *decode_message({message_key(prefix, 1), value}, [&](const std::string&) {
     return std::optional(payload_value(content));
@@ -287,12 +287,12 @@ void pin_inbox_records() {
   mqtt::put_publication(content, *read.publication);
   const Insert::Target to{
       {}, 0, read.qos, read.retain, read.subscription_ids, read.shared_group, read.shared_filter};
-  BOOST_CHECK(message_value(to, read_queued(value).value(), content) == value);
+  BOOST_CHECK(message_value(to, read_queued(value).value(), content, 1) == value);
 }
 
 template <class T>
 void pin_of_queue(const std::string& name, const T& value) {
-  pin("queue." + name, value, OF(queue::encoded(v)), [](std::string_view bytes) {
+  pin("queue." + name, value, OF(queue::encoded(v, 1)), [](std::string_view bytes) {
     T read{};
     return queue::decode(bytes, read) ? std::optional(read) : std::nullopt;
   });
@@ -355,17 +355,17 @@ void pin_routes() {
     const Route route{"tenant", "f/+", receiver};
     const std::string kind = std::to_string(receiver.index());
     pin("dist.key." + kind, route, route_key, decode_route_key);
-    pin("dist.route." + kind, route, OF(route_value(v)), OF(decode_route(route_key(route), v)));
+    pin("dist.route." + kind, route, OF(route_value(v, 1)), OF(decode_route(route_key(route), v)));
     all.changes.push_back({up_to(RouteChange::Kind::remove), route, flag(1)});
   }
   // A removal names no user.
   all.changes.push_back({RouteChange::Kind::remove, {"t", "f", InboxReceiver{"client", 201}}});
-  pin_each<Command>("dist.command", {all, EndEpoch{kEpoch, 201}}, OF(encode_command(v)),
+  pin_each<Command>("dist.command", {all, EndEpoch{kEpoch, 201}}, OF(encode_command(v, 1)),
                     decode_command);
   using enum RouteResult;
   pin("dist.reply",
       Reply{{unchanged, done, newer_present, wrong_range, invalid, foreign_epoch, full}, flag(1)},
-      OF(encode_reply(v)), decode_reply);
+      OF(encode_reply(v, 1)), decode_reply);
   pin("dist.tombstone_prefix", tombstone_prefix());
 }
 
@@ -373,14 +373,14 @@ void pin_retained() {
   using namespace retain;
   pin_each<Command>("retain.command",
                     {Store{{message(), message()}, {{"t", 201, 202}}, {203, 204}}, Expire{201}},
-                    OF(encode_command(v)), decode_command);
+                    OF(encode_command(v, 1)), decode_command);
   using enum StoreResult;
-  pin("retain.reply", Reply{{quota, done, wrong_range, invalid}, flag(1), 201}, OF(encode_reply(v)),
-      decode_reply);
+  pin("retain.reply", Reply{{quota, done, wrong_range, invalid}, flag(1), 201},
+      OF(encode_reply(v, 1)), decode_reply);
   for (const std::string& key :
        {record_key("t", "a/b"), tombstone_key(*message(), 201), number_key()})
     pin("retain.key", key);
-  pin("retain.record", message(), OF(record_value(*v)),
+  pin("retain.record", message(), OF(record_value(*v, 1)),
       OF(decode_record(record_key("t", "a/b"), v)));
   pin("retain.number", 201U, number_value, decode_number);
 
@@ -402,10 +402,10 @@ void pin_operators_records() {
   records::State().apply(command, writes);
   for (const range::Write& write : writes) pin("records.write", write.key + "=" + write.value);
   pin("records.user", auth::StoredUser{flag(1), "hash", "digest", "roles", "client"},
-      OF(v.encode()), OF(std::optional(auth::StoredUser::decode(v))));
+      OF(v.encode(1)), OF(std::optional(auth::StoredUser::decode(v))));
   for (const char* kind : {"client", "user", "address"}) {
     const auth::Ban ban{201, kind, "tenant", "192.0.2.0/24", "reason"};
-    pin("records.ban", ban, OF(v.encode()), OF(std::optional(auth::Ban::decode(v))));
+    pin("records.ban", ban, OF(v.encode(1)), OF(std::optional(auth::Ban::decode(v))));
     pin("records.ban_key", *ban.key());
   }
 }
@@ -415,7 +415,7 @@ void pin_node_messages() {
   pin_each<LivenessMessage>("liveness",
                             {Renewal{kEpoch, 201}, RenewalAnswer{201, 202, flag(1)},
                              Lapsed{{kEpoch, kOther.epoch}}, Lapsed{}},
-                            OF(encode_liveness_message(v)), decode_liveness_message);
+                            OF(encode_liveness_message(v, 1)), decode_liveness_message);
   pin("gossip.nodes", gossip::Nodes{kEpoch.node, NodeId{201}}, OF(gossip::encode(v)),
       OF(std::optional(gossip::decode_nodes(v))));
   using Key = config::TenantKey;

@@ -1,6 +1,6 @@
 #include "mqtt/broker/presence/messages.h"
 
-#include "config/base/coding.h"
+#include "config/base/fields.h"
 #include "config/base/hex.h"
 #include "config/base/json_writer.h"
 #include "config/base/utf8.h"
@@ -55,13 +55,17 @@ std::string level_of(std::string_view name) {
   return level;
 }
 
-/// The stored format of inbox::Presence::origin: bytes node | bytes address | varint port | u8
-/// version.
+/// The stored format of inbox::Presence::origin.
 struct Origin {
   std::string_view node;
   std::string_view address;
   std::uint64_t port = 0;
   std::uint8_t version = 0;
+
+  void fields(auto& f) {
+    f(node, address, port);
+    f.fixed(version);
+  }
 };
 
 std::string payload_of(const inbox::PresenceEvent& event, const Origin& origin,
@@ -100,10 +104,8 @@ inbox::Presence presence_of(const Connection& client, std::string_view node) {
   const codec::Connect& packet = session.connect_packet();
   inbox::Presence presence;
   presence.keeps_state = session.limits().presence == config::Presence::state;
-  put_bytes(presence.origin, node);
-  put_bytes(presence.origin, client.peer().address);
-  put_varint(presence.origin, client.peer().local_port);
-  put_u8(presence.origin, static_cast<std::uint8_t>(packet.version));
+  FieldWriter{presence.origin}(Origin{node, client.peer().address, client.peer().local_port,
+                                      static_cast<std::uint8_t>(packet.version)});
   json_writer::Members json(presence.details);
   json.number("keepalive", packet.keep_alive_s);
   json.flag("clean_start", packet.clean_start);
@@ -184,7 +186,8 @@ PresenceMessages messages_of(const inbox::PresenceEvent& event) {
   std::string payload;
   if (event.kind != Event::Kind::none) {
     Reader in(event.origin);
-    const Origin origin{in.bytes(), in.bytes(), in.varint(), in.u8()};
+    Origin origin;
+    FieldReader{in}(origin);
     payload = payload_of(event, origin, info.stamp_ms);
     const std::string topic =
         root + level_of(origin.node) + "/clients/" + client +

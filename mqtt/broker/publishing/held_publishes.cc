@@ -155,7 +155,7 @@ void HeldPublishes::store() {
                   .max_bytes = loop_.node.options.mqtt.max_retained_bytes};
     const mqtt::Publication& first = *store.publications.front();
     const std::string key = retain::record_key(first.tenant(), first.topic());
-    router_.submit(command, key, retain::encode_command(std::move(store)));
+    router_.submit(command, key, retain::encode_command(std::move(store), router_.level_for(key)));
   }
   route::Router::Out out = router_.take();
   for (route::Router::Request& request : out.requests) {

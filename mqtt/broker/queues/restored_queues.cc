@@ -31,7 +31,7 @@ Status RestoredQueues::take(const inbox::ParsedKey& key, const range::Record& re
   if (queue::Consumer consumer; tag == queue::Tag::consumer) {
     if (!queue::decode(record.value, consumer)) return unreadable();
     if (!queue::is_transfer(consumer.stage)) consumer.stage = queue::Stage::lost;
-    value = queue::encoded(consumer);
+    value = queue::encoded(consumer, level);
   }
   queue::put(out.inbox, std::string(record.key), std::move(value));
   return {};
@@ -47,22 +47,23 @@ void RestoredQueues::subscribed(const inbox::Name& session, std::string_view fil
 RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
   RestoredRecords out;
   const auto birth = [stamp_us] { return stamp_us << inbox::kIncarnationBits; };
-  queue::Step step{stamp_us / 1000, out.inbox, birth};
+  queue::Step step{stamp_us / 1000, out.inbox, birth, level};
   queue::RecentNumbers no_tombstones;
   for (const auto& [prefix, found] : queues_) {
     const inbox::Name name = inbox::name_of(prefix);
     queue::Queue one(prefix, queue::id_of_inbox(name.client_id), no_tombstones);
-    SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(found.header)));
+    SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(found.header, level)));
     for (const queue::Member& member : found.members) {
       one.apply(step, queue::Join{.consumer = {}, .member = member, .max_members = UINT32_MAX});
     }
-    queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header), queue::encoded(one.header()));
+    queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header),
+               queue::encoded(one.header(), level));
     if (!one.is_alive()) continue;
     const dist::QueueReceiver receiver{one.id(), one.header().route.incarnation,
                                        one.header().route.declared};
     const auto route_from = [&](std::string_view filter) {
       const dist::Route route{name.tenant, std::string(filter), receiver};
-      queue::put(out.dist, dist::route_key(route), dist::route_value(route));
+      queue::put(out.dist, dist::route_key(route), dist::route_value(route, level));
     };
     const topic::Filter parsed = topic::parse_filter(one.id());
     route_from(parsed.filter);

@@ -27,6 +27,9 @@ struct RestoredRecords {
 
 class RestoredQueues {
  public:
+  /// The level at which restored records are written: the highest of the backup's ranges.
+  std::uint32_t level = 1;
+
   /// Restores one record of a queue. Fails if the record cannot be decoded.
   /// Requires: `key` is the parsed key of `record`, and belongs to a queue.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);

@@ -93,7 +93,8 @@ Status RestoredSessions::take_subscription(std::string_view filter, std::string_
                                .subscription_id = subscription->id,
                                .user = user_};
   dist::Route route{name_.tenant, std::string(parsed.filter), receiver};
-  out.dist.push_back({PutWrite::put, dist::route_key(route), dist::route_value(route)});
+  out.dist.push_back(
+      {PutWrite::put, dist::route_key(route), dist::route_value(route, queues_.level)});
   return {};
 }
 

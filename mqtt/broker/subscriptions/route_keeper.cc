@@ -43,7 +43,9 @@ RouteKeeper::RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descripto
 
 std::uint64_t RouteKeeper::propose(const dist::ChangeRoutes& changes) {
   const std::uint64_t op = ++last_op_;
-  router_.submit(op, dist::route_key(changes.changes.front().route), dist::encode_command(changes));
+  std::string key = dist::route_key(changes.changes.front().route);
+  std::string bytes = dist::encode_command(changes, router_.level_for(key));
+  router_.submit(op, std::move(key), std::move(bytes));
   return op;
 }
 

@@ -71,20 +71,6 @@ BOOST_AUTO_TEST_CASE(one_value_has_one_varint) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(versions) {
-  Reader good("\x02");
-  BOOST_TEST(good.version(2) == 2);
-  Reader newer("\x03");
-  BOOST_TEST(newer.version(2) == 0);
-  BOOST_TEST(newer.newer_version() == 3);
-  for (const std::string_view bad : {std::string_view("\0", 1), std::string_view()}) {
-    Reader r(bad);
-    BOOST_TEST(r.version(2) == 0);
-    BOOST_TEST(!r.ok());
-    BOOST_TEST(r.newer_version() == 0);
-  }
-}
-
 BOOST_AUTO_TEST_CASE(keys_sort_as_their_parts) {
   Random random(1);
   for (int i = 0; i < 20000; ++i) {

@@ -1,1 +1,2 @@
-test('base', executable('base_test', 'coding_test.cc', dependencies: [base, boost_test]))
+test('base', executable('base_test', 'coding_test.cc', 'fields_test.cc',
+  dependencies: [base, boost_test]))

@@ -122,11 +122,12 @@ BOOST_AUTO_TEST_CASE(over_means_stopped) {
 }
 
 BOOST_AUTO_TEST_CASE(messages_come_back) {
-  const auto renewal = decode_liveness_message(encode_liveness_message(Renewal{kLivenessEpoch, 5}));
+  const auto renewal =
+      decode_liveness_message(encode_liveness_message(Renewal{kLivenessEpoch, 5}, 1));
   BOOST_REQUIRE(renewal.ok());
   BOOST_CHECK(std::get<Renewal>(*renewal).epoch == kLivenessEpoch);
   BOOST_CHECK_EQUAL(std::get<Renewal>(*renewal).number, 5);
-  const std::string bytes = encode_liveness_message(RenewalAnswer{6, 7, true});
+  const std::string bytes = encode_liveness_message(RenewalAnswer{6, 7, true}, 1);
   const auto answer = decode_liveness_message(bytes);
   BOOST_REQUIRE(answer.ok());
   BOOST_CHECK_EQUAL(std::get<RenewalAnswer>(*answer).number, 6);
@@ -136,7 +137,7 @@ BOOST_AUTO_TEST_CASE(messages_come_back) {
     BOOST_CHECK(!decode_liveness_message(bytes.substr(0, size)).ok());
   }
   const std::string lapsed =
-      encode_liveness_message(Lapsed{{kLivenessEpoch, {NodeId{8}, EpochNumber{80}}}});
+      encode_liveness_message(Lapsed{{kLivenessEpoch, {NodeId{8}, EpochNumber{80}}}}, 1);
   const auto read = decode_liveness_message(lapsed);
   BOOST_REQUIRE(read.ok());
   BOOST_REQUIRE_EQUAL(std::get<Lapsed>(*read).epochs.size(), 2);

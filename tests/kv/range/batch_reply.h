@@ -1,4 +1,4 @@
-// Shared tests for every reply codec that is built on kv/range/batch_reply.h.
+// Shared tests for every reply codec that lists its results with Fields::sparse().
 #pragma once
 
 #include <boost/test/unit_test.hpp>
@@ -16,7 +16,7 @@ namespace skald::range::testing {
 template <class Reply, class Decode>
 void check_round_trip(const Reply& reply, Decode decode) {
   using Result = typename decltype(reply.results)::value_type;
-  const std::string bytes = encode_reply(reply);
+  const std::string bytes = encode_reply(reply, 1);
   const auto read = decode(bytes);
   BOOST_REQUIRE(read.ok());
   BOOST_CHECK(*read == reply);
@@ -32,22 +32,22 @@ void check_round_trip(const Reply& reply, Decode decode) {
 }
 
 /// Checks that `decode` rejects malformed replies. `unknown` is the lowest number that is not a
-/// valid result code.
+/// valid result code. `head`: the bytes before the field `more`.
 template <class Decode>
-void check_lies(Decode decode, std::uint64_t unknown) {
-  const auto reads = [&decode](std::initializer_list<std::uint64_t> numbers) {
-    std::string bytes;
+void check_lies(Decode decode, std::uint64_t unknown, const std::string& head) {
+  const auto reads = [&](std::initializer_list<std::uint64_t> numbers) {
+    std::string bytes = head;
     for (const std::uint64_t number : numbers) put_varint(bytes, number);
     return decode(bytes).ok();
   };
-  BOOST_CHECK(reads({1, 0, 4, 1, 1, 3, 1}));
-  BOOST_CHECK(!reads({1, 2, 4}));                       // `more` is not a bool
-  BOOST_CHECK(!reads({1, 0, std::uint64_t{1} << 60}));  // too many results
-  BOOST_CHECK(!reads({1, 0, 4, 3, 1, 1, 1}));           // indexes not ascending
-  BOOST_CHECK(!reads({1, 0, 4, 3, 1, 3, 1}));           // the same index twice
-  BOOST_CHECK(!reads({1, 0, 4, 4, 1}));                 // index out of bounds
-  BOOST_CHECK(!reads({1, 0, 4, 1, 0}));  // the default result `done` must not be listed
-  BOOST_CHECK(!reads({1, 0, 4, 1, unknown}));
+  BOOST_CHECK(reads({0, 4, 1, 1, 3, 1}));
+  BOOST_CHECK(!reads({2, 4}));                       // `more` is not a bool
+  BOOST_CHECK(!reads({0, std::uint64_t{1} << 60}));  // too many results
+  BOOST_CHECK(!reads({0, 4, 3, 1, 1, 1}));           // indexes not ascending
+  BOOST_CHECK(!reads({0, 4, 3, 1, 3, 1}));           // the same index twice
+  BOOST_CHECK(!reads({0, 4, 4, 1}));                 // index out of bounds
+  BOOST_CHECK(!reads({0, 4, 1, 0}));                 // the default result `done` must not be listed
+  BOOST_CHECK(!reads({0, 4, 1, unknown}));
 }
 
 }  // namespace skald::range::testing

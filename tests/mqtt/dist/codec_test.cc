@@ -33,7 +33,7 @@ BOOST_AUTO_TEST_CASE(commands) {
   for (const Command& command :
        {changes(), Command{ChangeRoutes{}}, Command{EndEpoch{kLivenessEpoch, 7}},
         Command{EndEpoch{{NodeId{~0ULL}, EpochNumber{~0ULL}}, UINT32_MAX}}}) {
-    const std::string bytes = encode_command(command);
+    const std::string bytes = encode_command(command, 1);
     const Result<Command> read = decode_command(bytes);
     BOOST_REQUIRE(read.ok());
     BOOST_CHECK(*read == command);
@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(long_filters_need_more_commands) {
   const std::size_t count = fit_in_command(all);
   BOOST_CHECK_GT(count, 10U);
   const auto end = all.begin() + static_cast<std::ptrdiff_t>(count);
-  BOOST_CHECK_LE(encode_command(ChangeRoutes{{all.begin(), end}}).size(), kBytesPerCommand);
+  BOOST_CHECK_LE(encode_command(ChangeRoutes{{all.begin(), end}}, 1).size(), kBytesPerCommand);
   change.route.filter.assign(2 * kBytesPerCommand, 'x');
   BOOST_CHECK_EQUAL(fit_in_command(std::vector(3, change)), 1U);
 }
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(replies) {
   using enum RouteResult;
   Reply big;
   big.results.assign(kMaxChanges, done);
-  BOOST_CHECK_LE(encode_reply(big).size(), 5U);
+  BOOST_CHECK_LE(encode_reply(big, 1).size(), 5U);
   big.results[300] = full;
   for (const Reply& reply :
        {Reply{}, Reply{{done, done, done}, true},
@@ -79,24 +79,24 @@ BOOST_AUTO_TEST_CASE(replies) {
 }
 
 BOOST_AUTO_TEST_CASE(bytes_that_lie) {
-  range::testing::check_lies(decode_reply, 7);
+  range::testing::check_lies(decode_reply, 7, "\1");
   std::string many("\1\1", 2);
   put_varint(many, std::uint64_t{1} << 60);
   BOOST_CHECK(!decode_command(many).ok());
   BOOST_CHECK(!decode_command("\1\3").ok());
   // The decoders may accept or reject arbitrary bytes, but must never crash.
   Random random(1);
-  const std::string command = encode_command(changes());
-  const std::string reply = encode_reply({{RouteResult::full, RouteResult::done}, true});
+  const std::string command = encode_command(changes(), 1);
+  const std::string reply = encode_reply({{RouteResult::full, RouteResult::done}, true}, 1);
   for (int i = 0; i < 20'000; ++i) {
     std::string bytes = random.one_in(2) ? command : reply;
     for (std::uint64_t n = random.between(1, 4); n > 0; --n) {
       bytes[random.below(bytes.size())] = static_cast<char>(random.below(256));
     }
     const Result<Command> read = decode_command(bytes);
-    if (read.ok()) BOOST_REQUIRE(*decode_command(encode_command(*read)) == *read);
+    if (read.ok()) BOOST_REQUIRE(*decode_command(encode_command(*read, 1)) == *read);
     const Result<Reply> answer = decode_reply(bytes);
-    if (answer.ok()) BOOST_REQUIRE(*decode_reply(encode_reply(*answer)) == *answer);
+    if (answer.ok()) BOOST_REQUIRE(*decode_reply(encode_reply(*answer, 1)) == *answer);
   }
 }
 
@@ -112,7 +112,7 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
     adds.changes.push_back(
         {RouteChange::Kind::add, {"t", "f" + std::to_string(i), NodeReceiver{kLivenessEpoch}}});
   }
-  auto applied = machine.apply(context, encode_command(adds));
+  auto applied = machine.apply(context, encode_command(adds, 1));
   BOOST_REQUIRE(applied.ok());
   BOOST_CHECK_EQUAL(applied->writes.size(), 25U);
   BOOST_CHECK_LE(applied->reply.size(), 3U);
@@ -120,14 +120,14 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
   std::vector<bool> more;
   context.channel = {};
   do {
-    applied = machine.apply(context, encode_command(EndEpoch{kLivenessEpoch, 10}));
+    applied = machine.apply(context, encode_command(EndEpoch{kLivenessEpoch, 10}, 1));
     BOOST_REQUIRE(applied.ok());
     more.push_back(decode_reply(applied->reply)->more);
   } while (more.back());
   BOOST_CHECK(more == (std::vector<bool>{true, true, false}));
   BOOST_CHECK_EQUAL(machine.machine().table().size(), 0U);
   // No command channel can bring back a route of the ended epoch.
-  applied = machine.apply(context, encode_command(adds));
+  applied = machine.apply(context, encode_command(adds, 1));
   const Result<Reply> refused = decode_reply(applied->reply);
   BOOST_REQUIRE(refused.ok());
   for (const RouteResult result : refused->results) {

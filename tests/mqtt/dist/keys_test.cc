@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_reused_route_keeps_nothing_of_the_one_before) {
   for (const Route& before : routes) {
     for (const Route& route : routes) {
       Route reused = before;
-      BOOST_REQUIRE(decode_route(route_key(route), route_value(route), reused).ok());
+      BOOST_REQUIRE(decode_route(route_key(route), route_value(route, 1), reused).ok());
       BOOST_CHECK(reused == route);
     }
   }
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(a_reused_route_keeps_nothing_of_the_one_before) {
 BOOST_AUTO_TEST_CASE(round_trips_and_truncations) {
   for (const Route& route : examples()) {
     const std::string key = route_key(route);
-    const std::string value = route_value(route);
+    const std::string value = route_value(route, 1);
     const Result<Route> read = decode_route(key, value);
     BOOST_REQUIRE(read.ok());
     BOOST_CHECK(*read == route);
@@ -70,19 +70,19 @@ BOOST_AUTO_TEST_CASE(round_trips_and_truncations) {
 BOOST_AUTO_TEST_CASE(unknown_kinds_and_values_are_refused) {
   const Route inbox{"t", "a", InboxReceiver{"c", 1, codec::QoS::at_least_once}};
   for (const char options : {'\3', '\x10', '\x7', '\xff'}) {
-    std::string value = route_value(inbox);
+    std::string value = route_value(inbox, 1);
     value[value.size() - 2] = options;
     BOOST_CHECK(!decode_route(route_key(inbox), value).ok());
   }
   // The subscription identifier is 2^32, which does not fit its field.
   BOOST_CHECK(!decode_route(route_key(inbox), "\1\1\1\x80\x80\x80\x80\x10"s).ok());
   const Route queue{"t", "a", QueueReceiver{"$share/g/a", 1}};
-  std::string value = route_value(queue);
+  std::string value = route_value(queue, 1);
   value.back() = 2;  // an invalid value for the flag `declared`
   BOOST_CHECK(!decode_route(route_key(queue), value).ok());
   std::string key = route_key(inbox);
   key["t\0\1a\0\1"s.size()] = 9;
-  BOOST_CHECK(!decode_route(key, route_value(inbox)).ok());
+  BOOST_CHECK(!decode_route(key, route_value(inbox, 1)).ok());
 }
 
 BOOST_AUTO_TEST_CASE(neighbours) {

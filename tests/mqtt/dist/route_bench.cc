@@ -42,7 +42,7 @@ void measure(const char* name, int kind) {
   std::vector<std::pair<std::string, std::string>> stored;
   for (std::size_t i = 0; i < kRoutes; ++i) {
     const Route route = route_of(kind, i);
-    stored.emplace_back(route_key(route), route_value(route));
+    stored.emplace_back(route_key(route), route_value(route, 1));
   }
   std::vector<range::Record> records;
   for (const auto& [key, value] : stored) records.push_back({key, value});

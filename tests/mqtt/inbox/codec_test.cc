@@ -158,10 +158,10 @@ BOOST_AUTO_TEST_SUITE(bytes)
 
 BOOST_AUTO_TEST_CASE(commands_come_back) {
   const Command command = every_operation();
-  const std::string encoded = encode_command(command);
+  const std::string encoded = encode_command(command, 1);
   const auto decoded = decode_command(encoded);
   BOOST_REQUIRE(decoded.ok());
-  BOOST_TEST(encode_command(*decoded) == encoded);
+  BOOST_TEST(encode_command(*decoded, 1) == encoded);
   BOOST_REQUIRE_EQUAL(decoded->operations.size(), command.operations.size());
   const auto& attach = std::get<Attach>(decoded->operations[0]);
   BOOST_TEST((attach.owner == owner(1, 770)));
@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(replies_come_back) {
                      {.operation = 1, .result = Result::full, .previous = {}},
                      {.operation = 2, .result = Result::foreign, .previous = {}, .user = "eve"},
                      {.operation = 4, .previous = {}, .answer = "of a queue"}}};
-  const std::string encoded = encode_reply(reply);
+  const std::string encoded = encode_reply(reply, 1);
   const auto decoded = decode_reply(encoded);
   BOOST_REQUIRE(decoded.ok());
   BOOST_TEST((*decoded == reply));
@@ -207,7 +207,7 @@ BOOST_AUTO_TEST_CASE(replies_come_back) {
 }
 
 BOOST_AUTO_TEST_CASE(no_beginning_of_a_command_is_a_command) {
-  const std::string encoded = encode_command(every_operation());
+  const std::string encoded = encode_command(every_operation(), 1);
   for (std::size_t size = 0; size < encoded.size(); ++size) {
     BOOST_TEST(!decode_command(encoded.substr(0, size)).ok());
   }
@@ -227,40 +227,31 @@ BOOST_AUTO_TEST_CASE(what_there_is_room_for) {
   for (const bool room : {true, false}) {
     attach.may_begin = attach.may_connect = subscribe.may_add = insert.has_room = room;
     const auto read = decode_command(
-        encode_command({.publications = {}, .operations = {attach, subscribe, insert}}));
+        encode_command({.publications = {}, .operations = {attach, subscribe, insert}}, 1));
     BOOST_REQUIRE(read.ok());
     BOOST_TEST(std::get<Attach>(read->operations[0]).may_begin == room);
     BOOST_TEST(std::get<Attach>(read->operations[0]).may_connect == room);
     BOOST_TEST(std::get<Subscribe>(read->operations[1]).may_add == room);
     BOOST_TEST(std::get<Insert>(read->operations[2]).has_room == room);
   }
-  for (const Operation& last : {Operation(attach), Operation(subscribe)}) {
-    std::string older = encode_command({.publications = {}, .operations = {last}});
-    older[0] = 1;
-    older.resize(older.size() - (std::holds_alternative<Attach>(last) ? 6 : 1));
-    const auto read = decode_command(older);
-    BOOST_REQUIRE(read.ok());
-    std::visit(
-        [](const auto& one) {
-          if constexpr (requires { one.may_begin; }) BOOST_TEST((one.may_begin && one.may_connect));
-          if constexpr (requires { one.may_add; }) BOOST_TEST(one.may_add);
-        },
-        read->operations[0]);
-  }
+}
+
+BOOST_AUTO_TEST_CASE(versions_from_before_the_first_release_are_refused) {
+  std::string older = encode_command({}, 1);
+  for (older[0] = 1; older[0] < 7; ++older[0])
+    BOOST_TEST(decode_command(older).error().message == "inbox command: older than Skald 1.0.0");
 }
 
 BOOST_AUTO_TEST_CASE(damaged_commands_have_one_encoding_or_none) {
   Random random(7);
-  const std::string encoded = encode_command(every_operation());
+  const std::string encoded = encode_command(every_operation(), 1);
   for (int i = 0; i < 20'000; ++i) {
     std::string damaged = encoded;
     for (std::uint64_t n = random.between(1, 3); n > 0; --n) {
       damaged[random.below(damaged.size())] = static_cast<char>(random.below(256));
     }
     const auto decoded = decode_command(damaged);
-    // Older format versions do not re-encode to the same bytes.
-    if (damaged[0] >= 1 && damaged[0] <= 6) continue;
-    if (decoded.ok()) BOOST_REQUIRE(encode_command(*decoded) == damaged);
+    if (decoded.ok()) BOOST_REQUIRE(encode_command(*decoded, 1) == damaged);
   }
 }
 

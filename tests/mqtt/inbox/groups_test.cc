@@ -34,12 +34,6 @@ struct Joined {
                           publication(std::to_string(claim))});
   }
   void restart() { BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok()); }
-  void apply_version_4(std::string bytes) {
-    bytes[0] = 4;
-    const auto command = decode_command(bytes);
-    BOOST_REQUIRE(command.ok());
-    range.apply(*command);
-  }
 
   Range range;
   Incarnation me = 0;
@@ -114,22 +108,6 @@ BOOST_AUTO_TEST_CASE(a_queue_shares_the_rebuild_the_epochs_and_the_outbox_of_its
   BOOST_TEST(range.machine.outbox_size() == 1U);
   range(OutboxDone{{ended.intent}});
   for (const auto& [key, value] : range.records) BOOST_TEST(!key.starts_with(ended.prefix));
-}
-
-BOOST_AUTO_TEST_CASE(log_entries_from_before_queues_do_what_they_did) {
-  Command command{{publication("old")}, {Insert{.targets = {}}}};
-  // The offset of the old format's `only_asks` flag. The current format has Insert::shares there.
-  const std::size_t flag = encode_command(command).size() - 2;
-  command.operations = {
-      Insert{.targets = {{kName, route, codec::QoS::at_least_once, false, {}, "g", "a/+"}}}};
-  for (const char only_asks : {'\1', '\0'}) {
-    apply_version_4(encode_command(command).replace(flag, 1, 1, only_asks));
-    BOOST_TEST(range.queue(kName) == (only_asks == 1 ? "" : "old"));
-  }
-  std::string unsubscribe = encode_command({{}, {Unsubscribe{kName, me, kGroup}}});
-  unsubscribe.pop_back();
-  apply_version_4(unsubscribe);
-  BOOST_TEST((range.usage().shared == 0U && range.machine.outbox_size() == 0U));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

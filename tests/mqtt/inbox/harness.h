@@ -89,7 +89,7 @@ struct Range {
   StateMachine::Applied last;
 
   const StateMachine::Applied& apply(const Command& command) {
-    const auto decoded = decode_command(encode_command(command));
+    const auto decoded = decode_command(encode_command(command, 1));
     BOOST_REQUIRE(decoded.ok());
     last = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, *decoded);
     store(records, last.writes);

@@ -271,7 +271,7 @@ void run_against_the_model(std::uint64_t seed, int steps) {
   for (int step = 0; step < steps; ++step) {
     BOOST_TEST_INFO("seed " << seed << ", step " << step);
     stamp_us = pass_time(source.random(), stamp_us);
-    const auto command = decode_command(encode_command(source.command(4, stamp_us)));
+    const auto command = decode_command(encode_command(source.command(4, stamp_us), 1));
     BOOST_REQUIRE(command.ok());
     const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
     const auto applied = machine.apply(context, *command);

@@ -50,11 +50,11 @@ BOOST_AUTO_TEST_SUITE(peer_messages)
 
 BOOST_AUTO_TEST_CASE(come_back_and_are_refused_when_cut) {
   for (const PeerMessage& message : every_message()) {
-    const std::string bytes = encode_peer_message(message);
+    const std::string bytes = encode_peer_message(message, 1);
     const auto back = decode_peer_message(bytes);
     BOOST_REQUIRE(back.ok());
     BOOST_CHECK_EQUAL(back->index(), message.index());
-    BOOST_CHECK(encode_peer_message(*back) == bytes);
+    BOOST_CHECK(encode_peer_message(*back, 1) == bytes);
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       BOOST_CHECK(!decode_peer_message(std::string_view(bytes).substr(0, size)).ok());
     }
@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(come_back_and_are_refused_when_cut) {
 
 BOOST_AUTO_TEST_CASE(fields_are_where_they_belong) {
   const auto messages = every_message();
-  const auto state = decode_peer_message(encode_peer_message(messages[1]));
+  const auto state = decode_peer_message(encode_peer_message(messages[1], 1));
   BOOST_REQUIRE(state.ok());
   const SessionState& found = *std::get<StateAnswer>(*state).state;
   BOOST_CHECK_EQUAL(found.subscriptions.front().first, "a/#");
@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(fields_are_where_they_belong) {
   BOOST_CHECK_EQUAL(found.head, 2);
   BOOST_CHECK_EQUAL(found.last, 9);
   BOOST_CHECK_EQUAL(found.sent_up_to, 6);
-  const auto fetched = decode_peer_message(encode_peer_message(messages[4]));
+  const auto fetched = decode_peer_message(encode_peer_message(messages[4], 1));
   BOOST_REQUIRE(fetched.ok());
   BOOST_CHECK(std::get<FetchAnswer>(*fetched).at_tail);
   BOOST_CHECK(!std::get<FetchAnswer>(*fetched).failed);

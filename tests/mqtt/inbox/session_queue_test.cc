@@ -320,7 +320,8 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   Machine machine;
   std::uint64_t stamp_us = kStart;
   const auto apply = [&machine, &stamp_us](const Command& command) {
-    auto applied = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, encode_command(command));
+    auto applied =
+        machine.apply({.stamp_us = ++stamp_us, .channel = {}}, encode_command(command, 1));
     BOOST_REQUIRE(applied.ok());
     return std::move(applied->effects);
   };

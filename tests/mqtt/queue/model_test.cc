@@ -79,7 +79,8 @@ class Script {
   }
   void apply(Step& leader, Step& follower, Model& model, const Operation& operation) {
     const Answer answer = leader_.apply(leader, model.id(), operation);
-    BOOST_REQUIRE(encoded(answer) == encoded(follower_.apply(follower, model.id(), operation)));
+    BOOST_REQUIRE(encoded(answer, 1) ==
+                  encoded(follower_.apply(follower, model.id(), operation), 1));
     model.apply(operation, answer);
   }
   void end_epoch(LivenessEpoch epoch) {

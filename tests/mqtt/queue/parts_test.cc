@@ -37,11 +37,11 @@ BOOST_AUTO_TEST_CASE(recent_numbers_last_from_the_last_change_of_their_key) {
   Writes writes;
   for (const std::uint64_t now_ms : {0U, 1000U}) {
     recent.add("a", now_ms, 0, now_ms);
-    recent.write(writes, 100, now_ms);
+    recent.write(writes, 100, now_ms, 1);
   }
-  recent.write(writes, 100, RecentNumbers::kKeepMs + 999);
+  recent.write(writes, 100, RecentNumbers::kKeepMs + 999, 1);
   BOOST_TEST(recent.has("a", 0));
-  recent.write(writes, 100, recent.next_due_ms().value());
+  recent.write(writes, 100, recent.next_due_ms().value(), 1);
   BOOST_TEST((recent.size() == 0U && recent.forgotten() == 0U));
   BOOST_CHECK(writes.back().kind == range::Write::Kind::erase);
 }
@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(recent_numbers_beyond_their_bounds_are_forgotten_and_counte
   for (std::uint64_t i = 1; i <= 64; ++i) {
     Writes writes;
     recent.add(std::string(RecentNumbers::kMaxBytes / 64, static_cast<char>(i)), 1, 0, i);
-    recent.write(writes, 0, i);
+    recent.write(writes, 0, i, 1);
   }
   BOOST_TEST((!recent.has("a", 0) && recent.size() == 64U && recent.forgotten() == 2U));
 }
@@ -115,9 +115,9 @@ template <class T>
 void check_bytes(const T& value) {
   const auto again = [](const std::string& bytes) {
     T read{};
-    return decode(bytes, read) ? encoded(read) : "refused";
+    return decode(bytes, read) ? encoded(read, 1) : "refused";
   };
-  const std::string bytes = encoded(value);
+  const std::string bytes = encoded(value, 1);
   BOOST_TEST(again(bytes) == bytes);
   BOOST_TEST(again(bytes + '\0') == "refused");
   for (std::size_t at = 0; at < bytes.size(); ++at) {
@@ -141,13 +141,13 @@ BOOST_AUTO_TEST_CASE(bytes_come_back_and_damaged_ones_have_one_meaning_or_none) 
 /// Operations are stored in logs and sent to other nodes, so their encoding must not change.
 BOOST_AUTO_TEST_CASE(each_field_has_its_place) {
   const std::vector<Operation> all = every_operation();
-  BOOST_TEST(encoded(all[0]) == "\1\5\1\xd0\x0f\x3c\2\1\4dead\1"s);
-  BOOST_TEST(encoded(all[1]) == "\1\1\1\1\2\1c\1\xac\2\2\3\7\0"s);
-  BOOST_TEST(encoded(all[3]) == "\1\2\1\1\2\1\1\2\3\4"s);
-  BOOST_TEST(encoded(all[4]) == "\1\3\1\1\2\3\1"s);
-  BOOST_TEST(encoded(Answer{Answer::Result::full, {3, true}, 4, {5}, false}) ==
+  BOOST_TEST(encoded(all[0], 1) == "\1\5\1\xd0\x0f\x3c\2\1\4dead\1"s);
+  BOOST_TEST(encoded(all[1], 1) == "\1\1\1\1\2\1c\1\xac\2\2\3\7\0"s);
+  BOOST_TEST(encoded(all[3], 1) == "\1\2\1\1\2\1\1\2\3\4"s);
+  BOOST_TEST(encoded(all[4], 1) == "\1\3\1\1\2\3\1"s);
+  BOOST_TEST(encoded(Answer{Answer::Result::full, {3, true}, 4, {5}, false}, 1) ==
              "\1\2\3\1\4\1\5\0"s);
-  BOOST_TEST(encoded(Claims{consumer(2), 3, 6, 4, 7, true, {5}, "m"}) ==
+  BOOST_TEST(encoded(Claims{consumer(2), 3, 6, 4, 7, true, {5}, "m"}, 1) ==
              "\1\1\1\2\3\6\4\7\1\1\5\1m"s);
   Operation unknown_outcome;
   BOOST_TEST(!decode("\1\2\1\1\2\1\1\2\x7f\4"s, unknown_outcome));

@@ -28,7 +28,7 @@ struct Fixture {
   }
   Changes plan(const std::function<Status(Editor&)>& command) const {
     const auth::DirectoryRef now = users();
-    Editor editor(*now, options);
+    Editor editor(*now, options, 1);
     BOOST_REQUIRE(command(editor).ok());
     return editor.take_changes();
   }
@@ -48,7 +48,7 @@ struct Fixture {
   std::uint64_t last = 0;
 };
 
-Change ban_of(const auth::Ban& ban) { return {*ban.key(), ban.encode()}; }
+Change ban_of(const auth::Ban& ban) { return {*ban.key(), ban.encode(1)}; }
 
 BOOST_AUTO_TEST_CASE(a_table_is_a_sorted_map_and_its_copies_stay) {
   Random random(1);

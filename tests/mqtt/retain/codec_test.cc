@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(commands) {
        {Command{Store{samples()}}, Command{Store{samples(), {}, {3, 1ULL << 40}}},
         Command{Store{samples(), {{"t", 3, 0}, {"uu", 0, 1ULL << 50}}}}, Command{Store{}},
         Command{Expire{7}}, Command{Expire{UINT32_MAX}}}) {
-    const std::string bytes = encode_command(command);
+    const std::string bytes = encode_command(command, 1);
     const Result<Command> read = decode_command(bytes);
     BOOST_REQUIRE(read.ok());
     BOOST_REQUIRE_EQUAL(read->index(), command.index());
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(replies) {
   using enum StoreResult;
   Reply big;
   big.results.assign(kMaxPublications, done);
-  BOOST_CHECK_LE(encode_reply(big).size(), 7U);
+  BOOST_CHECK_LE(encode_reply(big, 1).size(), 7U);
   for (const Reply& reply : {Reply{}, Reply{{done, done}, true},
                              Reply{{quota, done, wrong_range, invalid}, false}, big}) {
     range::testing::check_round_trip(reply, decode_reply);
@@ -104,16 +104,16 @@ BOOST_AUTO_TEST_CASE(replies) {
 }
 
 BOOST_AUTO_TEST_CASE(bytes_that_lie) {
-  range::testing::check_lies(decode_reply, 4);
+  range::testing::check_lies(decode_reply, 4, "\4\1\3");
   Random random(1);
-  const std::string command = encode_command(Store{samples()});
+  const std::string command = encode_command(Store{samples()}, 1);
   for (int i = 0; i < 20'000; ++i) {
     std::string bytes = command;
     for (std::uint64_t n = random.between(1, 4); n > 0; --n) {
       bytes[random.below(120)] = static_cast<char>(random.below(256));
     }
     const Result<Command> read = decode_command(bytes);
-    if (read.ok()) BOOST_REQUIRE(decode_command(encode_command(*read)).ok());
+    if (read.ok()) BOOST_REQUIRE(decode_command(encode_command(*read, 1)).ok());
   }
 }
 
@@ -125,14 +125,14 @@ BOOST_AUTO_TEST_CASE(a_machine_behind_bytes) {
                      make({.topic = "c"}), make({.topic = "b", .payload = ""})},
                     {},
                     {.max_messages = 2}};
-  auto applied = machine.apply(context, encode_command(store));
+  auto applied = machine.apply(context, encode_command(store, 1));
   BOOST_REQUIRE(applied.ok());
   using enum StoreResult;
   BOOST_CHECK(*decode_reply(applied->reply) ==
               (Reply{{done, done, quota, done}, false, context.stamp_us + 1}));
   BOOST_CHECK(machine.machine().snapshot().find("t", "a") != nullptr);
   context.stamp_us = 5000;
-  applied = machine.apply(context, encode_command(Expire{}));
+  applied = machine.apply(context, encode_command(Expire{}, 1));
   BOOST_CHECK(*decode_reply(applied->reply) == Reply{});
   BOOST_CHECK(machine.machine().snapshot().find("t", "a") == nullptr);
   BOOST_CHECK(!machine.apply(context, "\1").ok());

@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(round_trip) {
     const std::string topic = "a/" + std::to_string(random.next());
     const auto wanted = mqtt::Publication::make(info, tenant, topic, random_bytes(random, 300),
                                                 "p" + random_bytes(random, 5000));
-    const auto got = decode_record(record_key(tenant, topic), record_value(*wanted));
+    const auto got = decode_record(record_key(tenant, topic), record_value(*wanted, 1));
     BOOST_REQUIRE(got.ok());
     BOOST_REQUIRE(same(**got, *wanted));
   }
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(keys_sort_by_tenant_then_topic) {
 BOOST_AUTO_TEST_CASE(every_cut_and_every_addition_is_damage) {
   const auto publication = make({.payload = "payload", .properties = "props", .expiry_ms = 77});
   const std::string key = record_key("t", "a");
-  const std::string value = record_value(*publication);
+  const std::string value = record_value(*publication, 1);
   BOOST_REQUIRE(decode_record(key, value).ok());
   for (std::size_t size = 0; size < value.size(); ++size) {
     BOOST_REQUIRE(!decode_record(key, value.substr(0, size)).ok());
@@ -72,19 +72,20 @@ BOOST_AUTO_TEST_CASE(every_cut_and_every_addition_is_damage) {
 }
 
 BOOST_AUTO_TEST_CASE(version) {
-  std::string value = record_value(*make({}));
+  std::string value = record_value(*make({}), 1);
   const std::string key = record_key("t", "a");
   value[0] = 2;
   BOOST_CHECK_NE(decode_record(key, value).error().message.find("newer"), std::string::npos);
   value[0] = 0;
-  BOOST_CHECK_NE(decode_record(key, value).error().message.find("damaged"), std::string::npos);
-  BOOST_CHECK_NE(decode_record(key, "").error().message.find("damaged"), std::string::npos);
+  BOOST_CHECK_NE(decode_record(key, value).error().message.find("cannot be read"),
+                 std::string::npos);
+  BOOST_CHECK_NE(decode_record(key, "").error().message.find("cannot be read"), std::string::npos);
 }
 
 /// decode_record() must reject well-formed records that no command could have stored, such as a
 /// topic with a wildcard.
 BOOST_AUTO_TEST_CASE(impossible_contents) {
-  const std::string value = record_value(*make({}));
+  const std::string value = record_value(*make({}), 1);
   std::string deep;
   for (int i = 0; i < 300; ++i) deep += "a/";
   for (const std::string& topic : {std::string(), std::string("+"), std::string("a/#"),
@@ -92,7 +93,7 @@ BOOST_AUTO_TEST_CASE(impossible_contents) {
     BOOST_CHECK(!decode_record(record_key("t", topic), value).ok());
   }
   BOOST_CHECK(!decode_record(record_key(std::string(65536, 't'), "a"), value).ok());
-  BOOST_CHECK(!decode_record(record_key("t", "a"), record_value(*make({.payload = ""}))).ok());
+  BOOST_CHECK(!decode_record(record_key("t", "a"), record_value(*make({.payload = ""}), 1)).ok());
   std::string bad_qos = value;
   bad_qos[1 + 2 + 1] = 3;  // the QoS byte follows the version (1 byte), stamp (2) and expiry (1)
   BOOST_CHECK(!decode_record(record_key("t", "a"), bad_qos).ok());
@@ -102,7 +103,7 @@ BOOST_AUTO_TEST_CASE(random_damage_never_asserts) {
   Random random(2);
   const std::string key = record_key("t", "a/b");
   const std::string value =
-      record_value(*make({.topic = "a/b", .payload = "payload", .properties = "props"}));
+      record_value(*make({.topic = "a/b", .payload = "payload", .properties = "props"}), 1);
   for (int i = 0; i < 20000; ++i) {
     std::string damaged_key = key;
     std::string damaged = value;
@@ -113,7 +114,7 @@ BOOST_AUTO_TEST_CASE(random_damage_never_asserts) {
     const auto got = decode_record(damaged_key, damaged);
     if (!got) continue;
     BOOST_REQUIRE(record_key((*got)->tenant(), (*got)->topic()) == damaged_key);
-    BOOST_REQUIRE(record_value(**got) == damaged);
+    BOOST_REQUIRE(record_value(**got, 1) == damaged);
   }
 }
 

@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(use_comes_back_as_it_was) {
 BOOST_AUTO_TEST_CASE(later_releases_and_too_many_tenants) {
   BOOST_TEST(!decode_node_use("").ok());
   BOOST_TEST(decode_node_use("\x01")->empty());
-  BOOST_TEST(decode_node_use("\x02 or anything").error().message.ends_with("a later release"));
+  BOOST_TEST(decode_node_use("\x02 or anything").error().message.ends_with("a newer release"));
   const auto back = decode_node_use(std::string("\x01\x01t\x02\x63\x01\x01\x01\x05\x06", 10));
   BOOST_REQUIRE(back.ok());  // the entry with the unknown key 0x63 is skipped
   const TotalUse memory{TenantKey::total_session_memory_bytes, 5, 6};
