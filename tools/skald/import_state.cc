@@ -391,7 +391,7 @@ Status import_state(const Database& database, const config::Options& options) {
   }
   const FutureOwner owner = owner_of(directory);
   PrivateNode node;
-  if (Status started = node.start(directory); !started) return started;
+  if (Status started = node.start(directory, options.node.founding_level); !started) return started;
   const Status moved = move_all(database, options);
   const Status stopped = node.stop();
   if (!moved)

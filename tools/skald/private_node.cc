@@ -43,13 +43,14 @@ PrivateNode::~PrivateNode() {
   if (!folder_.empty()) std::filesystem::remove_all(folder_, ignored);
 }
 
-Status PrivateNode::write_files(const std::string& data_dir) {
+Status PrivateNode::write_files(const std::string& data_dir, std::uint32_t founding_level) {
   char folder[] = "/tmp/skald-import-XXXXXX";
   if (mkdtemp(folder) == nullptr) return Error{std::string("/tmp: ") + std::strerror(errno)};
   folder_ = folder;
   // Set very high limits, so that the node accepts all data imported from Mosquitto.
   std::ofstream file(folder_ + "/node.toml");
   file << "[node]\ndata_dir = " << config::quoted(data_dir) << "\nloops = 1\n"
+       << "founding_level = " << founding_level << "\n"
        << "[[listener]]\nbind = " << config::quoted(folder_ + "/mqtt") << "\n"
        << "[admin]\nsys_interval_s = 0\n[log]\nlevel = 'warning'\n"
        << "[mqtt]\nallow_anonymous = true\nmax_packet_size = 268435460\n"
@@ -60,8 +61,8 @@ Status PrivateNode::write_files(const std::string& data_dir) {
   return file ? Status() : Status(Error{folder_ + ": cannot be written"});
 }
 
-Status PrivateNode::start(const std::string& data_dir) {
-  if (Status written = write_files(data_dir); !written) return written;
+Status PrivateNode::start(const std::string& data_dir, std::uint32_t founding_level) {
+  if (Status written = write_files(data_dir, founding_level); !written) return written;
   const std::string config = folder_ + "/node.toml";
   const std::string log = folder_ + "/log";
   process_ = fork();

@@ -7,6 +7,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <string>
 
 #include "config/base/result.h"
@@ -21,12 +22,12 @@ class PrivateNode {
   PrivateNode& operator=(const PrivateNode&) = delete;
 
   /// Starts the node, and blocks until it accepts clients.
-  Status start(const std::string& data_dir);
+  Status start(const std::string& data_dir, std::uint32_t founding_level);
   /// Shuts the node down in an orderly way, so that all its data is on disk afterwards.
   Status stop();
 
  private:
-  Status write_files(const std::string& data_dir);
+  Status write_files(const std::string& data_dir, std::uint32_t founding_level);
   std::string said() const;
 
   std::string folder_;

@@ -3,6 +3,7 @@
 The word `large` in place of a case moves 10,000 retained messages and 500 sessions with
 20,000 queued messages; the test suite moves a tenth of that."""
 import os
+import pathlib
 import re
 import sqlite3
 import subprocess
@@ -11,6 +12,7 @@ import threading
 import time
 
 from tests.wire import harness
+from tests.wire.admin.ctl_test import ask
 from tests.wire.harness import brokers, folder, main, memory
 from tests.wire.migration.import_test import USERS, Mosquitto, Moved, Site, listening
 from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, check, equal, until
@@ -176,6 +178,21 @@ def use_skald(site, retained, due):
 @memory(100)
 def test_sessions_and_messages():
     move(retained=1000, sessions=50, each=40)
+
+
+@OWN
+def test_the_new_directory_has_the_founding_level():
+    with folder() as place:
+        site = site_in(place)
+        with Mosquitto(site):
+            until(lambda: listening(site.ports[0]), "the port of Mosquitto")
+            use_mosquitto(site, 1, 1, 1)
+        equal(site.convert()[0], 0)
+        text = pathlib.Path(site.path("skald.toml")).read_text("utf-8")
+        site.write("skald.toml", text.replace("[node]", "[node]\nfounding_level = 1"))
+        equal(convert_state(site)[0], 0)
+        with Moved(site):
+            equal({one["level"] for one in ask(site.path("data"), "ranges")}, {1}, "levels")
 
 
 @OWN
