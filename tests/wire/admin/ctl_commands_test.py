@@ -260,20 +260,18 @@ def until_paused(data, writer, reason):
     numbers = itertools.count(1)
 
     def reasons():
-        writer.send(*(publish("a", "x" * 100, 1, next(numbers)) for _ in range(10)))
+        writer.send(publish("a", "x", 1, next(numbers)))
         elapse(0.25)  # only waits of a second are listed
         return [one["reason"] for one in ask(data, "waits")["waits"]]
     until(lambda: reason in reasons(), reason, READY)
-
-
-LONG_PAUSES = {"mqtt.max_queued_messages": 10, "mqtt.slow_receiver_timeout_ms": 60000}
 
 
 @OWN
 def test_waits_names_the_kind_of_receiver_that_pauses_a_publisher():
     for expiry_s, reason in ((0, "a subscriber on its node is behind"),
                              (60, "a subscriber with a persistent session is behind")):
-        with node(LONG_PAUSES) as (broker, data):
+        with node({"mqtt.slow_receiver_timeout_ms": 60000}) as (broker, data):
+            set_size(broker, data, 10)
             reader = broker.client("reader", properties=prop(0x21, 1) + prop(0x11, expiry_s))
             reader.send(subscribe(1, ("a", 1)))
             reader.next()
