@@ -24,7 +24,7 @@ struct Balancer {
   std::string name;  ///< as in the configuration
   bool is_enabled = true;
   /// A command is sent only after the balancer has kept proposing it for this long.
-  std::uint64_t timeout_us = 0;
+  std::uint64_t delay_us = 0;
   std::function<std::vector<Command>(const View&)> plan;
   /// For plug-ins only: the error that has permanently disabled plan(), or empty while it works.
   /// Read it on the thread that calls plan().

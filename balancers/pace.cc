@@ -45,7 +45,7 @@ std::vector<Command> Pace::due(std::vector<Command> plan, const View& view, std:
     const bool is_same = known != before.end() && is_same_request(known->second.command, command);
     const std::uint64_t since_us = is_same ? known->second.since_us : now_us;
     wanted_[command.range] = {command, since_us};
-    if (now_us - since_us < timeout_us_ || !may_leave(command, now_us)) continue;
+    if (now_us - since_us < delay_us_ || !may_leave(command, now_us)) continue;
     due.push_back(std::move(command));
   }
   std::erase_if(asked_, [&](const auto& one) {

@@ -2,7 +2,7 @@
 // plan for a while.
 //
 // Plans are based on gossip, which is always slightly stale. So a command is delayed by
-// `timeout_us`, to let transient states such as an election or a snapshot transfer pass. If the
+// `delay_us`, to let transient states such as an election or a snapshot transfer pass. If the
 // balancer keeps proposing a command that was already sent, it is repeated with exponential
 // backoff.
 //
@@ -21,7 +21,7 @@ namespace skald::balancers {
 
 class Pace {
  public:
-  explicit Pace(std::uint64_t timeout_us) : timeout_us_(timeout_us) {}
+  explicit Pace(std::uint64_t delay_us) : delay_us_(delay_us) {}
 
   /// Returns the commands of `plan` that should be sent now. Commands that go to a range's leader
   /// are skipped unless this node leads that range.
@@ -44,7 +44,7 @@ class Pace {
 
   bool may_leave(const Command& command, std::uint64_t now_us);
 
-  std::uint64_t timeout_us_;
+  std::uint64_t delay_us_;
   std::map<RangeId, Wanted> wanted_;
   std::map<RangeId, Asked> asked_;
 };

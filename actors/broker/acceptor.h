@@ -28,7 +28,7 @@ class Acceptor final : public Pinned {
  private:
   /// Maximum number of connections accepted in one wake-up. It is large enough to empty a listen
   /// backlog, so during a connection storm new connections wait in the loops
-  /// (mqtt/broker/connections/handshake_line.h) and do not overflow the backlog.
+  /// (mqtt/broker/connections/handshake_queue.h) and do not overflow the backlog.
   static constexpr int kAcceptsPerWake = 1024;
 
   static void on_acceptable(evutil_socket_t fd, short what, void* self) noexcept;

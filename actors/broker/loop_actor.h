@@ -22,7 +22,7 @@
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/broker.h"
-#include "mqtt/broker/connections/handshake_line.h"
+#include "mqtt/broker/connections/handshake_queue.h"
 
 namespace skald::actors {
 

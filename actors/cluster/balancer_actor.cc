@@ -16,7 +16,7 @@ BalancerActor::BalancerActor(caf::actor_config& config, NodeState& node, StoreKi
       store_(store),
       full_name_(std::string(store_name(store)) + "." + balancer.name),
       balancer_(std::move(balancer)),
-      pace_(balancer_.timeout_us) {}
+      pace_(balancer_.delay_us) {}
 
 caf::behavior BalancerActor::make_behavior() {
   actor_stats().say(full_name_);

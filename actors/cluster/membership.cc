@@ -72,7 +72,7 @@ Result<cluster::Start> Membership::read() {
   return start;
 }
 
-Status Membership::keep(const cluster::News& news) {
+Status Membership::keep(const cluster::Changes& news) {
   const Status named = news.members ? data_.set_members(lines_of(*news.members)) : Status{};
   if (!named) spdlog::warn("the names of other nodes cannot be stored: {}", named.error().message);
   const Status kept = news.removed ? data_.set_removed(lines_of(*news.removed)) : Status{};

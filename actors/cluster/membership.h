@@ -24,7 +24,7 @@ class Membership {
   /// start; the error is worded for the operator.
   Result<cluster::Start> read();
   /// Stores the members and the removed nodes. Fails only if a removal cannot be stored.
-  Status keep(const cluster::News& news);
+  Status keep(const cluster::Changes& news);
   /// Saves the counters to disk when they are due, and ends the process if they show that the data
   /// directory is outdated. Call it several times a second. An outdated directory is not deleted:
   /// if several nodes were rolled back, it may be the best copy left.

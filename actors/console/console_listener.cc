@@ -35,7 +35,7 @@ constexpr std::uint64_t kSecondUs = 1'000'000;
 class ConsoleConnection;
 
 /// The open connections, oldest first.
-using Guests = std::list<ConsoleConnection*>;
+using Connections = std::list<ConsoleConnection*>;
 
 /// The policy class that CAF uses to read and write a TLS connection.
 class Tls {
@@ -60,7 +60,7 @@ class Tls {
 class ConsoleConnection final : public caf::io::scribe {
  public:
   ConsoleConnection(Poller& poller, int fd, session_ptr session,
-                    std::shared_ptr<Guests> connections)
+                    std::shared_ptr<Connections> connections)
       : scribe(network::conn_hdl_from_socket(fd)),
         stream_(poller, fd, std::move(session)),
         connections_(std::move(connections)) {
@@ -105,7 +105,7 @@ class ConsoleConnection final : public caf::io::scribe {
 
  private:
   network::stream_impl<Tls> stream_;
-  std::shared_ptr<Guests> connections_;
+  std::shared_ptr<Connections> connections_;
   bool is_started_ = false;
   bool is_stranger_ = true;
 };
@@ -160,7 +160,7 @@ class Doorman final : public network::doorman_impl {
   }
 
   admin::SocketCounters& counters_;
-  std::shared_ptr<Guests> connections_ = std::make_shared<Guests>();
+  std::shared_ptr<Connections> connections_ = std::make_shared<Connections>();
   std::uint64_t second_us_ = 0;
   std::uint32_t strangers_ = 0;  // connection attempts in the second that began at second_us_
 };

@@ -162,7 +162,7 @@ struct EpochEnded {};
 /// Cluster -> node: news about the cluster, such as a change of members. If the callback `then` is
 /// set, it is called once the news is applied and stored.
 struct ClusterChanged {
-  cluster::News news;
+  cluster::Changes news;
   std::function<void(const Status&)> then;
 };
 /// Cluster -> RangeBootstrap: asks for a bootstrap plan based on this view. Answered by

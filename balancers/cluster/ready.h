@@ -62,7 +62,7 @@ struct RangeVoters {
 };
 
 /// Changes for the node's Lifecycle and its data directory. An absent field has not changed.
-struct News {
+struct Changes {
   std::optional<std::vector<KnownNode>> members;  ///< the other nodes, to be stored
   std::optional<std::vector<KnownNode>> removed;  ///< the removed nodes, to be stored
   std::optional<landscape::NodeStatus> status;
@@ -93,7 +93,7 @@ struct Ready {
 
   /// True if other nodes' gossip entries, or the set of reachable nodes, may have changed.
   bool registry_changed = false;
-  News news;
+  Changes news;
 };
 
 }  // namespace skald::cluster

@@ -58,7 +58,8 @@ class Authorizer {
   /// client other rights.
   Decision decide(const Identity& identity, Action action, std::string_view client_id,
                   std::string_view topic);
-  /// True if decide() can judge offline sessions. Otherwise it always returns `unknown` for them.
+  /// True if decide() can authorize offline sessions. Otherwise it always returns `unknown` for
+  /// them.
   bool knows_absent_clients() const;
   /// True if the client may receive every topic that matches `filter`. Call it only for a filter
   /// that the client may subscribe to. If an HTTP service has allowed the subscription, the result

@@ -211,7 +211,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
 void Broker::set_users(const auth::DirectoryRef& users) {
   loop_.authority.set_directory(users);
   loop_.rights.set_rules(users);
-  loop_.dispatch.judge_inboxes(users->restricts() ? &loop_.rights : nullptr);
+  loop_.dispatch.authorize_inboxes(users->restricts() ? &loop_.rights : nullptr);
 }
 
 void Broker::take_records() {

@@ -27,7 +27,7 @@ constexpr std::uint64_t kEagerUs = 500'000;
 /// first, because the clock counts whole milliseconds.
 void Linger::add_burst(std::uint64_t silent_ms) {
   ++bursts_;
-  timeout_us_ = std::min(timeout_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 2);
+  max_delay_us_ = std::min(max_delay_us_, (std::max<std::uint64_t>(silent_ms, 1) - 1) * 1000 / 2);
 }
 
 /// Returns the minimum interval between batches. After a busy batch, it grows with that batch's
@@ -67,16 +67,16 @@ void Linger::judge_storm(std::uint64_t now_us) {
 Linger::Plan Linger::end_round(std::uint64_t now_us, bool is_answered) {
   if (is_answered) answered_us_ = std::min(answered_us_, now_us);
   overlaps_ |= requests_ > 0 && answered_us_ == kNever;
-  const bool is_urgent = timeout_us_ == 0;
+  const bool is_urgent = max_delay_us_ == 0;
   const std::uint32_t bursts = std::exchange(bursts_, 0);
   Plan plan;
   plan.is_awaited = requests_ > 0 || (is_urgent && bursts > 0);
-  if (timeout_us_ != kNever) {
+  if (max_delay_us_ != kNever) {
     if (deadline_us_ == kNever) first_us_ = now_us;
     const std::uint64_t gap_us = (now_us - std::exchange(last_us_, now_us)) / std::max(bursts, 1U);
     gap_us_ = (3 * gap_us_ + std::min(gap_us, kReplicatedPeriodUs)) / 4;
-    if (now_us < eager_until_us_) timeout_us_ = 0;
-    deadline_us_ = std::min(deadline_us_, now_us + std::exchange(timeout_us_, kNever));
+    if (now_us < eager_until_us_) max_delay_us_ = 0;
+    deadline_us_ = std::min(deadline_us_, now_us + std::exchange(max_delay_us_, kNever));
   }
   if (bursts > 0) plan.gap_us = gap_us_;
   if (deadline_us_ == kNever && requests_ + publishes_ == 0) return plan;

@@ -39,7 +39,7 @@ class Linger {
   explicit Linger(bool is_alone) : is_alone_(is_alone) {}
 
   // The add_ functions report the work that was added in this round.
-  void add_urgent() { timeout_us_ = 0; }
+  void add_urgent() { max_delay_us_ = 0; }
   void add_request() { ++requests_; }
   /// `is_stored`: the publish goes to an inbox or a queue, and not only to other nodes.
   void add_publish(bool is_stored) {
@@ -50,8 +50,8 @@ class Linger {
   void add_burst(std::uint64_t silent_ms);
   /// True if commands should be held back for now.
   bool holds() const {
-    return timeout_us_ != 0 &&
-           (requests_ + publishes_ > 0 || timeout_us_ != kNever || deadline_us_ != kNever);
+    return max_delay_us_ != 0 &&
+           (requests_ + publishes_ > 0 || max_delay_us_ != kNever || deadline_us_ != kNever);
   }
 
   /// Call this at the end of each round. `is_answered` tells whether the inboxes have answered the
@@ -70,12 +70,12 @@ class Linger {
   std::uint32_t publishes_ = 0;
   std::uint32_t bursts_ = 0;  // in this round
   bool has_stored_ = false;
-  bool overlaps_ = false;               // a request arrived before the last batch was answered
-  std::uint64_t timeout_us_ = kNever;   // the shortest maximum delay among this round's messages
-  std::uint64_t deadline_us_ = kNever;  // the earliest deadline of the waiting messages
-  std::uint64_t first_us_ = 0;          // when the oldest of the waiting publishes arrived
-  std::uint64_t last_us_ = 0;           // when the newest of the waiting publishes arrived
-  std::uint64_t gap_us_ = 0;            // the smoothed time between bursts of publishes
+  bool overlaps_ = false;                // a request arrived before the last batch was answered
+  std::uint64_t max_delay_us_ = kNever;  // the shortest maximum delay among this round's messages
+  std::uint64_t deadline_us_ = kNever;   // the earliest deadline of the waiting messages
+  std::uint64_t first_us_ = 0;           // when the oldest of the waiting publishes arrived
+  std::uint64_t last_us_ = 0;            // when the newest of the waiting publishes arrived
+  std::uint64_t gap_us_ = 0;             // the smoothed time between bursts of publishes
   std::uint32_t waits_in_vain_ = 0;
   std::uint64_t eager_until_us_ = 0;
   std::uint64_t storm_until_us_ = 0;

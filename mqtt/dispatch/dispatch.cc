@@ -30,7 +30,7 @@ void Dispatch::limit_fan_out(FanOutLimits* limits) {
   forget_last();
 }
 
-void Dispatch::judge_inboxes(InboxRights* rights) {
+void Dispatch::authorize_inboxes(InboxRights* rights) {
   inbox_rights_ = rights;
   cache_.clear();  // cached matches reflect the old rights
   forget_last();

@@ -99,7 +99,7 @@ class Dispatch {
   void limit_fan_out(FanOutLimits* limits);
   /// Sets the permission check for deliveries to persistent sessions; null allows everything. Call
   /// it again whenever permissions change.
-  void judge_inboxes(InboxRights* rights);
+  void authorize_inboxes(InboxRights* rights);
 
   // -- sessions of this loop ----------------------------------------------------------------------
 

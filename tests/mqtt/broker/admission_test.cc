@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "mqtt/broker/connections/handshake_line.h"
+#include "mqtt/broker/connections/handshake_queue.h"
 
 namespace skald::broker::admission_test {
 namespace {
@@ -62,7 +62,7 @@ struct Storm {
   std::set<std::size_t> gone;  // sockets whose client has left, but that are not closed yet
 };
 
-BOOST_FIXTURE_TEST_SUITE(handshake_line, Storm)
+BOOST_FIXTURE_TEST_SUITE(handshake_queue, Storm)
 
 BOOST_AUTO_TEST_CASE(the_oldest_go_first_unless_they_have_waited_for_long) {
   BOOST_TEST(round(Admission::kLongMs - 1).front() == kPerRound);

@@ -106,10 +106,10 @@ BOOST_AUTO_TEST_CASE(rights_of_sessions_that_may_be_away) {
     return count;
   };
   BOOST_TEST(of_guest("secret") == 2);
-  world.dispatch.judge_inboxes(&rights);
+  world.dispatch.authorize_inboxes(&rights);
   BOOST_TEST(of_guest("secret") == 0);
   BOOST_TEST(of_guest("public") == 2);
-  world.dispatch.judge_inboxes(nullptr);
+  world.dispatch.authorize_inboxes(nullptr);
   BOOST_TEST(of_guest("secret") == 2);
 }
 

@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(no_local) {
 BOOST_AUTO_TEST_CASE(persistent_sessions_without_the_right) {
   Core core;
   NoRights rights;
-  core.dispatch().judge_inboxes(&rights);
+  core.dispatch().authorize_inboxes(&rights);
   Receiver& from = core.client();
   core.add_route("a", inbox_of("friend", "alice"));
   core.add_route("a", inbox_of("spy", "stranger"));

@@ -42,7 +42,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
     StoreKind store;
     std::string name;
     balancers::Balancer core;
-    balancers::Pace pace{core.timeout_us};
+    balancers::Pace pace{core.delay_us};
   };
 
   // MqttLinks::End
