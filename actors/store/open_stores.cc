@@ -1,5 +1,7 @@
 #include "actors/store/open_stores.h"
 
+#include <spdlog/spdlog.h>
+
 #include <utility>
 
 #include "actors/process/entropy.h"
@@ -34,6 +36,7 @@ Result<std::unique_ptr<store::DataDirectory>> open_data_directory(store::FileSys
   const NodeId fresh{random_u64()};
   const std::string mark = path + "/CHECKED";
   if (!files.exists(mark) && files.exists(path + "/log")) {
+    spdlog::info("checking the formats in {}; later starts skip this", path);
     store::OverlayFileSystem overlay;
     const auto view = store::DataDirectory::open(overlay, path, fresh);
     if (!view) return view.error();
