@@ -405,7 +405,9 @@ CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
       made.empty()
           ? to.add_subcommand(noun, "create, change or delete a " + noun)->group(descriptor.task)
           : made[0];
-  return *group->require_subcommand(1)->add_subcommand(name.substr(noun.size() + 1), help);
+  return *group->require_subcommand(1)
+              ->add_subcommand(name.substr(noun.size() + 1), help)
+              ->group("Subcommands");
 }
 
 void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArguments& arguments) {
@@ -441,7 +443,7 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
   add(admin::kOverviewTask.title, "nodes", "the nodes of the cluster", [](const Invocation& call) {
     return print(call.json ? admin::json_of(call.status.nodes) : admin::nodes_text(call.status));
   });
-  add(admin::kRangesTask.title, "ranges",
+  add(admin::kOverviewTask.title, "ranges",
       "the ranges: their leaders, their members, this node's copies", [](const Invocation& call) {
         return print(call.json ? admin::json_of(call.status.ranges)
                                : admin::ranges_text(call.status));
