@@ -533,7 +533,10 @@ void Broker::release_publishers() {
   dispatch::BackPressure& pressure = loop_.dispatch.back_pressure();
   if (!pressure.has_released() || !SKALD_GUARD(Guard::kPublishersGoOn)) return;
   for (Session* session : pressure.take_released()) {
+    // If its buffered input pauses the client again at once, operators see that as one wait.
+    const mqtt::TimeMs since_ms = session->blocked_ms();
     Connection::of(*session).released();
+    session->set_blocked_ms(since_ms);
   }
 }
 

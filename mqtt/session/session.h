@@ -332,20 +332,21 @@ class Session {
   // -- back-pressure on this client as a publisher ------------------------------------------------
 
   void set_publish_blocked(bool blocked) {
-    if (!publish_blocked()) blocked_ms_ = workspace_->now_ms;
+    if (blocked && !publish_blocked()) blocked_ms_ = workspace_->now_ms;
     publish_blocked_ = blocked;
     rate_held_ |= blocked;
   }
   /// Set while subscriptions wait for their routes. Later publishes wait, too, so that a client
   /// that subscribes and at once publishes a request gets the response.
   void set_subscribing(bool subscribing) {
-    if (!publish_blocked()) blocked_ms_ = workspace_->now_ms;
+    if (subscribing && !publish_blocked()) blocked_ms_ = workspace_->now_ms;
     subscribing_ = subscribing;
   }
   bool subscribing() const { return subscribing_; }
   bool publish_blocked() const { return publish_blocked_ || subscribing_; }
   /// The time at which publish_blocked() became true.
   mqtt::TimeMs blocked_ms() const { return blocked_ms_; }
+  void set_blocked_ms(mqtt::TimeMs since_ms) { blocked_ms_ = since_ms; }
 
   // -- state --------------------------------------------------------------------------------------
 

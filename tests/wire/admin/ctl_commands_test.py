@@ -1,6 +1,5 @@
 """What operators can ask a node, and what they can tell it to do: each command of `skald ctl`."""
 import contextlib
-import itertools
 import json
 import os
 import re
@@ -11,7 +10,7 @@ from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, memory
-from tools.testbed import Cluster, Node, check, elapse, equal, free_ports, until
+from tools.testbed import Cluster, Node, check, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -255,27 +254,20 @@ def test_a_wait_counts_from_its_start_and_not_from_the_last_packet():
         check(waits()[0] <= (time.monotonic() - began + 1) * 1000, "no longer than it has waited")
 
 
-def until_paused(data, writer, reason):
-    """Publishes until `waits` gives this reason for the writer."""
-    numbers = itertools.count(1)
-
-    def reasons():
-        writer.send(publish("a", "x", 1, next(numbers)))
-        elapse(0.25)  # only waits of a second are listed
-        return [one["reason"] for one in ask(data, "waits")["waits"]]
-    until(lambda: reason in reasons(), reason, READY)
-
-
 @OWN
 def test_waits_names_the_kind_of_receiver_that_pauses_a_publisher():
+    """An inbox lets a probe through every 100 ms, which must not hide the wait."""
     for expiry_s, reason in ((0, "a subscriber on its node is behind"),
                              (60, "a subscriber with a persistent session is behind")):
-        with node({"mqtt.slow_receiver_timeout_ms": 60000}) as (broker, data):
-            set_size(broker, data, 10)
+        with node({"mqtt.slow_receiver_timeout_ms": 60000,
+                   "mqtt.max_queued_messages": 10}) as (broker, data):
             reader = broker.client("reader", properties=prop(0x21, 1) + prop(0x11, expiry_s))
             reader.send(subscribe(1, ("a", 1)))
             reader.next()
-            until_paused(data, broker.client("writer"), reason)
+            writer = broker.client("writer")
+            writer.send(*(publish("a", "x", 1, number) for number in range(1, 500)))
+            until(lambda: [one["reason"] for one in ask(data, "waits")["waits"]] == [reason],
+                  reason)
 
 
 @OWN
