@@ -13,6 +13,7 @@
 #include "actors/cluster/cluster_actor.h"
 #include "actors/operations/ranges.h"
 #include "actors/store/store_actor.h"
+#include "config/base/release.h"
 #include "kv/host/store_id.h"
 #include "kv/route/router.h"
 #include "kv/store/memory_engine.h"
@@ -58,6 +59,7 @@ class Member {
     says.node = state_.epoch.node;
     says.name = "node" + std::to_string(number);
     says.endpoint = "n" + std::to_string(number) + ":1";
+    says.supported_level = kRelease.level;
     says.seeds = {"n1:1", "n2:1", "n3:1"};
     state_.cluster = spawn_pinned<ClusterActor>(
         control_, state_, cluster::Start{.self = says, .seed = state_.seed}, caf::actor(self_));
