@@ -73,6 +73,10 @@ NodeId Peers::successor_of(NodeId node) const {
     // Treat `other` as the successor only if it appeared after `node` last introduced itself.
     const std::uint64_t sign_us = is_heard(node) ? connected_us(other) : introduced_us(other);
     if (introduced_us(node) < sign_us) return other;
+    // An introduction is dated only when a tick collects it, which may be after `other` connected.
+    // So also ask when the connection to `node` last received anything.
+    if (is_heard(node) && environment_.now_us() < sign_us + environment_.silent_us(node))
+      return other;
   }
   return {};
 }

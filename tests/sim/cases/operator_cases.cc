@@ -160,9 +160,12 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
 /// Guard 442: one of four nodes dies and is replaced. For some seconds, both the dead node and its
 /// replacement seem alive. The ranges must not grow to five voters because of that.
 Violation four_nodes_keep_three_voters_when_one_is_replaced() {
-  for (const Machine number : {1U, 2U, 3U, 4U}) {  // each node votes in only some ranges
+  // Each node votes in only some ranges. Each dies at ten moments between two plans of the
+  // balancers.
+  for (std::uint32_t run = 0; run < 40; ++run) {
+    const Machine number = run % 4 + 1;
     Site site(4);
-    site.pass(number * timing::kBalanceUs / 4);
+    site.pass((run / 4 + 1) * timing::kBalanceUs / 10);
     site.cut_off(number, true);  // so that the node dies silently
     site.by.replace(site[number], true);
     for (int i = 0; i < 100; ++i, site.pass(100 * kMillisecond)) {
