@@ -68,7 +68,7 @@ endif
 # units on the path of messages go before the cold ones.
 hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_lib, dist_lib,
   retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib, balancers_lib,
-  gossip_lib, net_lib, actors_lib, stores_lib, rpc_lib, sinks_lib, bridge_lib, admin_lib]
+  gossip_lib, net_lib, actors_lib, rpc_lib, sinks_lib, bridge_lib]
 # Declared here so that it lands at build/skald.
 skald_program = executable('skald', link_whole: hot_units,
   dependencies: [allocator, commands, actors])

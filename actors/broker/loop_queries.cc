@@ -54,8 +54,8 @@ const char* way_to(const Session& session, std::string_view topic) {
   return session.slow() ? "connected, but too slow for QoS 0" : "connected";
 }
 
-void add(const std::string& filter, const codec::SubscriptionOptions& options, std::uint32_t id,
-         admin::ClientDetail& to) {
+void add_subscription(const std::string& filter, const codec::SubscriptionOptions& options,
+                      std::uint32_t id, admin::ClientDetail& to) {
   to.subscriptions.push_back({filter, static_cast<std::uint64_t>(options.qos), id, options.no_local,
                               options.retain_as_published});
 }
@@ -155,7 +155,7 @@ admin::Part LoopQueries::part(const admin::ShowClient& question, const std::stri
     if (all == nullptr || connection.session().persistent()) return;
     for (auto one = all->upper_bound(question.after); one != all->end(); ++one) {
       if (found.subscriptions.size() > admin::rows_of(question.limit)) break;
-      add(one->first, one->second.options, one->second.id, found);
+      add_subscription(one->first, one->second.options, one->second.id, found);
     }
   });
   return {std::move(found), std::move(next)};

@@ -9,6 +9,6 @@ admin_lib = static_library('skald_operations', admin_schema[0],
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'views.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
-  dependencies: [config, auth, codec, capnp_dep, jansson, libevent])
+  dependencies: [config, auth, codec, capnp_dep, jansson, libevent], override_options: cold_unit)
 admin = declare_dependency(link_with: [admin_lib, admin_schema_lib],
   dependencies: [config, auth, codec, libevent])
