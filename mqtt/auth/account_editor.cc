@@ -76,6 +76,12 @@ Status AccountEditor::erase(const std::string& key, const char* kind, std::strin
   return {};
 }
 
+Status AccountEditor::needs_level_2(std::string_view feature) const {
+  if (level_ >= 2) return {};
+  return Error{std::string(feature) +
+               " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
+}
+
 // -- users and roles
 
 Result<Identity> AccountEditor::identity_of(const std::string& login) const {

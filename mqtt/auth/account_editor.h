@@ -72,6 +72,8 @@ class AccountEditor {
  private:
   Result<Identity> identity_of(const std::string& login) const;
   Result<std::string> key_of(Ban& ban, Claims& names) const;
+  /// Fails at level 1, and names the command that raises it. `feature` begins the sentence.
+  Status needs_level_2(std::string_view feature) const;
   Status check_token_name(const std::string& name) const;
   void replace(const std::string& key, std::string value);
   Status erase(const std::string& key, const char* kind, std::string_view name);
