@@ -171,6 +171,9 @@ constexpr Key kKeys[] = {
    "decides; \"always\" treats every client as anonymous, whatever name it sends; \"unrestricted\" "
    "also grants all permissions in the default tenant",
    kAnonymous},
+  {"listener", "default_role", in_listener<&Listener::default_role>, 0, 1024, "",
+   "roles, separated by commas, of this listener's clients that have no rules of their own; empty "
+   "= as `[auth]` says", {}},
   {"listener", "path", in_listener<&Listener::path>, 0, 1024, "",
    "the only path that WebSocket clients may ask for, as `/mqtt`; empty = any", {}},
   {"listener", "origins", in_listener<&Listener::origins>, 0, 4096, "",
@@ -252,7 +255,16 @@ constexpr Key kKeys[] = {
    {}, kReload},
   {"auth", "acl_file", in<kAuth, &A::acl_file>, 0, kMaxPath, "",
    "file with permissions in Mosquitto's format, for users without permissions in their table; "
-   "empty = these users may do everything", {}, kReload},
+   "empty = none", {}, kReload},
+  {"auth", "default_role", in<kAuth, &A::default_role>, 0, 1024, "",
+   "roles, separated by commas, of clients that have no rules of their own; `all` and `none` are "
+   "built in; empty = `all`, or `none` if there is an `acl_file`", {}, kReload},
+  {"auth", "anonymous_role", in<kAuth, &A::anonymous_role>, 0, 1024, "",
+   "default roles of anonymous clients; empty = `default_role`", {}, kReload},
+  {"auth", "token_role", in<kAuth, &A::token_role>, 0, 1024, "",
+   "default roles of clients with a JSON Web Token; empty = `default_role`", {}, kReload},
+  {"auth", "http_role", in<kAuth, &A::http_role>, 0, 1024, "",
+   "default roles of clients that `http_url` admits; empty = `default_role`", {}, kReload},
   {"auth", "max_failures_user", in<kAuth, &A::max_failures_user>, 0, 1'000'000, "",
    "failed logins with one user name before further attempts are delayed; one failure is forgiven "
    "every 10 s; 0 = no limit", {}, kReload},

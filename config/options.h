@@ -73,6 +73,7 @@ struct Listener {
   std::string revoked_file;
   UserFrom user_from = UserFrom::connect;
   Anonymous anonymous = Anonymous::standard;
+  std::string default_role;
   std::string path;
   std::string origins;
 
@@ -123,6 +124,10 @@ enum class ForeignSession : std::uint8_t { refuse, replace };
 struct AuthOptions {
   std::string password_file;
   std::string acl_file;
+  std::string default_role;
+  std::string anonymous_role;
+  std::string token_role;
+  std::string http_role;
   std::uint32_t max_failures_user = 20;
   std::uint32_t max_failures_address = 10;
   std::uint32_t hash_threads = 0;

@@ -20,7 +20,7 @@
 #include "balancers/cluster/levels.h"
 #include "config/base/assert.h"
 #include "config/base/release.h"
-#include "mqtt/auth/directory.h"
+#include "mqtt/auth/explain.h"
 #include "mqtt/dist/route_snapshot.h"
 
 namespace skald::actors {
@@ -382,10 +382,16 @@ void AdminActor::complete() {
   status_.supported_level = kRelease.level;
   status_.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerS;
   status_.reload_error = node_.reloads.outcome().error;
+  status_.denied_publishes = node_.denied_publishes;
+  status_.denied_subscriptions = node_.denied_subscriptions;
+  if (node_.state().has_loops())
+    status_.role_warnings =
+        auth::role_warnings(*node_.tenant_rules.newest()->users->with(node_.records.newest()));
   if (status_.nodes.empty()) {
     status_.nodes.push_back({status_.self, node_.options.node.name, {}, true, 0, {}});
     status_.nodes.back().zone = node_.options.node.zone;
     status_.nodes.back().reload_failed = !status_.reload_error.empty();
+    status_.nodes.back().denies = status_.denied_publishes + status_.denied_subscriptions > 0;
   }
   add_epochs(epochs_);
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);

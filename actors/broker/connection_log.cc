@@ -7,6 +7,7 @@
 
 #include "actors/process/clock.h"
 #include "config/base/hex.h"
+#include "config/base/text.h"
 #include "config/base/utf8.h"
 
 namespace skald::actors {
@@ -164,24 +165,31 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
 
 void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                             const broker::Connection& connection, std::string_view what) {
-  const bool by_limits = kind == EventKind::out_of_tenant_resource;
-  // Log a refused subscription at the default level. Clients often ignore their SUBACK, so this
-  // line may be the only hint why a device gets no messages. Such refusals are rare.
-  const bool subscription = kind == EventKind::sub_action_disallow;
-  const auto level = by_limits      ? config::LogLevel::warning
-                     : subscription ? config::LogLevel::notice
-                                    : config::LogLevel::info;
-  if (!is_logged(level)) {
-    events_.count(kind);
-    return;
-  }
-  events_.note(kind, level, now_ms,
+  if (!is_logged(LineLevel::warning)) return events_.count(kind);
+  events_.note(kind, LineLevel::warning, now_ms,
                {{"tenant", escaped(tenant)},
                 {"client_id", escaped(connection.session().client_id())},
                 {"address", connection.peer().address},
-                // `what` is either the name of a limit, which is safe, or a topic from the client,
-                // which must be escaped.
-                {"what", by_limits ? std::string(what) : escaped(what)}});
+                {"what", std::string(what)}});
+}
+
+/// The sample is logged at the default level. Clients often ignore their SUBACK, and MQTT 3 cannot
+/// refuse a publish, so this line may be the only hint why messages are missing.
+void ConnectionLog::denied(mqtt::TimeMs now_ms, EventKind kind,
+                           const broker::Connection& connection, std::string_view topic,
+                           std::string_view rule) {
+  const LineLevel level = rule.empty() ? LineLevel::info : LineLevel::notice;
+  if (!is_logged(level)) return events_.count(kind);
+  std::string words;
+  for (const std::string_view word : words_of(rule))
+    words.append(words.empty() ? "" : " ").append(escaped(word));
+  events_.note(kind, level, now_ms,
+               {{"tenant", escaped(connection.identity()->tenant)},
+                {"client_id", escaped(connection.client_id())},
+                {"address", connection.peer().address},
+                {"what", escaped(topic)},
+                {"user", escaped(connection.identity()->user)},
+                {"rule", words}});
 }
 
 void ConnectionLog::done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,

@@ -327,7 +327,37 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
   return {std::move(found), {}};
 }
 
+/// Each call lists one tenant.
+template <>
+admin::Part LoopQueries::part(const admin::ListDenials& question, const std::string& resume) {
+  admin::Denials found;
+  const broker::Denials::ByTenant& all = broker_.rights().denials().all();
+  const auto tenant = question.tenant.empty() ? all.upper_bound(resume) : all.find(question.tenant);
+  if (tenant == all.end()) return {std::move(found), {}};
+  for (const broker::Denial& one : tenant->second) {
+    found.denials.push_back({node_.epoch.node, tenant->first, one.client_id, one.user,
+                             std::string(name_of(one.action)), one.topic, one.rule, one.count,
+                             broker_.now_ms() - one.last_ms});
+  }
+  return {std::move(found), question.tenant.empty() ? tenant->first : ""};
+}
+
+admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
+  constexpr std::array kDecisions = {"allowed", "denied", "unknown"};
+  broker_.new_burst();
+  const auth::Directory& users = broker_.authority().directory();
+  const auto who = auth::supposed_identity(users, node_.options.listeners, question.name,
+                                           question.by, question.port);
+  if (!who) return admin::Refused{who.error().message};
+  const std::string id =
+      question.client_id.empty() ? auth::supposed_client_id(users, **who) : question.client_id;
+  const auto [decision, rule] = broker_.explain(*who, question.kind(), id, question.topic);
+  return admin::Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
+                           (*who)->tenant + "/" + (*who)->user, id};
+}
+
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
+  if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };

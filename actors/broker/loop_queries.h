@@ -11,6 +11,7 @@
 
 #include "actors/operations/clients.h"
 #include "actors/operations/gathering.h"
+#include "actors/operations/permissions.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/broker.h"
@@ -32,7 +33,7 @@ class LoopQueries {
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
   void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
-  /// Carries out an operator's command on a queue, such as declare or purge. The first loop handles
+  /// Carries out an operator's `may`, or a command on a queue. The first loop handles
   /// these commands (admin::Handler::first_loop). `done` may be called before execute() returns.
   void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
 
@@ -40,6 +41,7 @@ class LoopQueries {
   /// Calls visit(broker::Connection&) for the next batch of connections; returns where to resume.
   template <class Visit>
   std::string each(const std::string& resume, Visit visit);
+  admin::Answer explain(const admin::ExplainPermission& question);
   admin::ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (admin::Handler::loops).

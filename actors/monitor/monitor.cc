@@ -172,6 +172,16 @@ void Monitor::publish_stats() {
   stats->cpu_ms = static_cast<std::uint64_t>(process.cpu_s * 1e3);
   stats->memory_bytes = process.resident_bytes;
   stats->failed_logins = node_.auth_counters.failures;
+  stats->denied_publishes =
+      summary_.events[static_cast<std::size_t>(EventKind::pub_action_disallow)];
+  stats->denied_subscriptions =
+      summary_.events[static_cast<std::size_t>(EventKind::sub_action_disallow)];
+  admin::NodeStats before;
+  for (const admin::NodeStats& one : history_) {
+    if (one.uptime_s + admin::kDenialsShownS <= stats->uptime_s) before = one;
+  }
+  node_.denied_publishes = stats->denied_publishes - before.denied_publishes;
+  node_.denied_subscriptions = stats->denied_subscriptions - before.denied_subscriptions;
   node_.stats.publish(std::make_shared<const std::vector<admin::NodeStats>>(history_));
   auto retained = std::make_shared<std::map<std::string, retain::StateMachine::Usage>>();
   for (const auto& [name, tenant] : summary_.tenants) retained->emplace(name, tenant.retained);

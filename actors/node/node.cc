@@ -385,7 +385,8 @@ class Node {
   }
 
   Result<auth::DirectoryRef> load_users(const config::Options& options) {
-    return auth::load_directory(options, config::read_account_file, state_.seed, ++rules_version_);
+    return auth::load_directory(options, config::read_account_file, state_.seed, ++rules_version_,
+                                rules_.configured().users.get());
   }
 
   std::vector<caf::actor> stores() const {

@@ -31,10 +31,16 @@ std::optional<std::string> wanted_text(const std::string& parameter) {
   return parameter == "-" ? "" : parameter;
 }
 
+std::string words_for(const Deletion& deletion) {
+  return deletion.forget ? "is forgotten, so a certificate, token or service can admit the name"
+                         : "is deleted, and refused until it is added again";
+}
+
 /// A visitor with one overload for each account command.
 struct Edits {
   auth::AccountEditor& editor;
   std::uint64_t now_ms;
+  std::string without_roles;  ///< what holds for a user without roles, in words
 
   static Answer done(const Status& status, const std::string& name, const std::string& what) {
     if (!status) return Refused{status.error().message};
@@ -50,18 +56,19 @@ struct Edits {
   }
 
   Answer set_user(const UserFields& q, bool is_new) {
-    auth::UserEdit edit{
-        .login = q.name, .roles = wanted_text(q.roles), .client_id = wanted_text(q.client_id)};
+    auth::UserEdit edit{.login = q.name, .client_id = wanted_text(q.client_id)};
+    if (!q.roles.empty()) edit.roles = q.roles;
     if (!q.hash.empty()) edit.hash = q.hash;
     const bool generates = q.generate || (is_new && !edit.hash);
     if (!generates && !edit.hash && !edit.roles && !edit.client_id) {
       return Refused{"nothing to change: give a password, secret, roles or client id"};
     }
     Saved saved{config::escaped(q.name) + (is_new ? " is added" : " is changed")};
-    if (edit.roles ? edit.roles->empty() : is_new) {
-      saved.text += "; it has no role, so only an ACL file limits it within its tenant";
-    }
+    if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
+    if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
     const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, saved);
+    if (editor.has_disabled())
+      saved.text += "; it is disabled, because its roles bound its client ids";
     return set ? Answer(std::move(saved)) : Refused{set.error().message};
   }
 
@@ -76,7 +83,7 @@ struct Edits {
       if (line.empty() || line.starts_with('#')) continue;
       if (++count > kRowsMax) return Refused{"one command takes up to 1000 users"};
       Result<auth::UserEdit> edit = auth::parse_user_line(line, q.generate);
-      if (edit && !edit->roles) edit->roles = wanted_text(q.roles);
+      if (edit && !edit->roles && !q.roles.empty()) edit->roles = q.roles;
       // When generating secrets, require that the user is new. Otherwise a repeated import would
       // replace secrets that devices already use.
       const Exists exists = q.generate ? Exists::no : Exists::maybe;
@@ -98,7 +105,7 @@ struct Edits {
                 "is enabled");
   }
   Answer operator()(const DeleteUser& q) {
-    return done(editor.delete_user(q.name), q.name, "is deleted");
+    return done(editor.delete_user(q.name, q.forget), q.name, words_for(q));
   }
   Answer operator()(const SetRole& q) {
     return done(editor.set_role(q.name, q.rules), q.name, "is saved");
@@ -116,7 +123,8 @@ struct Edits {
     return done(editor.enable_tenant(q.name, true), q.name, "is enabled");
   }
   Answer operator()(const DeleteTenant& q) {
-    return done(editor.delete_tenant(q.name), q.name, "is deleted; its sessions and messages stay");
+    return done(editor.delete_tenant(q.name, q.forget), q.name,
+                words_for(q) + "; its sessions and messages stay");
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));
@@ -145,7 +153,12 @@ struct Edits {
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
   auth::AccountEditor editor(accounts.users, accounts.files, accounts.level);
   Answer answer = Refused{"no actor answers this"};
-  Edits edit{editor, accounts.now_ms};
+  const std::string& role = accounts.files.auth.default_role;
+  Edits edit{editor, accounts.now_ms,
+             accounts.users.has_access_list() ? "it follows the ACL file"
+             : accounts.users.default_roles().depend_on_listener()
+                 ? "it gets the default role of its listener"
+                 : "it gets the default role " + (role.empty() ? "all" : config::escaped(role))};
   with_operation(command, [&](const auto& one) {
     if constexpr (requires { edit(one); }) answer = edit(one);
   });

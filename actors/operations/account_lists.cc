@@ -18,11 +18,15 @@ namespace {
 template <class Row>
 class PageOfNames {
  public:
-  explicit PageOfNames(NamePage page) : page_(std::move(page)) {}
+  explicit PageOfNames(NamePage page, bool deleted = false)
+      : page_(std::move(page)), deleted_(deleted) {}
 
   /// Adds the row if it belongs on this page. Returns false if the page is full and the row sorts
   /// after its end. If two rows have the same name, the first is kept.
   bool add(Row row) {
+    if constexpr (requires { row.source; }) {
+      if ((row.source == "deleted") != deleted_) return true;
+    }
     const std::string name = row.name;
     if (name <= page_.after || !name.starts_with(page_.prefix)) return true;
     rows_.emplace(name, std::move(row));
@@ -46,20 +50,22 @@ class PageOfNames {
 
  private:
   const NamePage page_;
+  const bool deleted_;  // it lists the deleted names instead of the others
   std::map<std::string, Row> rows_;
   bool more_ = false;
 };
 
-Users list_users(NamePage question, const Accounts& accounts) {
+Users list_users(AccountPage question, const Accounts& accounts) {
   for (std::string* name : {&question.prefix, &question.after}) {
     if (!name->empty()) *name = auth::spelled_out(*name);
   }
-  PageOfNames<UserInfo> page(question);
+  PageOfNames<UserInfo> page(question, question.deleted);
   for (const auth::Account& one : accounts.users.accounts()) {
     page.add({one.identity->tenant + "/" + one.identity->user, "file", "password"});
   }
   page.add_stored(accounts, records::Kind::user, [](std::string name, std::string_view value) {
     const auth::StoredUser user = auth::StoredUser::decode(value);
+    if (user.is_deleted()) return UserInfo{std::move(name), "deleted", "none", true};
     const char* const login = !user.hash.empty()    ? "password"
                               : user.digest.empty() ? "none"
                                                     : "secret";
@@ -70,7 +76,14 @@ Users list_users(NamePage question, const Accounts& accounts) {
                     std::string(user.roles),
                     std::string(user.client_id)};
   });
-  return page.take<Users>();
+  Users found = page.take<Users>();
+  for (UserInfo& one : found.users) {
+    const auth::Claims names = auth::claims_of_login(one.name);
+    const auth::Policy policy =
+        accounts.users.policy_of(auth::stored_identity(*names.tenant, names.user));
+    if (policy.by_default) one.default_roles = policy.roles;
+  }
+  return found;
 }
 
 Roles list_roles(const NamePage& question, const Accounts& accounts) {
@@ -81,10 +94,11 @@ Roles list_roles(const NamePage& question, const Accounts& accounts) {
   return page.take<Roles>();
 }
 
-Tenants list_tenants(const NamePage& question, const Accounts& accounts) {
-  PageOfNames<TenantInfo> page(question);
+Tenants list_tenants(const AccountPage& question, const Accounts& accounts) {
+  PageOfNames<TenantInfo> page(question, question.deleted);
   page.add_stored(accounts, records::Kind::tenant, [](std::string name, std::string_view state) {
-    return TenantInfo{std::move(name), "stored", state != auth::kTenantEnabled};
+    return TenantInfo{std::move(name), state == auth::kTenantDeleted ? "deleted" : "stored",
+                      state != auth::kTenantEnabled};
   });
   page.add({std::string(auth::kDefaultTenant), "file"});
   for (const config::TenantOptions& one : accounts.files.tenants) page.add({one.name, "file"});

@@ -11,6 +11,9 @@
 
 namespace skald::admin {
 
+/// The status tells of a denied publish or subscription for this long.
+inline constexpr std::uint64_t kDenialsShownS = 600;
+
 struct NodeInfo {
   NodeId id;
   std::string name;     ///< empty if the asked node has not heard from this node since starting
@@ -23,8 +26,9 @@ struct NodeInfo {
   std::string zone{};
   bool reload_failed = false;  ///< its last reload has failed
   bool other_files = false;    ///< its configuration or user files differ from the asked node's
+  bool denies = false;         ///< it has denied a publish or subscription within kDenialsShownS
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files)
+               other_files, denies)
 };
 
 /// A range, and this node's copy of it.
@@ -77,8 +81,13 @@ struct ClusterStatus {
   std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
   std::uint64_t supported_level = 1;  ///< the highest level that this release supports
   std::vector<SettingInfo> balancer_settings{};
+  /// Denied on this node within kDenialsShownS.
+  std::uint64_t denied_publishes = 0;
+  std::uint64_t denied_subscriptions = 0;
+  std::vector<std::string> role_warnings{};  ///< probable mistakes in roles and default roles
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
-               bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings)
+               bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
+               denied_publishes, denied_subscriptions, role_warnings)
 };
 
 }  // namespace skald::admin

@@ -128,4 +128,23 @@ struct Named {
   Parameters parameters() { return {{"name", &name, "name", "its name", kRequired}}; }
 };
 
+/// The same for users and tenants, whose deletion leaves a record that refuses the name.
+struct AccountPage : NamePage {
+  bool deleted = false;
+  Parameters parameters() {
+    Parameters all = NamePage::parameters();
+    all.push_back({"deleted", &deleted, "--deleted", "list the deleted names instead"});
+    return all;
+  }
+};
+struct Deletion : Named {
+  bool forget = false;
+  Parameters parameters() {
+    Parameters all = Named::parameters();
+    all.push_back({"forget", &forget, "--forget",
+                   "keep no record, so that a certificate, token or service can admit the name"});
+    return all;
+  }
+};
+
 }  // namespace skald::admin

@@ -60,8 +60,11 @@ struct NodeStats {
   std::uint64_t cpu_ms = 0;
   std::uint64_t memory_bytes = 0;
   std::uint64_t failed_logins = 0;
+  std::uint64_t denied_publishes = 0;
+  std::uint64_t denied_subscriptions = 0;
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, retained, received, sent,
-               dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes, failed_logins)
+               dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes, failed_logins,
+               denied_publishes, denied_subscriptions)
 };
 
 struct Stats {

@@ -12,7 +12,7 @@ namespace skald::admin {
 
 struct TenantInfo {
   std::string name;
-  std::string source;  ///< "file" or "stored"
+  std::string source;  ///< "file", "stored" or "deleted"
   bool disabled = false;
   SKALD_RECORD(name, source, disabled)
 };
@@ -23,7 +23,7 @@ struct Tenants {
   SKALD_RECORD(tenants, more)
 };
 
-struct ListTenants : NamePage {
+struct ListTenants : AccountPage {
   using Answer = Tenants;
   static constexpr OperationInfo kInfo{
       .name = "tenants",
@@ -61,7 +61,7 @@ struct EnableTenant : Named {
                                        .handler = {Handler::records}};
 };
 
-struct DeleteTenant : Named {
+struct DeleteTenant : Deletion {
   static constexpr OperationInfo kInfo{.name = "tenant-delete",
                                        .help = "delete a tenant without users; its messages stay",
                                        .role = config::Role::operate,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/operations/operation.h"
+#include "actors/operations/permissions.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
@@ -42,12 +43,14 @@ inline std::string saved_text(const Saved& answer, const ClusterStatus&) {
 
 struct UserInfo {
   std::string name;    ///< "tenant/user"
-  std::string source;  ///< "file" or "stored"
+  std::string source;  ///< "file", "stored" or "deleted"
   std::string login;   ///< "password", "secret" or "none"
   bool disabled = false;
   std::string roles{};
   std::string client_id{};
-  SKALD_RECORD(name, source, login, disabled, roles, client_id)
+  /// Set if the user has no rules of its own. A listener or source may give it other roles.
+  std::string default_roles{};
+  SKALD_RECORD(name, source, login, disabled, roles, client_id, default_roles)
 };
 
 struct Users {
@@ -56,7 +59,7 @@ struct Users {
   SKALD_RECORD(users, more)
 };
 
-struct ListUsers : NamePage {
+struct ListUsers : AccountPage {
   using Answer = Users;
   static constexpr OperationInfo kInfo{
       .name = "users",
@@ -68,9 +71,10 @@ struct ListUsers : NamePage {
   static std::string view(const Users& answer, const ClusterStatus& status) {
     Rows rows = {{"USER", "SOURCE", "LOGIN", "STATE", "ROLES", "CLIENT ID"}};
     for (const UserInfo& one : answer.users) {
-      rows.push_back({config::escaped(one.name), one.source, one.login,
-                      one.disabled ? "disabled" : "enabled", or_dash(one.roles),
-                      or_dash(one.client_id)});
+      rows.push_back(
+          {config::escaped(one.name), one.source, one.login, one.disabled ? "disabled" : "enabled",
+           or_dash(one.default_roles.empty() ? one.roles : one.default_roles + " (default)"),
+           or_dash(one.client_id)});
     }
     return table(rows) + below({}, status, answer.more);
   }
@@ -85,13 +89,14 @@ struct UserFields {
   std::string client_id{};
 
   Parameters parameters() {
-    return {{"name", &name, "name", "login name: USER or TENANT/USER", kRequired},
-            secret_parameter({"password", &password, {}, "a password, which the node hashes"}),
-            secret_parameter({"hash", &hash, {}, "a password hash from `skald passwd`"}),
-            {"generate", &generate, "--generate", "make a secret; the default for a new user"},
-            {"roles", &roles, "--roles", "comma-separated role names; - for none"},
-            {"client_id", &client_id, "--client-id",
-             "the only client id that the user may use; - for any"}};
+    return {
+        {"name", &name, "name", "login name: USER or TENANT/USER", kRequired},
+        secret_parameter({"password", &password, {}, "a password, which the node hashes"}),
+        secret_parameter({"hash", &hash, {}, "a password hash from `skald passwd`"}),
+        {"generate", &generate, "--generate", "make a secret; the default for a new user"},
+        {"roles", &roles, "--roles", "comma-separated roles; all and none are built in, - is none"},
+        {"client_id", &client_id, "--client-id",
+         "the only client id that the user may use; - for any"}};
   }
   Status check() const {
     if (int{!password.empty()} + int{!hash.empty()} + int{generate} <= 1) return {};
@@ -104,9 +109,7 @@ struct AddUser : UserFields {
   static constexpr OperationInfo kInfo{
       .name = "user-add",
       .help = "create a user, with a generated secret or a password",
-      .details =
-          "A user without roles has the permissions of the ACL file, or all permissions if "
-          "there is no such file.",
+      .details = "A user without roles follows the ACL file and the default role.",
       .role = config::Role::operate,
       .handler = {Handler::records}};
 
@@ -141,9 +144,9 @@ struct EnableUser : Named {
                                        .handler = {Handler::records}};
 };
 
-struct DeleteUser : Named {
+struct DeleteUser : Deletion {
   static constexpr OperationInfo kInfo{.name = "user-delete",
-                                       .help = "delete a user, and close its connections",
+                                       .help = "delete a user, and refuse its name from now on",
                                        .role = config::Role::operate,
                                        .handler = {Handler::records}};
 };
@@ -375,9 +378,9 @@ struct Ban : Unban {
   }
 };
 
-inline constexpr Task<ListUsers, AddUser, ChangeUser, DisableUser, EnableUser, DeleteUser,
-                      ImportUsers, ListRoles, SetRole, DeleteRole, ListTokens, AddToken,
-                      ChangeToken, DeleteToken, ListBans, Ban, Unban>
+inline constexpr Task<ListDenials, ExplainPermission, ListUsers, AddUser, ChangeUser, DisableUser,
+                      EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole,
+                      ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban, Unban>
     kUsersTask{"Users and access"};
 
 }  // namespace skald::admin

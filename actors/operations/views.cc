@@ -163,6 +163,24 @@ std::string name_of(const ClusterStatus& status, NodeId node) {
   return name;
 }
 
+/// Empty if no node has denied anything lately.
+static std::string denials_text(const ClusterStatus& status) {
+  std::string text;
+  if (status.denied_publishes + status.denied_subscriptions > 0) {
+    text = std::to_string(status.denied_publishes) + " publishes and " +
+           std::to_string(status.denied_subscriptions) + " subscriptions here";
+  }
+  std::vector<NodeId> others;
+  for (const NodeInfo& node : status.nodes) {
+    if (node.denies && node.id != status.self) others.push_back(node.id);
+  }
+  if (!others.empty())
+    text += (text.empty() ? "publishes or subscriptions on " : ", and more on ") +
+            names_of(status, others);
+  if (text.empty()) return text;
+  return text + " in the last " + std::to_string(kDenialsShownS / 60) + " minutes (see `denials`)";
+}
+
 std::string status_text(const ClusterStatus& status) {
   const auto connected = std::ranges::count_if(
       status.nodes, [&](const NodeInfo& node) { return node.connected || node.id == status.self; });
@@ -188,6 +206,8 @@ std::string status_text(const ClusterStatus& status) {
   if (!status.ranges.empty()) line("level", level_text(status));
   line("clients", status.waits.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : status.waits) line("", config::escaped(what));
+  if (const std::string denied = denials_text(status); !denied.empty()) line("denied", denied);
+  for (const std::string& what : status.role_warnings) line("warning", config::escaped(what));
   for (const std::string& name : status.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");
   }

@@ -126,6 +126,9 @@ struct NodeState {
   // The node's stats over the last hour, oldest first and ending with the current values. Published
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;
+  // Denials within admin::kDenialsShownS; set by the monitor.
+  std::atomic<std::uint64_t> denied_publishes{0};
+  std::atomic<std::uint64_t> denied_subscriptions{0};
   admin::SocketCounters ctl;
   net::Expiries expiries;  // expiry times of the listeners' and the cluster's certificates
   TenantUsage usage;

@@ -32,6 +32,7 @@ constexpr std::string_view kStopsKey = "stops";
 constexpr std::string_view kZoneKey = "zone";
 constexpr std::string_view kFilesKey = "files";
 constexpr std::string_view kReloadKey = "reload";
+constexpr std::string_view kDeniesKey = "denies";  // see set_denies()
 
 std::string title_of(const KnownNode& node) {
   return node.name + " (" + hex_id(node.node.value) + ")";
@@ -184,6 +185,10 @@ void Cluster::set_files(const std::string& digest, bool reload_failed) {
   if (!status_.cluster) return;
   gossip_.set(kFilesKey, digest);
   gossip_.set(kReloadKey, reload_failed ? "failed" : "done");
+}
+
+void Cluster::set_denies(bool denies) {
+  if (status_.cluster) gossip_.set(kDeniesKey, denies ? "yes" : "no");
 }
 
 /// Sends this node's Introduction (its name, address and cluster id) to all connected nodes. That
@@ -576,7 +581,8 @@ std::vector<NodeInfo> Cluster::nodes() const {
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
                      controls_.drain_rate(known.node).has_value(), entry_of(known.node, kZoneKey),
                      is_connected && entry_of(known.node, kReloadKey) == "failed",
-                     !files.empty() && files != entry_of(self_.node, kFilesKey)});
+                     !files.empty() && files != entry_of(self_.node, kFilesKey),
+                     is_connected && entry_of(known.node, kDeniesKey) == "yes"});
   };
   const std::uint64_t now_us = environment_.now_us();
   add({self_.node, self_.endpoint, self_.name}, true, 0);

@@ -40,6 +40,7 @@ struct NodeInfo {
   std::string zone{};
   bool reload_failed = false;
   bool has_other_files = false;  ///< its configuration or user files differ from ours
+  bool denies = false;           ///< see Cluster::set_denies()
 };
 
 class Cluster {
@@ -68,6 +69,8 @@ class Cluster {
   /// Gossips a digest of this node's settings and users, so that nodes can detect differing
   /// configuration files. Also gossips whether the last reload failed.
   void set_files(const std::string& digest, bool reload_failed);
+  /// Gossips whether this node has lately denied a publish or subscription, for every `status`.
+  void set_denies(bool denies);
   Landscapes& landscapes() { return landscapes_; }
 
   // -- other nodes

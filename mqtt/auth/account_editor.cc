@@ -107,7 +107,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
   const std::string key = stored_user_key(who->tenant, who->user);
   if (!users_set_.insert(key).second) return wrong("is named twice");
-  const std::optional<StoredUser> before = find_user(table_, who->tenant, who->user);
+  const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
   if (before && exists == Exists::no) return wrong("exists already");
   if (!before && exists == Exists::yes) return wrong("does not exist");
   if (edit.hash && edit.secret) return wrong("cannot have both a password and a generated secret");
@@ -124,24 +124,49 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
     user.hash = hash;
     user.digest = digest;
   }
-  if (edit.roles) user.roles = *edit.roles;
   if (edit.client_id) user.client_id = *edit.client_id;
   user.disabled = edit.disabled.value_or(user.disabled);
+  if (Status given = edit.roles ? give_roles(user, *edit.roles) : Status(); !given) return given;
   if (std::max(user.roles.size(), user.client_id.size()) > kTextMax) {
     return wrong("has more than 1024 bytes of roles or of a client id");
-  }
-  for (const std::string_view role : pieces_of(edit.roles ? user.roles : "", ',')) {
-    if (table_.find(records::key_of(Kind::role, role)).empty()) {
-      return about("role", role, "does not exist; `role set` makes it");
-    }
   }
   replace(key, user.encode(level_));
   return {};
 }
 
-Status AccountEditor::delete_user(const std::string& login) {
+Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
+  const std::vector<std::string_view> names = pieces_of(roles == "-" ? "" : roles, ',');
+  if (names.empty()) {
+    if (roles.empty() && user.roles.empty()) return {};
+    // The role `none` binds no client id, so it alone would let the user take new ones (P11).
+    const Policy before = users_.policy_of_roles(user.roles);
+    const auto binds = [](const RuleSet* set) { return !set->client_ids.empty(); };
+    if (before.why_none != nullptr || std::ranges::any_of(before.sets, binds))
+      user.disabled = has_disabled_ = true;
+    roles = kRoleNone;
+  }
+  for (const std::string_view role : names) {
+    if (role == kRoleNone && names.size() > 1)
+      return about("role", role, "cannot be combined with others");
+    if (role == kRoleNone || !table_.find(records::key_of(Kind::role, role)).empty()) continue;
+    if (role != kRoleAll) return about("role", role, "does not exist; `role set` makes it");
+    if (Status fits = needs_level_2("the role all"); !fits) return fits;
+  }
+  user.roles = roles;
+  return {};
+}
+
+Status AccountEditor::delete_user(const std::string& login, bool forgets) {
   const Result<Identity> who = identity_of(login);
-  return who ? erase(stored_user_key(who->tenant, who->user), "user", login) : Status(who.error());
+  if (!who) return who.error();
+  const std::string key = stored_user_key(who->tenant, who->user);
+  if (forgets) return erase(key, "user", login);
+  // A user that has left the files is refused without a record so far.
+  const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
+  if (!was_of_files && !users_.stored_user(who->tenant, who->user))
+    return about("user", login, "does not exist");
+  changes_.push_back({key, StoredUser::deleted().encode(level_)});
+  return {};
 }
 
 Status AccountEditor::set_role(const std::string& name, const std::string& rules) {
@@ -149,12 +174,23 @@ Status AccountEditor::set_role(const std::string& name, const std::string& rules
     return Error{"a role's name has 1 to 1024 bytes, no comma, and no control characters"};
   }
   if (rules.size() > kRulesMax) return about("role", name, "has more than 64 KiB of rules");
-  if (const auto parsed = parse_role(rules); !parsed) return parsed.error();
+  if (name == kRoleNone ||
+      (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty()))
+    return about("role", name, "is built in");
+  const auto parsed = parse_role(rules);
+  if (!parsed) return parsed.error();
+  if (std::ranges::any_of(*parsed, has_level_2_syntax)) {
+    if (Status fits = needs_level_2("a rule with ${...}, client-id, a group or a queue"); !fits)
+      return fits;
+  }
   changes_.push_back({records::key_of(Kind::role, name), rules});
   return {};
 }
 
 Status AccountEditor::delete_role(const std::string& name) {
+  if (name == kRoleAll || name == kRoleNone) return about("role", name, "is built in");
+  if (std::ranges::count(pieces_of(users_.default_roles().joined(), ','), name) > 0)
+    return about("role", name, "is a default role in the node's configuration");
   std::string_view holder;
   table_.scan(records::key_of(Kind::user), {}, [&](std::string_view user, std::string_view value) {
     const std::string_view roles = StoredUser::decode(value).roles;
@@ -180,7 +216,8 @@ Status AccountEditor::add_tenant(const std::string& name) {
         "a tenant's name is 1 to 64 letters, digits, _, - or ., and must not begin with - or ."};
   }
   const std::string key = records::key_of(Kind::tenant, name);
-  if (is_tenant_of_files(name) || !table_.find(key).empty()) {
+  const std::string_view state = table_.find(key);
+  if (state != kTenantDeleted && (is_tenant_of_files(name) || !state.empty())) {
     return about("tenant", name, "exists already");
   }
   replace(key, std::string(kTenantEnabled));
@@ -192,18 +229,29 @@ Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
   if (table_.find(key).empty()) {
     return about("tenant", name, is_tenant_of_files(name) ? kOfFiles : "was not added");
   }
+  if (table_.find(key) == kTenantDeleted)
+    return about("tenant", name, "is deleted; `tenant add` makes it again");
   replace(key, std::string(enabled ? kTenantEnabled : kTenantDisabled));
   return {};
 }
 
-Status AccountEditor::delete_tenant(const std::string& name) {
+Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   if (is_tenant_of_files(name)) return about("tenant", name, kOfFiles);
-  if (table_.has_prefix(stored_user_key(name, ""))) return about("tenant", name, "still has users");
+  const std::string key = records::key_of(Kind::tenant, name);
+  if (table_.find(key).empty() || (table_.find(key) == kTenantDeleted && !forgets))
+    return about("tenant", name, "does not exist");
+  bool has_users = false;
+  table_.scan(stored_user_key(name, ""), {}, [&](auto, std::string_view value) {
+    has_users = !StoredUser::decode(value).is_deleted();
+    return !has_users;
+  });
+  if (has_users) return about("tenant", name, "still has users");
   table_.scan(records::key_of(Kind::limit, name + "/"), {}, [this](std::string_view limit, auto) {
     changes_.push_back({records::key_of(Kind::limit, limit)});
     return true;
   });
-  return erase(records::key_of(Kind::tenant, name), "tenant", name);
+  changes_.push_back({key, std::string(forgets ? "" : kTenantDeleted)});
+  return {};
 }
 
 // -- tokens

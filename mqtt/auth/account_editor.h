@@ -26,7 +26,7 @@ struct UserEdit {
   /// password.
   std::optional<std::string> hash{};
   std::optional<std::string> secret{};  ///< a generated secret; replaces any hash
-  std::optional<std::string> roles{};   ///< comma-separated
+  std::optional<std::string> roles{};   ///< comma-separated; removing the last sets `none`
   std::optional<std::string> client_id{};
   std::optional<bool> disabled{};
 };
@@ -50,14 +50,15 @@ class AccountEditor {
       : users_(users), table_(*users.records()), files_(files), level_(level) {}
 
   Status set_user(const UserEdit& edit, Exists exists);
-  Status delete_user(const std::string& login);
+  /// Leaves a record that refuses the name (P11). `forgets` leaves none, or erases that record.
+  Status delete_user(const std::string& login, bool forgets = false);
   Status set_role(const std::string& name, const std::string& rules);
-  /// Deletes the role. Fails while any user has it.
+  /// Deletes the role. Fails while any user has it, or it is a default role.
   Status delete_role(const std::string& name);
   Status add_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
-  /// Deletes the tenant and its limits. Fails while the tenant has users.
-  Status delete_tenant(const std::string& name);
+  /// Deletes the tenant and its limits, like delete_user(). Fails while the tenant has users.
+  Status delete_tenant(const std::string& name, bool forgets = false);
   /// Creates a token with this role and hash. If `hash` is empty, changes the role of an existing
   /// token instead.
   Status set_token(const std::string& name, const std::string& role, std::string hash);
@@ -67,10 +68,14 @@ class AccountEditor {
   Status unban(Ban ban);
 
   bool is_tenant_of_files(const std::string& name) const;
+  /// True if a user was disabled, because it has lost the last roles, and they bound its client
+  /// ids.
+  bool has_disabled() const { return has_disabled_; }
   records::Changes take_changes() { return std::move(changes_); }
 
  private:
   Result<Identity> identity_of(const std::string& login) const;
+  Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;
   /// Fails at level 1, and names the command that raises it. `feature` begins the sentence.
   Status needs_level_2(std::string_view feature) const;
@@ -83,6 +88,7 @@ class AccountEditor {
   const config::Options& files_;
   const std::uint32_t level_;
   records::Changes changes_;
+  bool has_disabled_ = false;
   std::set<std::string> users_set_;  // keys of the users set so far, to detect duplicates
 };
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/topic/topic.h"
+
 namespace skald::auth {
 
 void Authorizer::set_directory(DirectoryRef directory) {
@@ -14,9 +16,9 @@ void Authorizer::set_directory(DirectoryRef directory) {
   verdicts_.clear();
 }
 
-RightsRef Authorizer::compile(const Identity& identity, std::string_view client_id) {
-  const std::vector<const RuleSet*> rules =
-      directory_ ? directory_->rules_of(identity) : std::vector<const RuleSet*>{};
+RightsRef Authorizer::compile(const Identity& identity, const Policy& policy,
+                              std::string_view client_id) {
+  const std::vector<const RuleSet*>& rules = policy.sets;
   const bool own = std::any_of(rules.begin(), rules.end(), [client_id](const RuleSet* set) {
     return depends_on_client(*set, client_id);
   });
@@ -32,14 +34,15 @@ RightsRef Authorizer::compile(const Identity& identity, std::string_view client_
   if (own || identity.given || !by_name) return make();
   std::string key = identity.tenant;
   key.push_back('\0');
-  RightsRef& shared = by_user_[key.append(identity.user)];
+  RightsRef& shared = by_user_[key.append(identity.user).append(1, '\0').append(policy.roles)];
   if (!shared) shared = make();
   return shared;
 }
 
 const Rights& Authorizer::rights_of(Access& access, std::string_view client_id) {
   if (!access.rights || access.rights->version() != version_) {
-    access.rights = compile(*access.identity, client_id);
+    const Policy policy = directory_ ? directory_->policy_of(*access.identity) : Policy{};
+    access.rights = compile(*access.identity, policy, client_id);
   }
   return *access.rights;
 }
@@ -69,18 +72,32 @@ bool Authorizer::look_up(Access& access, Action action, std::string_view client_
 Decision Authorizer::decide_slowly(Access& access, Action action, std::string_view client_id,
                                    std::string_view topic, std::uint64_t now_ms) {
   const auto by_rules = [&] { return look_up(access, action, client_id, topic); };
-  if (access.service) return access.service->decide(action, topic, now_ms, by_rules);
-  return by_rules() ? Decision::allowed : Decision::denied;
+  if (!access.service) return by_rules() ? Decision::allowed : Decision::denied;
+  if (action != Action::subscribe) return access.service->decide(action, topic, now_ms, by_rules);
+  // The service is not told the group, so the group rules hold beside its answer.
+  if (!may_consume(access, client_id, topic)) return Decision::denied;
+  return access.service->decide(action, topic::parse_filter(topic).filter, now_ms, by_rules);
 }
 
 Decision Authorizer::decide(const Identity& identity, Action action, std::string_view client_id,
                             std::string_view topic) {
-  if (!knows_absent_clients()) return Decision::unknown;
-  return compile(identity, client_id)->allows(action, topic) ? Decision::allowed : Decision::denied;
+  if (!directory_) return Decision::denied;
+  if (directory_->has_vouchers() || directory_->has_rights_service()) {
+    const bool is_deleted =
+        !identity.is_own() && directory_->is_deleted(identity.tenant, identity.user);
+    return is_deleted ? Decision::denied : Decision::unknown;
+  }
+  const Policy policy = directory_->policy_of(identity);
+  if (policy.by_default && directory_->default_roles().depend_on_listener())
+    return Decision::unknown;
+  if (policy.sets.size() == 1 && policy.sets.front()->everything) return Decision::allowed;
+  return compile(identity, policy, client_id)->allows(action, topic) ? Decision::allowed
+                                                                     : Decision::denied;
 }
 
 bool Authorizer::knows_absent_clients() const {
-  return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service());
+  return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service() &&
+                         !directory_->default_roles().depend_on_listener());
 }
 
 }  // namespace skald::auth

@@ -42,8 +42,8 @@ class Authorizer {
   const DirectoryRef& directory() const { return directory_; }
 
   /// Checks a permission of a connected client. `topic` is a topic name or, for Action::subscribe,
-  /// a filter without $share/. For a will, use Action::publish. The result can be `unknown` only if
-  /// an HTTP service decides (Access::service).
+  /// a valid filter, shared or not. For a will, use Action::publish. The result can be `unknown`
+  /// only if an HTTP service decides (Access::service).
   Decision decide(Access& access, Action action, std::string_view client_id, std::string_view topic,
                   std::uint64_t now_ms) {
     // Nearly every message takes this path.
@@ -55,17 +55,23 @@ class Authorizer {
   }
   /// Checks a permission of an offline session, for which only the tenant and user are known.
   /// Returns `unknown` if tokens or HTTP services are configured, because they may have given the
-  /// client other rights.
+  /// client other rights, and if its rights depend on its listener.
   Decision decide(const Identity& identity, Action action, std::string_view client_id,
                   std::string_view topic);
-  /// True if decide() can authorize offline sessions. Otherwise it always returns `unknown` for
-  /// them.
+  /// True if decide() can authorize all offline sessions.
   bool knows_absent_clients() const;
   /// True if the client may receive every topic that matches `filter`. Call it only for a filter
   /// that the client may subscribe to. If an HTTP service has allowed the subscription, the result
   /// is always true.
   bool receives_all(Access& access, std::string_view client_id, std::string_view filter) {
     return access.service || rights_of(access, client_id).receives_all(filter);
+  }
+  /// True if the rules let the client stay in the group of a shared subscription that it has. An
+  /// HTTP service is asked at each delivery instead.
+  bool may_consume(Access& access, std::string_view client_id, std::string_view subscription) {
+    const Rights& rights = rights_of(access, client_id);
+    return access.service ? rights.denies_group(subscription) == nullptr
+                          : rights.allows(Action::subscribe, subscription);
   }
   /// True if the client has any restrictions. If it has none, the caller can skip decide().
   bool restricts(Access& access, std::string_view client_id) {
@@ -90,13 +96,13 @@ class Authorizer {
                          std::string_view topic, std::uint64_t now_ms);
   const Rights& rights_of(Access& access, std::string_view client_id);
   bool look_up(Access& access, Action action, std::string_view client_id, std::string_view topic);
-  RightsRef compile(const Identity& identity, std::string_view client_id);
+  RightsRef compile(const Identity& identity, const Policy& policy, std::string_view client_id);
 
   DirectoryRef directory_;
   std::uint64_t version_ = 0;  // the directory's version
   // The cache of recent results. Its kVerdicts slots are allocated on first use.
   std::vector<Verdict> verdicts_;
-  // Compiled rights that the clients of one user share, keyed by tenant + NUL + user.
+  // Compiled rights that the clients of one user share, keyed by tenant, user and roles.
   absl::flat_hash_map<std::string, RightsRef> by_user_;
   std::uint64_t last_serial_ = 0;
   Counters counters_;

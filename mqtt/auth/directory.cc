@@ -53,7 +53,7 @@ std::uint64_t credential_of(const StoredUser& user) {
   return hash_of(user.hash.empty() ? user.digest : user.hash, 0);
 }
 
-Result<DirectoryRef> Directory::make(DirectorySource source) {
+Result<DirectoryRef> Directory::make(DirectorySource source, const Directory* before) {
   const std::shared_ptr<Directory> made(new Directory(std::move(source)));
   std::string errors;
   made->index(errors);
@@ -61,6 +61,7 @@ Result<DirectoryRef> Directory::make(DirectorySource source) {
   if (!made->has_accounts() && made->files_->source.users_meant)
     made->warn("the password file has no users");
   if (made->files_->source.access_list) made->assign_access();
+  if (before != nullptr) made->inherit(*before);
   made->files_->scram_keyring =
       ScramKeyring(made->files_->source.accounts, made->files_->source.seed);
   if (made->files_->source.unrestricted_listeners) {
@@ -70,6 +71,28 @@ Result<DirectoryRef> Directory::make(DirectorySource source) {
                                                   .given = all_rights()});
   }
   return DirectoryRef(made);
+}
+
+void Directory::inherit(const Directory& before) {
+  // A reload does not change the listeners.
+  files_->source.default_roles.listeners = before.default_roles().listeners;
+  files_->removed = before.files_->removed;
+  if (!admits_unlisted()) return;
+  const auto refuse = [this](const std::string& name) {
+    if (!files_->removed.insert(name).second) return;
+    warn("a user has left the files, so " + name +
+         " is refused with a certificate, token or service, "
+         "too. To keep that after a restart: skald ctl user delete " +
+         name);
+  };
+  for (const Account& account : before.accounts()) {
+    const Identity& was = *account.identity;
+    const bool is_moved = was.tenant != kDefaultTenant && account.login == was.user;
+    if ((account.rules || is_moved) && by_user(was.tenant, was.user) == nullptr)
+      refuse(was.tenant + "/" + was.user);
+    // Without its account, the bare name would lead into the default tenant.
+    if (is_moved && by_login(was.user) == nullptr) refuse(spelled_out(was.user));
+  }
 }
 
 DirectoryRef Directory::with(records::TableRef table) const {
@@ -176,28 +199,49 @@ PasswordHash Directory::decoy_hash(std::string_view login) const {
 std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
                                                  std::string_view user) const {
   const std::optional<StoredUser> found = find_user(*records_, tenant, user);
-  return found && by_user(tenant, user) == nullptr ? found : std::nullopt;
+  return found && !found->is_deleted() && by_user(tenant, user) == nullptr ? found : std::nullopt;
 }
 
 bool Directory::has_tenant(std::string_view tenant) const {
+  if (const std::string_view state = tenant_state(tenant); !state.empty())
+    return state != kTenantDeleted;
   return files_->tenants.contains(tenant) ||
-         !records_->find(records::key_of(records::Kind::tenant, tenant)).empty() ||
          (is_tenant_name(tenant) && records_->has_prefix(stored_user_key(tenant, "")));
 }
 
-bool Directory::is_tenant_disabled(std::string_view tenant) const {
-  if (records_->count(records::Kind::tenant) == 0) return false;
-  const std::string_view state = records_->find(records::key_of(records::Kind::tenant, tenant));
-  return !state.empty() && state != kTenantEnabled;
+std::string_view Directory::tenant_state(std::string_view tenant) const {
+  if (records_->count(records::Kind::tenant) == 0) return {};
+  return records_->find(records::key_of(records::Kind::tenant, tenant));
+}
+
+bool Directory::is_deleted(std::string_view tenant, std::string_view user) const {
+  if (tenant_state(tenant) == kTenantDeleted) return true;
+  const std::optional<StoredUser> found = find_user(*records_, tenant, user);
+  const bool is_marked =
+      found ? found->is_deleted()
+            : !files_->removed.empty() &&
+                  files_->removed.contains(std::string(tenant).append("/").append(user));
+  return is_marked && by_user(tenant, user) == nullptr;
 }
 
 const char* Directory::why_barred(const Identity& identity, std::string_view client_id) const {
-  if (is_tenant_disabled(identity.tenant)) return "the tenant is disabled";
+  if (const std::string_view state = tenant_state(identity.tenant);
+      !state.empty() && state != kTenantEnabled) {
+    return state == kTenantDeleted ? "the tenant is deleted" : "the tenant is disabled";
+  }
+  const Policy policy = policy_of_user(identity);
+  if (policy.why_none != nullptr) return policy.why_none;
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
-  if (!user) return nullptr;
-  if (user->disabled) return "the user is disabled";
-  const bool fits = user->client_id.empty() || user->client_id == client_id;
-  return fits ? nullptr : "the user is bound to another client identifier";
+  if (user && !user->client_id.empty() && user->client_id != client_id)
+    return "the user is bound to another client identifier";
+  const char* why = nullptr;
+  for (const RuleSet* set : policy.sets) {
+    for (const std::string& pattern : set->client_ids) {
+      if (fits_client_id(pattern, identity.user, client_id)) return nullptr;
+      why = "its roles allow only other client identifiers";
+    }
+  }
+  return why;
 }
 
 bool Directory::accepts(std::uint64_t voucher) const {
@@ -259,40 +303,43 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
 
 bool Directory::restricts() const {
   return files_->source.access_list || records_->count(records::Kind::role) > 0 ||
+         !default_roles().joined().empty() ||
          std::any_of(files_->source.accounts.begin(), files_->source.accounts.end(),
                      [](const Account& one) { return one.rules.has_value(); });
 }
 
-std::vector<const RuleSet*> Directory::rules_of_unlisted(const Identity& identity) const {
-  if (!admits_unlisted()) return {};
-  // If the client's account was removed after it logged in, give it no rights instead of the
-  // default rights. An offline session cannot be checked in this way, because its credential is
-  // unknown (0).
-  if (identity.credential != 0 && is_stale(identity, false)) return {};
-  return rules_by_name(identity);
-}
-
-/// Returns the rules of the comma-separated `roles`. If any role is missing or unreadable, the user
-/// gets no rights, because that role may have had deny rules.
-std::vector<const RuleSet*> Directory::rules_of_roles(std::string_view roles) const {
-  std::vector<const RuleSet*> rules;
+/// If any role is missing or unreadable, the user is refused, because that role may have denied
+/// topics or bound client ids.
+Policy Directory::policy_of_roles(std::string_view roles) const {
+  Policy policy{.roles = roles};
   for (const std::string_view name : pieces_of(roles, ',')) {
-    const auto [role, is_new] = roles_.try_emplace(name);
-    if (is_new) {
-      auto sets = parse_role(records_->find(records::key_of(records::Kind::role, name)));
-      if (sets) role->second = std::move(*sets);
+    if (name == kRoleNone) break;
+    auto role = roles_.find(name);
+    if (role == roles_.end()) {
+      const std::string_view text = records_->find(records::key_of(records::Kind::role, name));
+      // A role that 1.0.0 has stored as "all" keeps its rules, because they may allow less.
+      role = roles_
+                 .emplace(name, name == kRoleAll && text.empty() ? std::vector{everything_}
+                                                                 : read_role(name, text))
+                 .first;
     }
-    if (role->second.empty()) return {};
-    for (const RuleSet& set : role->second) rules.push_back(&set);
+    if (role->second.empty())
+      return {.roles = roles, .why_none = "one of its roles does not exist"};
+    for (const RuleSet& set : role->second) policy.sets.push_back(&set);
   }
-  return rules;
+  return policy;
 }
 
-/// Looks up a user's rules by name in the ACL file. Used for users that have no file-based account
-/// and no roles.
-std::vector<const RuleSet*> Directory::rules_by_name(const Identity& identity) const {
-  if (!files_->source.access_list) return {&everything_};
+/// The identity's own lines in the ACL file; null if it has none. Requires: has_access_list().
+const RuleSet* Directory::listed_rules(const Identity& identity, const Account* account) const {
   const AccessList& list = *files_->source.access_list;
+  if (identity.user.empty())
+    return list.anonymous.publish.empty() && list.anonymous.receive.empty() ? nullptr
+                                                                            : &list.anonymous;
+  if (account != nullptr) {
+    const auto own = files_->access.find(account);
+    return own == files_->access.end() ? nullptr : &own->second;
+  }
   auto own = list.users.find(identity.tenant + "/" + identity.user);
   // If the ACL file has no "tenant/user" entry, fall back to the plain user name. Skip this if the
   // plain name could refer to a user of another tenant.
@@ -300,40 +347,45 @@ std::vector<const RuleSet*> Directory::rules_by_name(const Identity& identity) c
       !claims_of_login(identity.user).tenant && by_login(identity.user) == nullptr) {
     own = list.users.find(identity.user);
   }
-  if (own == list.users.end()) return {&list.everyone};
-  return {&own->second.rules, &list.everyone};
+  return own == list.users.end() ? nullptr : &own->second.rules;
 }
 
-std::vector<const RuleSet*> Directory::rules_of(const Identity& identity) const {
-  if (!identity.given) return rules_of_user(identity);
-  std::vector<const RuleSet*> rules;
-  for (const RuleSet& set : identity.given->sets) rules.push_back(&set);
-  if (identity.given->complete || !files_->source.access_list) return rules;
-  const std::vector<const RuleSet*> others = rules_of_user(identity);
-  rules.insert(rules.end(), others.begin(), others.end());
-  return rules;
+Policy Directory::policy_of(const Identity& identity) const {
+  Policy policy = policy_of_user(identity);
+  if (!identity.given || policy.why_none != nullptr) return policy;
+  if (identity.given->complete || !has_access_list()) policy = {};
+  auto at = policy.sets.begin();
+  for (const RuleSet& set : identity.given->sets) at = policy.sets.insert(at, &set) + 1;
+  return policy;
 }
 
-std::vector<const RuleSet*> Directory::rules_of_user(const Identity& identity) const {
-  const Account* account = nullptr;
+/// The policy without the rules that came with the login.
+Policy Directory::policy_of_user(const Identity& identity) const {
   // The node's own clients, such as bridges, have all rights, also while they are disconnected.
-  if (identity.is_own()) return {&everything_};
-  if (identity.user == kUnrestrictedUser && unrestricted_) return {&everything_};
-  if (!identity.user.empty()) {
-    if (const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user)) {
-      if (user->disabled) return {};
-      return user->roles.empty() ? rules_by_name(identity) : rules_of_roles(user->roles);
-    }
-    account = by_user(identity.tenant, identity.user);
-    if (account == nullptr) return rules_of_unlisted(identity);
-    if (account->rules) return {&*account->rules};
+  if (identity.is_own() || (identity.user == kUnrestrictedUser && unrestricted_))
+    return {{&everything_}, kRoleAll};
+  if (is_deleted(identity.tenant, identity.user)) return {.why_none = "the user is deleted"};
+  const Account* const account = by_user(identity.tenant, identity.user);
+  if (account != nullptr) {
+    if (account->rules) return {{&*account->rules}};
+  } else if (const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user)) {
+    if (user->disabled) return {.why_none = "the user is disabled"};
+    if (!user->roles.empty()) return policy_of_roles(user->roles);
+  } else if (!identity.user.empty()) {
+    // If the client's account was removed after it logged in, give it no rights instead of the
+    // default rights. An offline session cannot be checked in this way, because its credential is
+    // unknown (0).
+    if (!admits_unlisted() || (identity.credential != 0 && is_stale(identity, false))) return {};
   }
-  if (!files_->source.access_list) return {&everything_};
-  const AccessList& list = *files_->source.access_list;
-  if (account == nullptr) return {&list.anonymous, &list.everyone};
-  const auto own = files_->access.find(account);
-  if (own == files_->access.end()) return {&list.everyone};
-  return {&own->second, &list.everyone};
+  const std::optional<AccessList>& list = files_->source.access_list;
+  if (const RuleSet* own = list ? listed_rules(identity, account) : nullptr)
+    return {{own, &list->everyone}};
+  const std::string_view roles = identity.given ? kRoleNone : default_roles().of(identity);
+  Policy policy =
+      roles.empty() && !list ? Policy{{&everything_}, kRoleAll} : policy_of_roles(roles);
+  policy.by_default = true;
+  if (list && policy.why_none == nullptr) policy.sets.insert(policy.sets.begin(), &list->everyone);
+  return policy;
 }
 
 }  // namespace skald::auth

@@ -21,6 +21,7 @@
 
 #include "config/base/result.h"
 #include "mqtt/auth/authority.h"
+#include "mqtt/auth/default_roles.h"
 #include "mqtt/auth/identity.h"
 #include "mqtt/auth/login_answer.h"
 #include "mqtt/auth/password.h"
@@ -68,17 +69,28 @@ struct DirectorySource {
   TokenRulesRef tokens{};
   bool login_service = false;   // an HTTP service is configured to check logins
   bool rights_service = false;  // an HTTP service is configured to check topic permissions
+  DefaultRoles default_roles{};
   std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
   // The version of this set of users and rules. Rights that were compiled for a different version
   // must be recompiled.
   std::uint64_t version = 0;
 };
 
+/// The rules of one identity, and where they come from. Valid while the directory and the identity
+/// live.
+struct Policy {
+  std::vector<const RuleSet*> sets{};  ///< empty: it may do nothing
+  std::string_view roles{};            ///< the roles among them, comma-separated
+  bool by_default = false;             ///< it has no rules of its own, so default roles apply
+  const char* why_none = nullptr;      ///< set if it may not even connect; a string literal
+};
+
 class Directory {
  public:
   /// Validates the source and builds a directory. On failure, the error lists every problem and its
-  /// origin, one per line.
-  static Result<std::shared_ptr<const Directory>> make(DirectorySource source);
+  /// origin, one per line. At a reload, `before` is the directory that this one replaces.
+  static Result<std::shared_ptr<const Directory>> make(DirectorySource source,
+                                                       const Directory* before = nullptr);
 
   /// Returns, in O(1), a directory with the same file-based users and with `table` as its stored
   /// users, roles and tenants. The result is not thread-safe.
@@ -87,9 +99,11 @@ class Directory {
   /// Finds a user that was added at run time. Returns nothing if there is no such user. A user of
   /// the same name in a file takes precedence, and hides the stored user.
   std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
-  /// Checks the client against the stored user and tenant records. Returns the reason to refuse it
-  /// (a string literal such as "the user is disabled"), or null if there is none. This applies to
-  /// every login method.
+  /// True if an operator has deleted the user or its tenant, and has not added it again (P11).
+  bool is_deleted(std::string_view tenant, std::string_view user) const;
+  /// Checks the client against the records of user, tenant and roles. Returns the reason to refuse
+  /// it (a string literal such as "the user is disabled"), or null if there is none. This applies
+  /// to every login method.
   const char* why_barred(const Identity& identity, std::string_view client_id) const;
 
   /// Finds an account that is defined in a file. Returns null if there is none.
@@ -105,6 +119,8 @@ class Directory {
 
   const ScramKeyring& scram_keyring() const { return files_->scram_keyring; }
 
+  /// The value of the tenant's record (stored_user.h); empty if it has none.
+  std::string_view tenant_state(std::string_view tenant) const;
   /// True if some user belongs to this tenant, or an operator has added it.
   bool has_tenant(std::string_view tenant) const;
   const std::set<std::string, std::less<>>& tenants_of_files() const { return files_->tenants; }
@@ -115,6 +131,7 @@ class Directory {
   bool is_guarded() const {
     return files_->source.users_meant || has_accounts() || has_vouchers() || has_had_users_;
   }
+  /// The number of users, including the records of deleted ones.
   std::size_t size() const {
     return files_->source.accounts.size() + records_->count(records::Kind::user);
   }
@@ -148,17 +165,19 @@ class Directory {
   /// True if this user still exists, or could log in without an account, and so may return to its
   /// session. A disabled user counts as existing.
   bool knows(std::string_view tenant, std::string_view user) const {
+    if (is_deleted(tenant, user)) return false;
     if (user.empty()) return files_->source.anonymous_listeners || admits_anonymous(true);
     if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
     return stored_identity(tenant, user).is_own() || admits_unlisted() ||
            by_user(tenant, user) != nullptr || stored_user(tenant, user);
   }
-  /// True if an ACL file, a role or an account with rules of its own exists. Rules that come from a
-  /// token or an HTTP service are not considered.
+  /// True if an ACL file, a role, a default role or an account with rules of its own exists.
+  /// Rules that come from a token or an HTTP service are not considered.
   bool restricts() const;
-  /// The rules for this identity; empty if it may do nothing. Valid while the directory and the
-  /// identity live.
-  std::vector<const RuleSet*> rules_of(const Identity& identity) const;
+  Policy policy_of(const Identity& identity) const;
+  Policy policy_of_roles(std::string_view roles) const;
+  const DefaultRoles& default_roles() const { return files_->source.default_roles; }
+  bool has_access_list() const { return files_->source.access_list.has_value(); }
   std::uint64_t version() const { return files_->source.version + records_version_; }
   /// Warnings about probable mistakes, one line each, for the log.
   const std::vector<std::string>& warnings() const { return files_->warnings; }
@@ -174,18 +193,19 @@ class Directory {
     absl::flat_hash_map<std::string, std::size_t> by_user;
     std::set<std::string, std::less<>> tenants;
     std::map<const Account*, RuleSet> access;  // each account's rules from the ACL file
+    // The names ("tenant/user") that reloads have removed from the files, and that a certificate,
+    // token or service could otherwise log in with more rights than before.
+    std::set<std::string> removed;
     std::vector<std::string> warnings;
   };
 
   explicit Directory(DirectorySource source) { files_->source = std::move(source); }
-  bool is_tenant_disabled(std::string_view tenant) const;
-  std::vector<const RuleSet*> rules_of_roles(std::string_view roles) const;
-  std::vector<const RuleSet*> rules_by_name(const Identity& identity) const;
+  void inherit(const Directory& before);
+  const RuleSet* listed_rules(const Identity& identity, const Account* account) const;
   bool accepts(std::uint64_t voucher) const;
   void index(std::string& errors);
   void assign_access();
-  std::vector<const RuleSet*> rules_of_user(const Identity& identity) const;
-  std::vector<const RuleSet*> rules_of_unlisted(const Identity& identity) const;
+  Policy policy_of_user(const Identity& identity) const;
   void warn(std::string line);
 
   std::shared_ptr<Files> files_ = std::make_shared<Files>();
@@ -197,7 +217,7 @@ class Directory {
   std::uint64_t records_version_ = 0;
   bool has_had_users_ = false;
   // The parsed rules of each role, by name. A role is parsed on first use.
-  mutable std::map<std::string_view, std::vector<RuleSet>> roles_;
+  mutable std::map<std::string, std::vector<RuleSet>, std::less<>> roles_;
 };
 using DirectoryRef = std::shared_ptr<const Directory>;
 

@@ -21,10 +21,7 @@ std::optional<Rule> rule_of(std::string_view topic, bool deny) {
     return Rule{
         .filter = std::string(topic.substr(kLiteral.size())), .deny = deny, .literal = true};
   }
-  for (std::size_t at = 0; (at = topic.find("${", at)) != std::string_view::npos; ++at) {
-    const std::string_view rest = topic.substr(at);
-    if (!rest.starts_with(kEmqxClientId) && !rest.starts_with(kEmqxUserName)) return std::nullopt;
-  }
+  if (has_unknown_placeholder(topic)) return std::nullopt;
   return Rule{.filter = std::string(topic), .deny = deny};
 }
 
@@ -55,7 +52,8 @@ Result<GivenRules> read_lists(const json_t* acl) {
       if (++count > kMaxGivenRules) return Error{"too many permissions"};
       const std::optional<Rule> rule = rule_of(text_of(json_array_get(list, i)), false);
       if (!rule) continue;
-      if (!rule_problem(rule->filter).empty()) return Error{"not a topic filter: " + rule->filter};
+      if (!rule_problem(rule->filter, action != "publish").empty())
+        return Error{"not a topic filter: " + rule->filter};
       add_to(given.sets.front(), action, *rule);
     }
   }
@@ -93,7 +91,8 @@ Result<GivenRules> read_rules(const json_t* acl) {
     const std::optional<Rule> read = rule_of(text_of(json_object_get(rule, "topic")), deny);
     if (!deny && (!read || is_conditional(rule))) continue;
     if (!read) return Error{"a denied `topic` has an unknown placeholder"};
-    if (!rule_problem(read->filter).empty()) return Error{"not a topic filter: " + read->filter};
+    if (!rule_problem(read->filter, action != "publish").empty())
+      return Error{"not a topic filter: " + read->filter};
     // In this format the first matching rule wins, but within a RuleSet a deny rule always wins. To
     // preserve the order, start a new RuleSet when a deny rule follows an allow rule.
     if (deny && allowed_before) given.sets.push_back(kNoRules);

@@ -63,6 +63,13 @@ Result<Identity> make_identity(Claims claims) {
                   .given = std::move(claims.rules)};
 }
 
+IdentityRef with_listener_role(IdentityRef identity, std::string_view role) {
+  if (role.empty()) return identity;
+  const auto copy = std::make_shared<Identity>(*identity);
+  copy->listener_role = role;
+  return copy;
+}
+
 const GivenRulesRef& all_rights() {
   static const GivenRulesRef everything =
       std::make_shared<const GivenRules>(GivenRules{.sets = {RuleSet{.everything = true}}});

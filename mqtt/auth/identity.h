@@ -64,6 +64,8 @@ struct Identity {
   /// reload has moved the user to another tenant.
   std::string bare_name{};
   ClientKind kind = ClientKind::network;
+  /// The `default_role` of the client's listener, whose options last as long as the node.
+  std::string_view listener_role{};
 
   bool is_own() const { return kind != ClientKind::network; }
 };
@@ -85,6 +87,9 @@ std::string spelled_out(std::string_view login);
 /// Validates the claims. A missing tenant means the default one. The error says what is wrong with
 /// the names.
 Result<Identity> make_identity(Claims claims);
+
+/// Returns the identity with this Identity::listener_role.
+IdentityRef with_listener_role(IdentityRef identity, std::string_view role);
 
 /// Rules that allow everything.
 const GivenRulesRef& all_rights();

@@ -83,22 +83,25 @@ class Loader {
                     .rules = std::nullopt};
     if (user.publish || user.subscribe || user.receive) {
       RuleSet rules;
-      rules.publish = rules_of(user.publish, place + "publish");
-      rules.subscribe = rules_of(user.subscribe, place + "subscribe");
-      rules.receive = user.receive ? rules_of(user.receive, place + "receive") : rules.subscribe;
+      rules.publish = rules_of(user.publish, user.place.text, Action::publish);
+      rules.subscribe = rules_of(user.subscribe, user.place.text, Action::subscribe);
+      rules.receive =
+          user.receive ? rules_of(user.receive, user.place.text, Action::receive) : rules.subscribe;
       account.rules = std::move(rules);
     }
     source.accounts.push_back(std::move(account));
   }
 
   std::vector<Rule> rules_of(const std::optional<std::vector<std::string>>& list,
-                             const std::string& place) {
+                             const std::string& origin, Action action) {
+    const std::string place = origin + ": [[user]] " + std::string(name_of(action));
     std::vector<Rule> rules;
     if (!list) return rules;
     for (const std::string& text : *list) {
-      Rule rule{.filter = text, .deny = text.starts_with('!')};
+      Rule rule{.filter = text, .deny = text.starts_with('!'), .origin = origin};
       if (rule.deny) rule.filter.erase(0, 1);
-      const std::string_view problem = rule_problem(rule.filter);
+      std::string_view problem = rule_problem(rule.filter, action == Action::subscribe);
+      if (problem.empty()) problem = placeholder_problem(rule.filter, true);
       if (!problem.empty()) fail(place + " " + text, std::string(problem));
       rules.push_back(std::move(rule));
     }
@@ -112,7 +115,8 @@ class Loader {
 }  // namespace
 
 Result<DirectoryRef> load_directory(const config::Options& options, const ReadFile& read,
-                                    std::uint64_t seed, std::uint64_t version) {
+                                    std::uint64_t seed, std::uint64_t version,
+                                    const Directory* before) {
   Loader loader(read);
   loader.source.allow_anonymous = options.mqtt.allow_anonymous;
   loader.source.certified_users = std::any_of(
@@ -126,6 +130,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
       [](const auto& listener) { return listener.anonymous == config::Anonymous::unrestricted; });
   loader.source.login_service = !options.auth.http_url.empty();
   loader.source.rights_service = !options.auth.http_rights_url.empty();
+  loader.source.default_roles = DefaultRoles::of(options);
   loader.source.seed = seed;
   loader.source.version = version;
   loader.users(options);
@@ -134,7 +139,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.acl_file(options.auth.acl_file);
   loader.tokens(options.auth);
   if (!loader.errors().empty()) return Error{loader.errors()};
-  return Directory::make(std::move(loader.source));
+  return Directory::make(std::move(loader.source), before);
 }
 
 }  // namespace skald::auth

@@ -16,8 +16,9 @@ namespace skald::auth {
 
 using ReadFile = std::function<Result<std::string>(const std::string& path)>;
 
-/// `seed` and `version`: see DirectorySource.
+/// `seed` and `version`: see DirectorySource. `before`: see Directory::make().
 Result<DirectoryRef> load_directory(const config::Options& options, const ReadFile& read,
-                                    std::uint64_t seed, std::uint64_t version);
+                                    std::uint64_t seed, std::uint64_t version,
+                                    const Directory* before = nullptr);
 
 }  // namespace skald::auth

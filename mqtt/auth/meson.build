@@ -5,7 +5,8 @@ rhonabwy = dependency('librhonabwy')
 jansson = dependency('jansson')
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
-  files('admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
+  files('explain.cc',
+        'admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
         'filters.cc', 'login_scheduler.cc', 'given_rules.cc', 'identity.cc', 'authorizer.cc',
         'jwks_cache.cc', 'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc',
         'login_queue.cc', 'mosquitto_files.cc', 'password.cc', 'rights.cc', 'scram.cc',

@@ -57,8 +57,9 @@ std::string_view word(std::string_view& rest) {
   return first;
 }
 
-void add_rule(RuleSet& to, std::string_view access, std::string_view filter) {
-  const Rule rule{.filter = std::string(filter), .deny = access == "deny"};
+void add_rule(RuleSet& to, std::string_view access, std::string_view filter, std::string place) {
+  const Rule rule{
+      .filter = std::string(filter), .deny = access == "deny", .origin = std::move(place)};
   if (access != "read") to.publish.push_back(rule);
   if (access == "write") return;
   to.subscribe.push_back(rule);
@@ -75,11 +76,13 @@ void parse_rule(Lines& lines, std::string_view rest, RuleSet& to) {
     lines.fail("access must be read, write, readwrite or deny");
     return;
   }
-  if (const std::string_view problem = rule_problem(filter); !problem.empty()) {
+  std::string_view problem = rule_problem(filter, access != "write");
+  if (problem.empty()) problem = placeholder_problem(filter, to.dialect == Dialect::pattern_lines);
+  if (!problem.empty()) {
     lines.fail("topic: " + std::string(problem));
     return;
   }
-  add_rule(to, access, filter);
+  add_rule(to, access, filter, lines.place());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "mqtt/auth/rights.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "config/filters.h"
 #include "mqtt/auth/filters.h"
@@ -12,20 +13,31 @@ namespace {
 
 using namespace std::string_view_literals;
 
-/// The placeholders for the client id and the user name in one rule syntax, such as `%c` and `%u`.
-struct Placeholders {
-  std::string_view client_id;
-  std::string_view user;
-
-  bool occur_in(std::string_view text) const {
-    return text.find(client_id) != std::string_view::npos ||
-           text.find(user) != std::string_view::npos;
-  }
+struct Placeholder {
+  enum Kind : std::uint8_t { none, client_id, user, unknown };
+  std::string_view text{};
+  Kind kind = none;
 };
+constexpr Placeholder kPlaceholders[] = {{"%c", Placeholder::client_id},
+                                         {"%u", Placeholder::user},
+                                         {"${clientid}", Placeholder::client_id},
+                                         {"${username}", Placeholder::user},
+                                         {"${", Placeholder::unknown}};
 
-Placeholders placeholders_of(Dialect dialect) {
-  if (dialect == Dialect::emqx) return {kEmqxClientId, kEmqxUserName};
-  return {"%c", "%u"};
+/// The placeholder with which `text` begins.
+Placeholder placeholder_at(std::string_view text, Dialect dialect) {
+  if (!text.starts_with('$') && (!text.starts_with('%') || dialect == Dialect::emqx)) return {};
+  for (const Placeholder& one : kPlaceholders) {
+    if (text.starts_with(one.text)) return one;
+  }
+  return {};
+}
+
+bool has_placeholder(std::string_view text, Placeholder::Kind kind, Dialect dialect) {
+  for (; !text.empty(); text.remove_prefix(1)) {
+    if (placeholder_at(text, dialect).kind == kind) return true;
+  }
+  return false;
 }
 
 bool holds_wildcard(std::string_view name) {
@@ -40,39 +52,41 @@ bool is_harmless(std::string_view name, bool at_start) {
 
 /// Replaces the filter's placeholders by the user name and client id. If a name is unsafe to
 /// insert, returns nothing and sets `bad_at` to the placeholder's position.
-std::optional<std::string> substituted(std::string_view filter, const Placeholders& marks,
+std::optional<std::string> substituted(std::string_view filter, Dialect dialect,
                                        std::string_view user, std::string_view client_id,
                                        std::size_t& bad_at) {
   std::string out;
   for (std::size_t at = 0; at < filter.size();) {
     const std::string_view rest = filter.substr(at);
-    const bool is_client = rest.starts_with(marks.client_id);
-    if (!is_client && !rest.starts_with(marks.user)) {
+    const Placeholder found = placeholder_at(rest, dialect);
+    if (found.kind == Placeholder::none) {
       out.push_back(rest.front());
       ++at;
       continue;
     }
-    const std::string_view name = is_client ? client_id : user;
-    if (!is_harmless(name, out.empty())) {
+    const std::string_view name = found.kind == Placeholder::client_id ? client_id : user;
+    if (found.kind == Placeholder::unknown || !is_harmless(name, out.empty())) {
       bad_at = at;
       return std::nullopt;
     }
     out.append(name);  // placeholders inside a name are not replaced
-    at += (is_client ? marks.client_id : marks.user).size();
+    at += found.text.size();
   }
   return out;
 }
 
 /// Widens a deny rule whose placeholder at position `at` cannot be filled in. That level and all
 /// later ones become `#`, and earlier levels with a placeholder become `+`.
-std::string widened(std::string_view filter, const Placeholders& marks, std::size_t at) {
+std::string widened(std::string_view filter, Dialect dialect, std::size_t at) {
   const std::size_t slash = filter.substr(0, at).rfind('/');
   if (slash == std::string_view::npos) return "#";
   std::string out;
   std::string_view rest = filter.substr(0, slash);
   for (bool more = true; more;) {
     const std::string_view level = topic::next_level(rest, more);
-    out.append(marks.occur_in(level) ? "+"sv : level).append("/");
+    const bool varies = has_placeholder(level, Placeholder::client_id, dialect) ||
+                        has_placeholder(level, Placeholder::user, dialect);
+    out.append(varies ? "+"sv : level).append("/");
   }
   return out + "#";
 }
@@ -83,22 +97,75 @@ bool may_allow(std::string_view rule, std::string_view topic) {
   return !config::names_presence(topic) || config::names_presence(rule);
 }
 
+/// The group and the filter of a shared subscription or a group rule. A missing filter is `#`.
+std::pair<std::string_view, std::string_view> group_and_filter(std::string_view shared) {
+  bool more = true;
+  topic::next_level(shared, more);
+  const std::string_view group = topic::next_level(shared, more);
+  return {group, more ? shared : "#"sv};
+}
+
 }  // namespace
 
-std::string_view rule_problem(std::string_view filter) {
-  if (topic::is_shared(filter))
-    return "rules are about topics: leave $share/<group>/ out; for a queue, name its topic filter";
+bool has_unknown_placeholder(std::string_view text) {
+  text.remove_prefix(std::min(text.find("${"), text.size()));
+  return has_placeholder(text, Placeholder::unknown, Dialect::emqx);
+}
+
+std::string_view rule_problem(std::string_view filter, bool subscribes) {
+  if (topic::is_shared(filter)) {
+    if (!subscribes)
+      return "only a rule about subscribing can name a group or queue; name its topics";
+    const auto [group, rest] = group_and_filter(filter);
+    if (group.empty() || rest.empty()) return "write $queue/NAME, or $share/NAME/FILTER";
+  }
   const topic::Refusal refusal = topic::check_plain_filter(filter);
   return refusal == topic::Refusal::none ? std::string_view{} : topic::to_string(refusal);
+}
+
+std::string_view placeholder_problem(std::string_view filter, bool replaces) {
+  if (has_unknown_placeholder(filter))
+    return "the placeholders are ${username} or %u, and ${clientid} or %c";
+  if (!replaces && filter.find("${") != std::string_view::npos)
+    return "this kind of rule is taken literally; only a pattern has placeholders";
+  return {};
+}
+
+std::vector<std::string> pieces_of_pattern(std::string_view pattern, std::string_view user) {
+  std::vector<std::string> pieces(1);
+  while (!pattern.empty()) {
+    const Placeholder found = placeholder_at(pattern, Dialect::role);
+    if (found.kind != Placeholder::none) {
+      if (found.kind != Placeholder::user || user.empty()) return {};
+      pieces.back().append(user);
+    } else if (pattern.front() == '*') {
+      pieces.emplace_back();
+    } else {
+      pieces.back().push_back(pattern.front());
+    }
+    pattern.remove_prefix(std::max<std::size_t>(found.text.size(), 1));
+  }
+  return pieces;
+}
+
+bool fits_client_id(std::string_view pattern, std::string_view user, std::string_view client_id) {
+  const std::vector<std::string> pieces = pieces_of_pattern(pattern, user);
+  if (pieces.size() <= 1) return !pieces.empty() && client_id == pieces.front();
+  if (!client_id.starts_with(pieces.front())) return false;
+  for (const std::string& piece : std::span(pieces).first(pieces.size() - 1)) {
+    const std::size_t at = client_id.find(piece);
+    if (at == std::string_view::npos) return false;
+    client_id.remove_prefix(at + piece.size());
+  }
+  return client_id.ends_with(pieces.back());
 }
 
 bool depends_on_client(const RuleSet& rules, std::string_view client_id) {
   if (rules.dialect == Dialect::topic_lines) return false;
   if (rules.dialect == Dialect::pattern_lines && holds_wildcard(client_id)) return true;
-  const std::string_view mark = placeholders_of(rules.dialect).client_id;
   for (const auto* list : {&rules.publish, &rules.subscribe, &rules.receive}) {
     for (const Rule& rule : *list) {
-      if (rule.filter.find(mark) != std::string::npos) return true;
+      if (has_placeholder(rule.filter, Placeholder::client_id, rules.dialect)) return true;
     }
   }
   return false;
@@ -108,107 +175,125 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
                std::string_view client_id, std::uint64_t version, std::uint64_t serial)
     : version_(version), serial_(serial) {
   for (const RuleSet* set : rules) {
-    everything_ |= set->everything;
+    // Such a name gets nothing from patterns. It gets nothing from later sets either, because
+    // otherwise it would escape the patterns that deny.
     const bool patterns = set->dialect == Dialect::pattern_lines;
-    if (patterns && (holds_wildcard(user) || holds_wildcard(client_id))) continue;
-    const auto made = [&](const std::vector<Rule>& list) {
-      return compiled(list, set->dialect, user, client_id);
-    };
-    Stage stage{.by_overlap = patterns || set->dialect == Dialect::topic_lines,
-                .publish = made(set->publish),
-                .subscribe = made(set->subscribe),
-                .receive = made(set->receive)};
-    // Apply the deny rules for subscribing to deliveries, too. Otherwise a client could get the
-    // denied messages by subscribing to a wider filter.
-    if (set->dialect != Dialect::role) {
-      stage.receive.deny.insert(stage.receive.deny.end(), stage.subscribe.deny.begin(),
-                                stage.subscribe.deny.end());
+    if (patterns && (holds_wildcard(user) || holds_wildcard(client_id))) {
+      for (const Rule& rule : set->subscribe) {
+        if (rule.deny && topic::is_shared(rule.filter))
+          add(Action::subscribe, rule, set->dialect, user, client_id);
+      }
+      break;
     }
-    // A literal rule allows a subscription to one exact filter. Also allow receiving every message
-    // that matches that filter.
-    stage.receive.allow.insert(stage.receive.allow.end(), stage.receive.allow_exactly.begin(),
-                               stage.receive.allow_exactly.end());
-    stages_.push_back(std::move(stage));
+    allows_rest_ |= set->everything;
+    for (const bool deny : {true, false}) {
+      const auto add_all = [&](Action action, const std::vector<Rule>& list) {
+        for (const Rule& rule : list) {
+          if (rule.deny == deny) add(action, rule, set->dialect, user, client_id);
+        }
+      };
+      add_all(Action::publish, set->publish);
+      add_all(Action::subscribe, set->subscribe);
+      add_all(Action::receive, set->receive);
+      // Apply the deny rules for subscribing to deliveries, too. Otherwise a client could get the
+      // denied messages by subscribing to a wider filter.
+      if (deny && set->dialect != Dialect::role) add_all(Action::receive, set->subscribe);
+    }
   }
+  everything_ = allows_rest_ && std::ranges::all_of(entries_, std::ranges::empty);
 }
 
-Rights::Filters Rights::compiled(const std::vector<Rule>& rules, Dialect dialect,
-                                 std::string_view user, std::string_view client_id) {
-  const Placeholders marks = placeholders_of(dialect);
-  Filters made;
-  for (const Rule& rule : rules) {
-    if (rule.literal && holds_wildcard(rule.filter)) {
-      (rule.deny ? made.deny_exactly : made.allow_exactly).push_back(rule.filter);
-      continue;
-    }
-    std::optional<std::string> filter = rule.filter;
-    if (dialect != Dialect::topic_lines && !rule.literal) {
-      const bool about_users = rule.filter.find(marks.user) != std::string::npos;
-      if (dialect == Dialect::pattern_lines && user.empty() && about_users) continue;
-      std::size_t bad_at = 0;
-      filter = substituted(rule.filter, marks, user, client_id, bad_at);
-      if (!filter && !rule.deny) continue;
-      if (!filter) filter = widened(rule.filter, marks, bad_at);
-    }
-    (rule.deny ? made.deny : made.allow).push_back(std::move(*filter));
+void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_view user,
+                 std::string_view client_id) {
+  Entry entry{.filter = {},
+              .rule = &rule,
+              .deny = rule.deny,
+              .exact = rule.literal && holds_wildcard(rule.filter),
+              .by_overlap = dialect == Dialect::pattern_lines || dialect == Dialect::topic_lines,
+              .names_group = topic::is_shared(rule.filter)};
+  if (entry.names_group ? action != Action::subscribe : allows_rest_) return;
+  // A literal rule is about one exact subscription. If it allows that, it also allows receiving.
+  if (entry.exact && (action == Action::publish || (action == Action::receive && rule.deny)))
+    return;
+  std::size_t bad_at = 0;
+  if (dialect == Dialect::topic_lines || rule.literal) {
+    entry.filter = rule.filter;
+  } else if (auto filter = substituted(rule.filter, dialect, user, client_id, bad_at)) {
+    entry.filter = std::move(*filter);
+  } else if (!rule.deny || (dialect == Dialect::pattern_lines && user.empty() &&
+                            has_placeholder(rule.filter, Placeholder::user, dialect))) {
+    return;
+  } else {
+    entry.filter = widened(rule.filter, dialect, bad_at);
   }
-  return made;
+  entries_[static_cast<std::size_t>(action)].push_back(std::move(entry));
 }
 
-bool Rights::matched(Filters Stage::*filters, std::string_view topic) const {
-  const auto matches = [topic](const std::string& filter) { return topic::matches(filter, topic); };
-  const auto allows = [&](const std::string& one) { return matches(one) && may_allow(one, topic); };
-  for (const Stage& stage : stages_) {
-    if (std::ranges::any_of((stage.*filters).deny, matches)) return false;
-    if (std::ranges::any_of((stage.*filters).allow, allows)) return true;
+template <class Matches>
+Rights::Verdict Rights::first(Action action, Matches matches) const {
+  for (const Entry& entry : entries_[static_cast<std::size_t>(action)]) {
+    if (matches(entry)) return {!entry.deny, entry.rule, action};
   }
-  return false;
+  return {allows_rest_, nullptr, action};
 }
 
-/// A filter that a deny rule covers completely is refused. Otherwise it is granted if an allow rule
-/// covers it, or, for Mosquitto ACL files, merely overlaps it. A granted filter may still match
-/// forbidden topics; those messages are withheld at delivery.
-bool Rights::may_subscribe(std::string_view filter) const {
-  for (const Stage& stage : stages_) {
-    const Filters& rules = stage.subscribe;
-    const auto equals = [filter](const std::string& one) { return one == filter; };
-    const auto denies = [filter](const std::string& one) { return covers(one, filter); };
-    const auto allows = [filter, &stage](const std::string& one) {
-      return may_allow(one, filter) &&
-             (stage.by_overlap ? overlaps(one, filter) : covers(one, filter));
-    };
-    if (std::ranges::any_of(rules.deny, denies)) return false;
-    if (std::ranges::any_of(rules.deny_exactly, equals)) return false;
-    if (std::ranges::any_of(rules.allow, allows)) return true;
-    if (std::ranges::any_of(rules.allow_exactly, equals)) return true;
+/// A rule about topics matches a filter that it covers completely, or, if it allows in a Mosquitto
+/// ACL file, merely overlaps. Forbidden topics of a granted filter are withheld at delivery. A
+/// group rule is not asked at delivery, so it denies every filter that it overlaps.
+bool Rights::Entry::matches_subscription(std::string_view group, std::string_view wanted) const {
+  if (names_group) {
+    const auto [groups, topics] = group_and_filter(filter);
+    if (exact) return groups == group && topics == wanted;
+    if (group.empty() || (groups != group && !holds_wildcard(groups))) return false;
+    return topics == "#" || (deny ? overlaps(topics, wanted) : covers(topics, wanted));
   }
-  return false;
+  if (exact) return filter == wanted;
+  if (deny) return covers(filter, wanted);
+  return may_allow(filter, wanted) &&
+         (by_overlap ? overlaps(filter, wanted) : covers(filter, wanted));
+}
+
+const Rule* Rights::denies_group(std::string_view subscription) const {
+  if (!topic::is_shared(subscription)) return nullptr;
+  const auto wanted = group_and_filter(subscription);
+  const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
+    return one.names_group && one.matches_subscription(wanted.first, wanted.second);
+  });
+  return verdict.allowed ? nullptr : verdict.rule;
+}
+
+Rights::Verdict Rights::check_subscription(std::string_view subscription) const {
+  if (const Rule* rule = denies_group(subscription)) return {false, rule, Action::subscribe};
+  std::string_view group, filter = subscription;
+  if (topic::is_shared(subscription)) std::tie(group, filter) = group_and_filter(subscription);
+  bool by_group = false;
+  const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
+    const bool matches = one.matches_subscription(group, filter);
+    by_group = matches && one.names_group;
+    return matches;
+  });
+  if (!verdict.allowed || !by_group) return verdict;
+  // A group rule allows no topic, because the client chooses a group's filter. Refuse a member that
+  // could receive nothing, so that the mistake shows.
+  const Verdict receives = first(Action::receive, [&](const Entry& one) {
+    return one.deny ? covers(one.filter, filter) : overlaps(one.filter, filter);
+  });
+  return receives.allowed ? verdict : receives;
 }
 
 bool Rights::receives_all(std::string_view filter) const {
-  const auto denies = [filter](const std::string& one) { return overlaps(one, filter); };
-  const auto allows = [filter](const std::string& one) {
-    return covers(one, filter) && may_allow(one, filter);
+  const auto decides = [filter](const Entry& one) {
+    return one.deny ? overlaps(one.filter, filter)
+                    : covers(one.filter, filter) && may_allow(one.filter, filter);
   };
-  if (everything_) return true;
-  for (const Stage& stage : stages_) {
-    if (std::ranges::any_of(stage.receive.deny, denies)) return false;
-    if (std::ranges::any_of(stage.receive.allow, allows)) return true;
-  }
-  return false;
+  return first(Action::receive, decides).allowed;
 }
 
-bool Rights::allows(Action action, std::string_view topic) const {
-  if (everything_) return true;
-  switch (action) {
-    case Action::publish:
-      return matched(&Stage::publish, topic);
-    case Action::subscribe:
-      return may_subscribe(topic);
-    case Action::receive:
-      return matched(&Stage::receive, topic);
-  }
-  return false;
+Rights::Verdict Rights::check(Action action, std::string_view topic) const {
+  if (action == Action::subscribe) return check_subscription(topic);
+  return first(action, [topic](const Entry& one) {
+    return topic::matches(one.filter, topic) && (one.deny || may_allow(one.filter, topic));
+  });
 }
 
 }  // namespace skald::auth

@@ -4,11 +4,17 @@
 // first set with a matching rule decides. Within a set, deny wins. A topic that matches no rule is
 // refused.
 //
-// `%c` and `%u` stand for the client id and the user name. A name is unsafe if it is empty,
-// contains `+`, `#`, `/` or NUL, or would make the filter begin with `$`. With an unsafe name, an
-// allow rule matches nothing, and a deny rule matches everything from the placeholder's level down.
+// `%c` or `${clientid}` stands for the client id, and `%u` or `${username}` for the user name. A
+// name is unsafe if it is empty, contains `+`, `#`, `/` or NUL, or would make the filter begin with
+// `$`. With an unsafe name or an unknown placeholder, an allow rule matches nothing, and a deny
+// rule matches everything from the placeholder's level down.
+//
+// A *group rule* names shared groups and queues: `$share/NAME/FILTER`, where NAME may be `+` or `#`
+// and FILTER is optional. `$queue/` and `$oshare/` mean the same. It is about subscribing only. If
+// the first matching group rule denies, no rule about topics overrides that.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -20,13 +26,18 @@
 namespace skald::auth {
 
 enum class Action : std::uint8_t { publish, subscribe, receive };
+inline constexpr std::array<std::string_view, 3> kActionNames = {"publish", "subscribe", "receive"};
+constexpr std::string_view name_of(Action action) {
+  return kActionNames[static_cast<std::size_t>(action)];
+}
 
 struct Rule {
-  std::string filter;  // without $share/; placeholders not yet replaced
+  std::string filter;  // placeholders not yet replaced
   bool deny = false;
   /// EMQX's `eq`: the rule matches exactly this text. Wildcards and placeholders are ordinary
   /// characters.
   bool literal = false;
+  std::string origin{};  // for operators: "role device", "acl:7"; empty: it came with the login
 
   bool operator==(const Rule&) const = default;
 };
@@ -35,8 +46,7 @@ struct Rule {
 /// * Mosquitto ACL files: a subscription is allowed if it merely overlaps an allow rule. `topic`
 ///   lines have no placeholders. `pattern` lines are skipped if a name contains `+` or `#`. A
 ///   pattern with `%u` is skipped for anonymous clients.
-/// * Tokens and services: the placeholders are EMQX's `${clientid}` and `${username}` instead of
-///   `%c` and `%u`.
+/// * Tokens and services: the placeholders are only `${clientid}` and `${username}`, as in EMQX.
 /// * Roles: subscribe rules do not affect which messages a client may receive.
 enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
@@ -46,6 +56,8 @@ struct RuleSet {
   std::vector<Rule> publish{};
   std::vector<Rule> subscribe{};
   std::vector<Rule> receive{};
+  /// Patterns of the client ids that a role allows; see fits_client_id().
+  std::vector<std::string> client_ids{};
 
   bool operator==(const RuleSet&) const = default;
 };
@@ -60,11 +72,18 @@ struct GivenRules {
 };
 using GivenRulesRef = std::shared_ptr<const GivenRules>;
 
-inline constexpr std::string_view kEmqxClientId = "${clientid}";
-inline constexpr std::string_view kEmqxUserName = "${username}";
-
-/// Returns the reason why `filter` is not valid in a rule, or an empty string if it is valid.
-std::string_view rule_problem(std::string_view filter);
+/// True if `text` has a `${` that begins neither `${clientid}` nor `${username}`.
+bool has_unknown_placeholder(std::string_view text);
+/// Returns the reason why `filter` is not valid in a rule, or an empty string if it is valid. Only
+/// a rule that `subscribes` may be a group rule.
+std::string_view rule_problem(std::string_view filter, bool subscribes);
+/// The same for the placeholders of a rule. `replaces`: this kind of rule has placeholders.
+std::string_view placeholder_problem(std::string_view filter, bool replaces);
+/// True if the client id matches the pattern, in which `*` stands for any text, and `%u` or
+/// `${username}` for the user name. These never match for an anonymous client.
+bool fits_client_id(std::string_view pattern, std::string_view user, std::string_view client_id);
+/// The texts around such a pattern's stars, with the user name filled in; none if it cannot match.
+std::vector<std::string> pieces_of_pattern(std::string_view pattern, std::string_view user);
 /// True if the rules depend on the client id, so that clients of the same user may have different
 /// permissions.
 bool depends_on_client(const RuleSet& rules, std::string_view client_id);
@@ -81,38 +100,44 @@ class Rights {
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
 
-  /// True if the rules allow the action. `topic` is a topic name or, for Action::subscribe, a
-  /// filter without $share/.
-  bool allows(Action action, std::string_view topic) const;
+  struct Verdict {
+    bool allowed = false;
+    /// The rule that has decided; null if none matches. Valid while the given rule sets live.
+    const Rule* rule = nullptr;
+    Action action = Action::publish;  ///< a shared subscription may fail for lack of `receive`
+  };
+  /// `topic` is a topic name or, for Action::subscribe, a valid filter, which may be a shared one.
+  Verdict check(Action action, std::string_view topic) const;
+  bool allows(Action action, std::string_view topic) const { return check(action, topic).allowed; }
+  /// Returns the group rule that denies this subscription, or null.
+  const Rule* denies_group(std::string_view subscription) const;
   /// True if the client may receive every topic that matches the filter.
   bool receives_all(std::string_view filter) const;
 
  private:
-  struct Filters {
-    std::vector<std::string> allow;
-    std::vector<std::string> deny;
-    // Literal rules that contain wildcards. They apply only to subscriptions to exactly these
-    // filters.
-    std::vector<std::string> allow_exactly;
-    std::vector<std::string> deny_exactly;
-  };
-  /// The compiled form of one RuleSet.
-  struct Stage {
-    bool by_overlap = false;
-    Filters publish;
-    Filters subscribe;
-    Filters receive;
+  /// A rule with its placeholders replaced.
+  struct Entry {
+    std::string filter;
+    const Rule* rule = nullptr;
+    bool deny = false;
+    bool exact = false;       // it matches only a subscription to this very filter
+    bool by_overlap = false;  // it allows every subscription that overlaps its filter
+    bool names_group = false;
+
+    bool matches_subscription(std::string_view group, std::string_view wanted) const;
   };
 
-  static Filters compiled(const std::vector<Rule>& rules, Dialect dialect, std::string_view user,
-                          std::string_view client_id);
-  bool matched(Filters Stage::*filters, std::string_view topic) const;
-  bool may_subscribe(std::string_view filter) const;
+  void add(Action action, const Rule& rule, Dialect dialect, std::string_view user,
+           std::string_view client_id);
+  template <class Matches>
+  Verdict first(Action action, Matches matches) const;
+  Verdict check_subscription(std::string_view subscription) const;
 
   bool everything_ = false;
+  bool allows_rest_ = false;  // the verdict if no entry matches
   std::uint64_t version_;
   std::uint64_t serial_;
-  std::vector<Stage> stages_;
+  std::array<std::vector<Entry>, 3> entries_;  // by Action; the first match decides
 };
 using RightsRef = std::shared_ptr<const Rights>;
 

@@ -5,6 +5,7 @@
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "mqtt/auth/stored_user.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::auth {
 
@@ -25,10 +26,11 @@ constexpr RoleAction kRoleActions[] = {
     {.name = "subscribe-pattern", .subscribe = true},
     {.name = "subscribe-literal", .subscribe = true, .literal = true}};
 
-}  // namespace
-
-Result<std::vector<RuleSet>> parse_role(std::string_view text) {
-  std::vector<RuleSet> sets;
+Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::string& origin,
+                                         bool is_new) {
+  if (pieces_of(text, '\n').empty())
+    return Error{"a role needs a rule, such as \"allow publish sensors/%u/#\""};
+  std::vector<RuleSet> sets{{.dialect = Dialect::role}};
   bool has_allowed = false;
   for (const std::string_view line : pieces_of(text, '\n')) {
     const auto wrong = [line](std::string_view why) {
@@ -38,25 +40,53 @@ Result<std::vector<RuleSet>> parse_role(std::string_view text) {
     if (words.size() < 3 || (words[0] != "allow" && words[0] != "deny")) {
       return wrong("write allow or deny, an action, and a topic filter");
     }
+    const std::string filter(line.substr(words[2].data() - line.data()));
+    if (words[1] == "client-id") {
+      if (words[0] == "deny" || has_unknown_placeholder(filter) ||
+          depends_on_client({.publish = {{filter}}}, "")) {
+        return wrong("write allow client-id PATTERN, with %u for the user and * for any text");
+      }
+      sets.back().client_ids.push_back(filter);
+      continue;
+    }
     const auto* action = std::ranges::find(kRoleActions, words[1], &RoleAction::name);
     if (action == std::end(kRoleActions)) {
       return wrong(
-          "the actions are publish, subscribe, all, receive, subscribe-pattern and "
-          "subscribe-literal");
+          "the actions are publish, subscribe, all, receive, subscribe-pattern, "
+          "subscribe-literal and client-id");
     }
-    const Rule rule{std::string(line.substr(words[2].data() - line.data())), words[0] == "deny",
-                    action->literal};
-    if (const auto problem = rule_problem(rule.filter); !problem.empty()) return wrong(problem);
+    const Rule rule{filter, words[0] == "deny", action->literal, origin};
+    std::string_view problem = rule_problem(filter, action->subscribe);
+    if (problem.empty() && is_new) problem = placeholder_problem(filter, !action->literal);
+    if (!problem.empty()) return wrong(problem);
     // Begin a new set to keep the order. Within a set, a denying rule would override earlier
     // allowing rules.
-    if (sets.empty() || (rule.deny && has_allowed)) sets.push_back({.dialect = Dialect::role});
+    if (rule.deny && has_allowed) sets.push_back({.dialect = Dialect::role});
     has_allowed = !rule.deny;
     if (action->publish) sets.back().publish.push_back(rule);
     if (action->subscribe) sets.back().subscribe.push_back(rule);
     if (action->receive) sets.back().receive.push_back(rule);
   }
-  if (sets.empty()) return Error{"a role needs a rule, such as \"allow publish sensors/%u/#\""};
   return sets;
+}
+
+}  // namespace
+
+Result<std::vector<RuleSet>> parse_role(std::string_view text) {
+  return parse_rules(text, "", true);
+}
+
+std::vector<RuleSet> read_role(std::string_view name, std::string_view text) {
+  auto sets = parse_rules(text, "role " + std::string(name), false);
+  return sets ? std::move(*sets) : std::vector<RuleSet>();
+}
+
+bool has_level_2_syntax(const RuleSet& rules) {
+  const auto is_new = [](const Rule& rule) {
+    return topic::is_shared(rule.filter) || rule.filter.find("${") != std::string::npos;
+  };
+  return !rules.client_ids.empty() || std::ranges::any_of(rules.publish, is_new) ||
+         std::ranges::any_of(rules.subscribe, is_new) || std::ranges::any_of(rules.receive, is_new);
 }
 
 }  // namespace skald::auth

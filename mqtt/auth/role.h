@@ -1,4 +1,5 @@
 // The rules of a role: lines of `allow|deny ACTION FILTER`. The first matching line decides.
+// Lines of `allow client-id PATTERN` limit the client ids.
 //
 // Pure. The record of a role holds this text. docs/guides/users.md lists the actions.
 #pragma once
@@ -11,7 +12,17 @@
 
 namespace skald::auth {
 
-/// Parses a role's text into one or more rule sets. The error names the rule that is wrong.
+/// The built-in roles, which allow everything and nothing.
+inline constexpr std::string_view kRoleAll = "all";
+inline constexpr std::string_view kRoleNone = "none";
+
+/// Parses the text of a new role into one or more rule sets. The error names the rule that is
+/// wrong.
 Result<std::vector<RuleSet>> parse_role(std::string_view text);
+/// Parses the record of a role; the result is empty if it is unreadable. It tolerates wrong
+/// placeholders (rights.h says what they match), because 1.0.0 stores them.
+std::vector<RuleSet> read_role(std::string_view name, std::string_view text);
+/// True if the rules have group rules, client ids or `${...}`, which 1.0.0 does not understand.
+bool has_level_2_syntax(const RuleSet& rules);
 
 }  // namespace skald::auth

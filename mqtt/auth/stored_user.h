@@ -22,6 +22,10 @@ struct StoredUser {
   std::string_view roles{};      ///< comma-separated names
   std::string_view client_id{};  ///< the only client id that the user may use; empty: any
 
+  /// The record that a deleted user leaves (P11). To 1.0.0 it is a disabled user without a password
+  /// and with a role that cannot exist, so it needs no new level.
+  static StoredUser deleted() { return {.disabled = true, .roles = "-"}; }
+  bool is_deleted() const { return roles == deleted().roles; }
   /// A record that cannot be read gives a user that is disabled.
   static StoredUser decode(std::string_view value);
   std::string encode(std::uint32_t level) const;
@@ -31,6 +35,7 @@ struct StoredUser {
 };
 
 std::string stored_user_key(std::string_view tenant, std::string_view user);
+/// Also finds the record of a deleted user.
 std::optional<StoredUser> find_user(const records::Table& table, std::string_view tenant,
                                     std::string_view user);
 /// Returns the SHA-256 of a generated secret. Such a secret is random and long, so it needs neither
@@ -40,6 +45,7 @@ std::string digest_of(std::string_view secret);
 /// The values of a tenant's record. Any other one counts as disabled.
 inline constexpr std::string_view kTenantEnabled = "enabled";
 inline constexpr std::string_view kTenantDisabled = "disabled";
+inline constexpr std::string_view kTenantDeleted = "deleted";
 
 /// Splits `text` at `separator`, trims each piece, and drops empty pieces.
 std::vector<std::string_view> pieces_of(std::string_view text, char separator);

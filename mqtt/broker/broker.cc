@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "kv/timing.h"
+#include "mqtt/auth/bans.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
@@ -240,7 +241,31 @@ void Broker::review_clients() {
       continue;
     }
     connection->session().set_restricted(loop_.rights.restricts(*connection));
+    if (connection->consumes) consumers_.review(*connection);
   }
+}
+
+auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Action action,
+                                  const std::string& client_id, std::string topic) {
+  const auto denied = [](const char* why) {
+    return auth::Explanation{auth::Decision::denied, why};
+  };
+  const auth::Directory& users = loop_.authority.directory();
+  if (const char* why = users.why_barred(*identity, client_id)) return denied(why);
+  if (!users.knows(identity->tenant, identity->user)) return denied("it cannot log in");
+  if (auth::is_client_banned(*users.records(), identity->tenant, identity->user, client_id,
+                             loop_.now_ms))
+    return denied("it is banned");
+  if (action == auth::Action::publish && topic.starts_with(kCertificates) &&
+      tenant_limits_.of(identity->tenant).sparkplug)
+    return denied("the topic is reserved");
+  if (action == auth::Action::subscribe && topic::is_shared(topic)) {
+    auth::Access access{identity, nullptr};
+    if (users.has_rights_service()) access.service = std::make_shared<auth::ServiceRights>(nullptr);
+    if (const char* why = loop_.rights.check_queue(access, client_id, topic).why)
+      return denied(why);
+  }
+  return loop_.rights.explain(*identity, action, client_id, topic);
 }
 
 void Broker::accept_session(Connection& connection, const inbox::SessionState* state) {
@@ -341,7 +366,8 @@ void Broker::publish(Connection& from) {
                            publication.topic.starts_with(kCertificates) && !from.peer().own;
   if (right != auth::Decision::allowed || is_reserved) {
     if (right == auth::Decision::unknown) return from.close_without_rights();
-    loop_.stats.refused(EventKind::pub_action_disallow, session.tenant(), from, publication.topic);
+    loop_.rights.report_denial(from, auth::Action::publish, publication.topic,
+                               is_reserved ? "the topic is reserved" : nullptr);
     open_.refuse(session, ReasonCode::not_authorized, "the client has no right to publish it");
     return;
   }

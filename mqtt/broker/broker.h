@@ -84,6 +84,9 @@ class Broker {
   /// client that has just reconnected goes last. Unless `server` is empty, it is sent as the Server
   /// Reference.
   Moved move_clients(std::size_t count, std::string_view server);
+  /// Tells whether such a client could connect and use the topic or filter, which must be valid.
+  auth::Explanation explain(const auth::IdentityRef& identity, auth::Action action,
+                            const std::string& client_id, std::string topic);
 
   // -- for the connections of this loop -----------------------------------------------------------
 

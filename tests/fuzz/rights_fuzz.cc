@@ -45,8 +45,8 @@ struct Names {
 std::optional<std::string> replaced(std::string_view level, bool first, const Names& names) {
   std::string out;
   while (!level.empty()) {
-    const bool client = level.starts_with("%c");
-    if (!client && !level.starts_with("%u")) {
+    const bool client = level.starts_with("%c") || level.starts_with("${clientid}");
+    if (!client && !level.starts_with("%u") && !level.starts_with("${username}")) {
       out.push_back(level.front());
       level.remove_prefix(1);
       continue;
@@ -55,7 +55,7 @@ std::optional<std::string> replaced(std::string_view level, bool first, const Na
     if (name.empty() || name.find_first_of("+#/") != std::string_view::npos) return std::nullopt;
     if (first && out.empty() && name.front() == '$') return std::nullopt;
     out += name;
-    level.remove_prefix(2);
+    level.remove_prefix(level.front() == '%' ? 2 : level.find('}') + 1);
   }
   return out;
 }
@@ -94,7 +94,9 @@ bool is_wild(std::string_view name) { return name.find_first_of("+#") != std::st
 void judge(const std::vector<Rule>& rules, Dialect dialect, std::string_view topic,
            const Names& names, Verdict& verdict) {
   for (const Rule& rule : rules) {
-    const bool names_user = rule.filter.find("%u") != std::string::npos;
+    if (topic::is_shared(rule.filter)) continue;  // a group rule is not about topics
+    const bool names_user = rule.filter.find("%u") != std::string::npos ||
+                            rule.filter.find("${username}") != std::string::npos;
     if (dialect == Dialect::pattern_lines && names.user.empty() && names_user) continue;
     const Answer answer = dialect != Dialect::topic_lines      ? asks(rule, topic, names)
                           : topic::matches(rule.filter, topic) ? Answer::yes
@@ -169,7 +171,7 @@ void ask(const AccessList& list, const Names& names, const std::vector<std::stri
     if (topic::check_name(text) != topic::Refusal::none) continue;
     requester.topic(text);
     for (const std::string_view filter : texts) {
-      if (topic::check_plain_filter(filter) != topic::Refusal::none) continue;
+      if (topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
       requester.subscription(filter, text, by_overlap);
     }
   }

@@ -7,6 +7,7 @@ What the node's memory peaks at during each case is printed, and bounded: see @m
 """
 import contextlib
 import functools
+import functools
 import importlib.machinery
 import importlib.util
 import mmap
@@ -56,6 +57,12 @@ def brokers(*configurations):
         function.configurations = configurations
         return function
     return mark
+
+
+def on_one_and_three(case):
+    """The case starts its own nodes, and runs with the argument 1 and with 3."""
+    case.node_counts = (1, 3)
+    return case
 
 
 def memory(megabytes):
@@ -222,6 +229,11 @@ def main(cases):
     runner = Runner()
     for name, function in list(cases.items()):
         if not name.startswith("test_") or word not in name:
+            continue
+        if hasattr(function, "node_counts"):
+            for count in function.node_counts * times:
+                runner.run(f"{name[5:]} ({count} nodes)",
+                           functools.wraps(function)(functools.partial(function, count)), None)
             continue
         for loops in getattr(function, "configurations", (2,)) * times:
             suffix = "" if loops is None else f" ({loops} loops)"

@@ -127,6 +127,12 @@ groups:
         annotations:
           summary: "The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind"
           description: "Its target is down or too slow, or the sink was removed and its queue was not."
+      - alert: SkaldDenials
+        expr: sum by (tenant) (increase(skald_refused_by_rights_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Publishes or subscriptions of the tenant {{ $labels.tenant }} are denied"
+          description: "MQTT 3 publishers do not notice it. `skald ctl denials` names the rules."
       - alert: SkaldSinkDeadLetters
         expr: sum by (sink) (increase(skald_sink_dead_letters_total[15m])) > 0
         labels: {severity: warning}

@@ -180,7 +180,7 @@ class StateMover {
   auth::IdentityRef stored_user(const std::string& login) const {
     const auto identity = auth::make_identity(auth::claims_of_login(login));
     const auto found = admin::expect<admin::Users>(
-        ask_by_socket(options_.node.data_dir, admin::ListUsers{{.prefix = login, .limit = 1}}));
+        ask_by_socket(options_.node.data_dir, admin::ListUsers{{{.prefix = login, .limit = 1}}}));
     const bool exists = identity && found && !found->users.empty() &&
                         found->users[0].name == auth::spelled_out(login);
     return exists ? std::make_shared<const auth::Identity>(*identity) : nullptr;

@@ -67,6 +67,12 @@ function troubles(status, stats, waits, sinks) {
     const link = wait.what === "client" ? to("clients", {prefix: wait.name}) : undefined;
     found.push(["warn", `${wait.name} has waited for ${duration(wait.waits_ms / 1000)}: ${wait.reason}`, link]);
   }
+  const denying = status.nodes.filter((node) => node.denies).map((node) => name(node.id));
+  if (denying.length) {
+    found.push(["warn", `Publishes or subscriptions were denied in the last 10 minutes, on ${denying.join(", ")}. ` +
+      "MQTT 3 publishers do not notice that.", to("users", {list: "denials"})]);
+  }
+  for (const warning of status.role_warnings) found.push(["warn", `Roles: ${warning}`, to("users", {list: "roles"})]);
   for (const trouble of status.bridge_troubles) found.push(["warn", `Bridge ${trouble}`]);
   for (const sink of sinks.filter((one) => !["running", "starting"].includes(one.state))) {
     const why = sink.state === "failing" ? sink.last_error : "no node runs it";
@@ -95,6 +101,8 @@ function tiles(nodes) {
       "persistent session")}`),
     tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics with a retained message"),
     tile("Dropped", count(ofLastHour("dropped")), "messages in the last hour"),
+    tile("Denied", count(ofLastHour("denied_publishes") + ofLastHour("denied_subscriptions")),
+      "publishes and subscriptions in the last hour"),
     tile("Failed logins", count(ofLastHour("failed_logins")), "in the last hour"));
 }
 

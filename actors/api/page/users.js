@@ -1,10 +1,11 @@
-// Users, roles, tenants and tokens of the API.
+// Users, roles, tenants, tokens of the API, and what was denied.
 import {ask} from "./api.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
+import {count, duration} from "./words.js";
 
 const kName = {name: "name", title: "Name", required: true};
-const kRoles = {name: "roles", title: "Roles", hint: "Separated by commas. Without a role, only an ACL file limits a user."};
+const kRoles = {name: "roles", title: "Roles", hint: "Separated by commas. all and none are built in. A new user without one gets the default role."};
 const kClientId = {name: "client_id", title: "Client id", hint: "The only client id that the user may use. Leave empty for any."};
 const kPassword = {name: "password", title: "Password", type: "password", hint: "Empty: Skald generates a secret, which is best for devices."};
 const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
@@ -38,13 +39,14 @@ const kLists = {
       kRoles], request: (values) => ["user-import", values]}, then),
   ], [
     ["User", (one) => short(one.name)], ["State", enabled], ["Logs in by", (one) => one.login],
-    ["Roles", (one) => one.roles.replaceAll(",", ", ") || "–"], ["Client id", (one) => one.client_id || "any"], ["Source", source],
+    ["Roles", (one) => one.roles.replaceAll(",", ", ") || (one.default_roles ? `${one.default_roles} (default)` : "–")],
+    ["Client id", (one) => one.client_id || "any"], ["Source", source],
     ...ifStored((one) => [
       action("Change", {title: `Change ${short(one.name)}`, fields: [{...kRoles, value: one.roles}, {...kClientId, value: one.client_id}],
-        request: ({roles, client_id}) => ["user-change", {name: one.name, roles: roles || "-", client_id: client_id || "-"}]}, then),
+        request: ({roles, client_id}) => ["user-change", {name: one.name, roles: roles || (one.roles && "-"), client_id: client_id || "-"}]}, then),
       action("New secret", {text: `The clients of ${short(one.name)} are closed, and need the new one.`, fields: [kPassword],
         request: ({password}) => ["user-change", {name: one.name, password, generate: !password}]}, then),
-      toggle("user", one, then), remove("user", one, "Its clients are closed.", then)]),
+      toggle("user", one, then), remove("user", one, "Its clients are closed and kept out.", then)]),
   ]],
   roles: (then) => [[adder("Set role", "role-set", [kName, kRules], then)], [
     ["Role", (one) => one.name], ["Rules", (one) => el("code.payload.rules", one.rules.trim())],
@@ -64,6 +66,11 @@ const kLists = {
         request: (values) => ["token-change", {name, ...values}]}, then),
       remove("token", {name}, "The token will no longer work for the API or this page.", then)]),
   ]],
+  denials: (then) => [[el("button", {onclick: then}, "Refresh")], [
+    ["Last", (one) => `${duration(one.ago_ms / 1000)} ago`], ["Times", (one) => count(one.count), "number"],
+    ["Client", (one) => one.client_id], ["User", (one) => short(`${one.tenant}/${one.user}`) || "–"],
+    ["Action", (one) => one.action], ["Topic", (one) => one.topic], ["Rule", (one) => one.rule],
+  ]],
 };
 
 export function show(page, {list: wanted, prefix = "", after}, signal) {
@@ -72,7 +79,7 @@ export function show(page, {list: wanted, prefix = "", after}, signal) {
   page.append(el("h1", title(list)), el("div.tabs", Object.keys(kLists).map((name) =>
     el("a", {href: to("users", {list: name}), "aria-current": name === list && "page"}, title(name)))));
   const field = el("input", {type: "search", value: prefix, "aria-label": "Name", placeholder: "Name begins with …"});
-  const search = list !== "tokens" && el("form", {role: "search", onsubmit: (event) => {
+  const search = !["tokens", "denials"].includes(list) && el("form", {role: "search", onsubmit: (event) => {
     event.preventDefault();
     location.hash = to("users", {list, prefix: field.value});
   }}, field, el("button", "Search"));
@@ -81,6 +88,6 @@ export function show(page, {list: wanted, prefix = "", after}, signal) {
     const rows = answer[list];
     const [buttons, columns] = kLists[list](reload);
     return [el("div.tools", buttons, search), rows.length ? table(columns, rows, {label: title(list)}) : empty(`No ${list}.`),
-      answer.more && el("p.count", el("a", {href: to("users", {list, prefix, after: rows.at(-1).name})}, "Next page"))];
+      search && answer.more && el("p.count", el("a", {href: to("users", {list, prefix, after: rows.at(-1).name})}, "Next page"))];
   });
 }

@@ -3,11 +3,15 @@
 #include <memory>
 #include <vector>
 
+#include "config/base/utf8.h"
+#include "config/sinks.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
+#include "mqtt/trace/event.h"
 
 namespace skald::broker {
 
@@ -76,6 +80,67 @@ LoopRights::Wait LoopRights::await(Connection& client, std::span<const auth::Top
   const Wait wait = client.access().service->await(uses, now_ms_);
   if (wait == Wait::goes_on) ask(client);
   return wait;
+}
+
+LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::string_view client_id,
+                                                 std::string& filter) {
+  using codec::ReasonCode;
+  const topic::Filter parsed = topic::parse_filter(filter);
+  const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
+  if (!parsed.ok() && !is_short) return {ReasonCode::topic_filter_invalid};
+  if (parsed.group.starts_with(config::kSinkQueue) &&
+      access.identity->kind != auth::ClientKind::sink)
+    return {ReasonCode::not_authorized, "only a sink reads its queue"};
+  const dist::QueueReceiver* declared =
+      loop_.dispatch.declared(access.identity->tenant, parsed.group);
+  if (declared == nullptr || (!is_short && declared->queue != queue::id_of(filter))) {
+    if (!filter.starts_with(topic::kQueue)) return {};
+    return {ReasonCode::topic_filter_invalid, declared == nullptr
+                                                  ? "no queue of this name is declared"
+                                                  : "the queue is declared with another filter"};
+  }
+  const std::string_view whole = topic::parse_filter(declared->queue).filter;
+  if (!authorizer_.receives_all(access, client_id, whole))
+    return {ReasonCode::not_authorized,
+            "a declared queue needs the right to receive its whole filter"};
+  if (is_short) filter.append("/").append(whole);
+  return {};
+}
+
+bool LoopRights::may_consume(Connection& client, std::string_view subscription) {
+  return authorizer_.may_consume(client.access(), client.client_id(), subscription);
+}
+
+auth::Explanation LoopRights::explain(const auth::Identity& identity, Action action,
+                                      std::string_view client_id, std::string_view topic) {
+  if (action == Action::publish && !bridge::StateGuard::ignores(topic) &&
+      !bridge_states_.allows(identity, client_id, topic))
+    return {Decision::denied, "the topic is reserved"};
+  return auth::explain(*authorizer_.directory(), identity, action, client_id, topic);
+}
+
+void LoopRights::report_denial(const Connection& client, Action action, std::string_view topic,
+                               const char* why) {
+  const auth::Identity& identity = *client.identity();
+  ++loop_.stats.of(identity.tenant).refused_by_rights;
+  std::string_view rule;
+  if (Denial* entry = denials_.add(identity, client.client_id(), action, topic,
+                                   authorizer_.directory()->version(), now_ms_)) {
+    const std::string words =
+        why != nullptr ? why : explain(identity, action, client.client_id(), topic).rule;
+    rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);
+  }
+  const bool publishes = action == Action::publish;
+  loop_.node.journal.denied(
+      now_ms_, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow, client,
+      topic, rule);
+  if (publishes || !client.session().is_traced()) return;
+  client.session().tell_tracer(
+      {.what = trace::What::refused,
+       .packet = codec::PacketType::subscribe,
+       .message = {topic, codec::QoS::at_most_once},
+       .is_filter = true,
+       .reason = why != nullptr ? why : "the client has no right to subscribe to it"});
 }
 
 Decision LoopRights::decide_delivery(const session::Session& session, std::string_view topic) {

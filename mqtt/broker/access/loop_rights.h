@@ -17,8 +17,10 @@
 #include <vector>
 
 #include "mqtt/auth/authorizer.h"
+#include "mqtt/auth/explain.h"
 #include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/messages.h"
+#include "mqtt/broker/monitoring/denials.h"
 #include "mqtt/dispatch/inbox_rights.h"
 #include "mqtt/session/session.h"
 
@@ -56,10 +58,22 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     }
     return authorizer_.decide(access, action, client_id, topic, now_ms_);
   }
-  /// True if the client may receive every topic that matches `filter`; see auth::Authorizer.
-  bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
-    return authorizer_.receives_all(access, client_id, filter);
-  }
+  struct QueueVerdict {
+    codec::ReasonCode reason = codec::ReasonCode::success;
+    const char* why = nullptr;  ///< set for a refusal that operators should see
+  };
+  /// Checks what a shared subscription needs if it names a declared queue. Appends the queue's
+  /// filter to `$queue/NAME`.
+  QueueVerdict check_queue(auth::Access& access, std::string_view client_id, std::string& filter);
+  /// See auth::Authorizer::may_consume().
+  bool may_consume(Connection& client, std::string_view subscription);
+  /// Tells why decide() comes to its result. Slow.
+  auth::Explanation explain(const auth::Identity& identity, auth::Action action,
+                            std::string_view client_id, std::string_view topic);
+  /// Counts, samples, logs and traces a denial. `why` is null if decide() has denied it.
+  void report_denial(const Connection& client, auth::Action action, std::string_view topic,
+                     const char* why = nullptr);
+  const Denials& denials() const { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
   /// Requires: Access::service is set.
@@ -103,6 +117,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   const mqtt::TimeMs& now_ms_;  // the loop's clock
   auth::Authorizer authorizer_;
   bridge::StateGuard bridge_states_;
+  Denials denials_;
   absl::flat_hash_map<std::uint64_t, Requester> requesters_;
   // The requesters that tick() must resume, as pairs of due time and requester id, earliest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;

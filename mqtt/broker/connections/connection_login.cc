@@ -106,7 +106,7 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
     return;
   }
   if (exchange_) exchange_->answer = verdict.data;
-  access_.identity = verdict.identity;
+  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
   access_.rights = nullptr;  // drop the rights of an earlier try
   if (close_if_barred()) return;
   expires_ms_ = verdict.lasts_ms == 0 ? kNever : broker_.now_ms() + verdict.lasts_ms;
@@ -141,6 +141,7 @@ void Connection::enter() {
     // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
     session_.drop_will();
   } else if (!allowed) {
+    broker_.rights().report_denial(*this, auth::Action::publish, will->topic);
     refuse(codec::ReasonCode::not_authorized, End::not_authorized,
            "not authorized for the will's topic");
     return;
@@ -205,7 +206,7 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
           "authenticated again as another user");
     return;
   }
-  access_.identity = verdict.identity;
+  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
   session_.authenticate(codec::ReasonCode::success, auth::kScram, verdict.data);
   broker_.dispatch().mark_dirty(session_);
 }

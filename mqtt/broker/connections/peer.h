@@ -21,6 +21,7 @@ struct Peer {
   bool loopback = false;
   // The listener's rule for clients that send no credentials.
   config::Anonymous anonymous = config::Anonymous::standard;
+  std::string_view default_role{};  // the listener's; its options last as long as the node
   /// The identity of a client that the node itself runs, such as a bridge; it needs no login. Null
   /// for a network client.
   auth::IdentityRef own{};

@@ -18,8 +18,11 @@ class Journal {
                         bool clean_start) = 0;
   /// The connection is over. Its session holds the reason.
   virtual void ended(mqtt::TimeMs now_ms, const Connection& connection) = 0;
-  /// Reports a refusal. If a tenant's limit caused it (out_of_tenant_resource), `what` names the
-  /// limit. If a right was missing, `what` is the topic or filter, as the client wrote it.
+  /// The client lacks the right to a topic or filter. `rule` has decided; it is empty unless this
+  /// denial is in the sample (denials.h).
+  virtual void denied(mqtt::TimeMs now_ms, EventKind kind, const Connection& connection,
+                      std::string_view topic, std::string_view rule) = 0;
+  /// Reports a refusal by the tenant's limit that `what` names.
   virtual void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                        const Connection& connection, std::string_view what) = 0;
   /// Reports the outcome of a client's request. `what` is the topic or filter, as the client wrote

@@ -1,7 +1,6 @@
 #include "mqtt/broker/monitoring/loop_stats.h"
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/trace/event.h"
 
 namespace skald::broker {
 
@@ -24,15 +23,8 @@ void LoopStats::count_in(session::Session& session, std::string_view tenant) {
 
 void LoopStats::refused(EventKind kind, std::string_view tenant, const Connection& connection,
                         std::string_view what) {
-  TenantStats& stats = of(tenant);
-  ++(kind == EventKind::out_of_tenant_resource ? stats.refused_by_limits : stats.refused_by_rights);
+  ++of(tenant).refused_by_limits;
   journal_.refused(now_ms_, kind, tenant, connection, what);
-  if (kind != EventKind::sub_action_disallow || !connection.session().is_traced()) return;
-  connection.session().tell_tracer({.what = trace::What::refused,
-                                    .packet = codec::PacketType::subscribe,
-                                    .message = {what, codec::QoS::at_most_once},
-                                    .is_filter = true,
-                                    .reason = "the client has no right to subscribe to it"});
 }
 
 void LoopStats::report(LoopReport& to) const {

@@ -52,6 +52,7 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
     Client& client = clients_[session_number];
     client.by_filter[subscription.filter] = number;
     client.all.insert(number);
+    client.denied.erase(subscription.filter);
     join.consumer = {loop_.node.epoch, number};
     // A consumer that replaces another starts with no credit, so it gets no messages yet. The old
     // consumer's unsent messages must return to the queue first; otherwise newer ones would
@@ -116,18 +117,45 @@ void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
   }
   if (consumer->has_joined && newest != nullptr) route_member(*newest, RouteRequest::Kind::add);
   if (!consumer->has_joined && newest == consumer) leave(session, filter, [] {});
+  // The rules may have changed while the SUBSCRIBE was being committed.
+  if (consumer->has_joined && newest == consumer)
+    leave_if_denied(Connection::of(consumer->session()), consumer->subscription());
 }
 
 void Consumers::resume(Connection& connection) {
   const inbox::Name name{connection.identity()->tenant, connection.session().client_id()};
   for (const auto& [filter, stored] : connection.persistent->subscriptions) {
     if (!topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
-    join(connection.session_id, name, {filter, {stored.options, stored.id}, stored.incarnation}, 0,
-         [](SubscribeOutcome) {});
+    const Consumer::Subscription subscription{
+        filter, {stored.options, stored.id}, stored.incarnation};
+    if (leave_if_denied(connection, subscription)) continue;
+    join(connection.session_id, name, subscription, 0, [](SubscribeOutcome) {});
     // Add the route for QoS 0 messages without waiting for join(), because the session is already a
     // member of the group.
     route_member(*find(connection.session_id, filter), RouteRequest::Kind::add);
   }
+}
+
+bool Consumers::leave_if_denied(Connection& connection, Consumer::Subscription subscription) {
+  const std::string& filter = subscription.filter;
+  if (loop_.rights.may_consume(connection, filter)) return false;
+  loop_.rights.report_denial(connection, auth::Action::subscribe, filter);
+  leave(connection.session_id, filter, [] {});
+  connection.consumes = true;
+  clients_[connection.session_id].denied.emplace(filter, subscription);
+  return true;
+}
+
+void Consumers::review(Connection& connection) {
+  const Client& client = clients_.at(connection.session_id);
+  // Both loops walk over copies, because joining and leaving change the maps.
+  for (const auto& [filter, subscription] : std::map(client.denied)) {
+    if (!loop_.rights.may_consume(connection, filter)) continue;
+    join(connection.session_id, {connection.identity()->tenant, connection.client_id()},
+         subscription, 0, [](SubscribeOutcome) {});
+  }
+  for (const auto& [filter, number] : std::map(client.by_filter))
+    leave_if_denied(connection, find(number)->subscription());
 }
 
 /// Adds or removes the QoS 0 route to a member of an unordered group.
@@ -160,6 +188,8 @@ void Consumers::share_window(Client& client, const Session& session) {
 }
 
 bool Consumers::leave(std::uint64_t session, const std::string& filter, QueueCalls::Done done) {
+  if (const auto found = clients_.find(session); found != clients_.end())
+    found->second.denied.erase(filter);
   Consumer* const consumer = find(session, filter);
   if (consumer == nullptr) return false;
   take_acks();

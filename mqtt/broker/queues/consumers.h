@@ -42,6 +42,9 @@ class Consumers {
             const Consumer::Subscription& subscription, std::uint32_t max_members, Joined joined);
   /// Rejoins the queues of a persistent session that has reconnected.
   void resume(Connection& connection);
+  /// Applies new rules: a subscription stays, but has a consumer only while the rules allow it.
+  /// Requires: Connection::consumes is set.
+  void review(Connection& connection);
   /// Handles an UNSUBSCRIBE. Returns false, without calling `done`, if the connection has no such
   /// consumer.
   bool leave(std::uint64_t session, const std::string& filter, QueueCalls::Done done);
@@ -65,6 +68,8 @@ class Consumers {
   struct Client {
     // The consumer of each subscription.
     std::map<std::string, std::uint64_t, std::less<>> by_filter;
+    // The subscriptions that have no consumer, because the rules deny them.
+    std::map<std::string, Consumer::Subscription> denied;
     // All consumers, including those that have left and only await acks.
     std::set<std::uint64_t> all;
     std::set<std::uint64_t> working;  // consumers that have pending messages (Consumer::has_work())
@@ -79,6 +84,7 @@ class Consumers {
   Consumer* find(std::uint64_t number) const;
   Consumer* find(std::uint64_t session, std::string_view filter) const;
   QueueCalls::Founding founding(queue::Join join, std::uint64_t session, const std::string& filter);
+  bool leave_if_denied(Connection& connection, Consumer::Subscription subscription);
   void on_joined(std::uint64_t number, const queue::Answer& answer);
   void route_member(const Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done = {});
   void share_window(Client& client, const session::Session& session);

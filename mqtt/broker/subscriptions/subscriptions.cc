@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "config/keys.h"
-#include "config/sinks.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
@@ -187,8 +186,9 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
 
 // -- subscribing
 
-ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
-                                std::uint32_t subscription_id, bool by_operator) {
+ReasonCode Subscriptions::judge(Connection& from, std::string_view filter,
+                                const topic::Filter& parsed, std::uint32_t subscription_id,
+                                bool by_operator) {
   const Session& session = from.session();
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
   if (parsed.shared() && !session.limits().shared_available) {
@@ -203,13 +203,13 @@ ReasonCode Subscriptions::judge(Connection& from, const topic::Filter& parsed,
   const auth::Decision right = by_operator
                                    ? auth::Decision::allowed
                                    : loop_.rights.decide(from.access(), auth::Action::subscribe,
-                                                         session.client_id(), parsed.filter);
+                                                         session.client_id(), filter);
   if (right == auth::Decision::unknown) {
     from.close_without_rights();
     return ReasonCode::unspecified_error;
   }
   if (right == auth::Decision::denied) {
-    loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, parsed.filter);
+    loop_.rights.report_denial(from, auth::Action::subscribe, filter);
     return ReasonCode::not_authorized;
   }
   // $SYS cannot be shared: each value goes to all subscribers.
@@ -231,48 +231,20 @@ void Subscriptions::hint_at_presence(const Session& session, std::string_view fi
                                    "]; the client is " + config::escaped(session.client_id())});
 }
 
-/// Checks whether the client may subscribe to a declared queue. Appends the queue's filter to
-/// `$queue/NAME`.
-ReasonCode Subscriptions::judge_queue(Connection& from, std::string& filter) {
-  const topic::Filter parsed = topic::parse_filter(filter);
-  const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
-  if (!parsed.ok() && !is_short) return ReasonCode::topic_filter_invalid;
-  const Session& session = from.session();
-  // `why` uses underscores instead of spaces. It is appended to the client's filter, in which the
-  // log escapes white space.
-  const auto refuse = [&](ReasonCode reason, const char* why) {
-    loop_.stats.refused(EventKind::sub_action_disallow, session.tenant(), from, filter + why);
-    return reason;
-  };
-  if (parsed.group.starts_with(config::kSinkQueue) &&
-      from.identity()->kind != auth::ClientKind::sink)
-    return refuse(ReasonCode::not_authorized, ":only_a_sink_reads_its_queue");
-  const dist::QueueReceiver* declared = loop_.dispatch.declared(session.tenant(), parsed.group);
-  if (declared == nullptr || (!is_short && declared->queue != queue::id_of(filter))) {
-    if (!filter.starts_with(topic::kQueue)) return ReasonCode::success;
-    return refuse(ReasonCode::topic_filter_invalid,
-                  declared == nullptr ? ":no_queue_of_this_name_is_declared"
-                                      : ":the_queue_is_declared_with_another_filter");
-  }
-  const std::string_view whole = topic::parse_filter(declared->queue).filter;
-  if (!loop_.rights.receives_all(from.access(), session.client_id(), whole)) {
-    return refuse(ReasonCode::not_authorized,
-                  ":a_declared_queue_needs_the_right_to_its_whole_filter");
-  }
-  if (is_short) filter.append("/").append(whole);
-  return ReasonCode::success;
-}
-
 ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                         std::uint32_t subscription_id, AckEntry ack,
                                         PendingAck& pending) {
   Session& session = from.session();
   if (topic::is_shared(entry.filter) && session.limits().shared_available) {
-    if (const ReasonCode reason = judge_queue(from, entry.filter); codec::is_error(reason))
-      return reason;
+    const auto [reason, why] =
+        loop_.rights.check_queue(from.access(), session.client_id(), entry.filter);
+    if (why != nullptr)
+      loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, why);
+    if (codec::is_error(reason)) return reason;
   }
   const topic::Filter parsed = topic::parse_filter(entry.filter, topic_limits(session.limits()));
-  const ReasonCode judged = judge(from, parsed, subscription_id, pending.to_operator != nullptr);
+  const ReasonCode judged =
+      judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
   if (config::names_presence(parsed.filter)) hint_at_presence(session, parsed.filter);
   SubscriptionChange change{.ack = ack,

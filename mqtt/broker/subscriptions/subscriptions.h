@@ -114,10 +114,9 @@ class Subscriptions {
   PendingAck pending_ack(const Connection& from, std::uint16_t packet_id, bool unsubscribe);
   void finish_packet(session::Session& session, std::uint64_t key, PendingAck pending);
   void acknowledge(session::Session& session, PendingAck pending);
-  codec::ReasonCode judge(Connection& from, const topic::Filter& parsed,
+  codec::ReasonCode judge(Connection& from, std::string_view filter, const topic::Filter& parsed,
                           std::uint32_t subscription_id, bool by_operator);
   void hint_at_presence(const session::Session& session, std::string_view filter);
-  codec::ReasonCode judge_queue(Connection& from, std::string& filter);
   codec::ReasonCode subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                   std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
   codec::ReasonCode subscribe_here(session::Session& session, const topic::Filter& parsed,

@@ -46,10 +46,11 @@ BOOST_AUTO_TEST_CASE(the_stored_session_of_a_bridge_keeps_its_rights) {
   // The name must not change, because existing data directories store it.
   BOOST_TEST(own_identity(ClientKind::bridge, "")->user == "$bridge");
   BOOST_TEST(users->knows("default", "$bridge"));
-  const std::vector<const RuleSet*> rules = users->rules_of(stored_identity("default", "$bridge"));
+  const std::vector<const RuleSet*> rules =
+      users->policy_of(stored_identity("default", "$bridge")).sets;
   BOOST_TEST((rules.size() == 1 && rules.front()->everything));
   BOOST_TEST(!stored_identity("default", "bob").is_own());
-  BOOST_TEST(users->rules_of({.tenant = "default", .user = "$bridge"}).empty());
+  BOOST_TEST(users->policy_of({.tenant = "default", .user = "$bridge"}).sets.empty());
 }
 
 BOOST_AUTO_TEST_CASE(anonymous_clients) {
@@ -135,7 +136,7 @@ BOOST_AUTO_TEST_CASE(users_of_certificates) {
     BOOST_TEST(!directory->is_stale(*got.identity, false));
     BOOST_TEST(directory->knows(got.identity->tenant, got.identity->user));
     const bool listed = std::string(name).ends_with("dev") && std::string(name) != "t/dev";
-    BOOST_TEST(directory->rules_of(*got.identity).size() == (listed ? 2U : 1U), name);
+    BOOST_TEST(directory->policy_of(*got.identity).sets.size() == (listed ? 2U : 1U), name);
   }
   // Identities from certificates become stale once no listener takes user names from certificates.
   const DirectoryRef later = directory_of({.accounts = {account("bob")}});
@@ -184,15 +185,15 @@ BOOST_AUTO_TEST_CASE(claims_of_every_source) {
       BOOST_TEST((got ? got->tenant + " " + got->user : "") == one.is, voucher << one.user);
     }
     const IdentityRef bob = identify({}, "bob");
-    BOOST_TEST((*users->rules_of(*bob).at(0) == own));
+    BOOST_TEST((*users->policy_of(*bob).sets.at(0) == own));
     BOOST_TEST(identify({}, "home/bob")->tenant ==
                (voucher == kByCertificate ? "home" : "default"));
     // Once bob's account is removed, he must not become an unrestricted user of the tenant "home".
     BOOST_TEST(without_bob->is_stale(*bob, false));
-    BOOST_TEST(without_bob->rules_of(*bob).empty());
+    BOOST_TEST(without_bob->policy_of(*bob).sets.empty());
     BOOST_TEST(with_eve->is_stale(*identify({}, "eve"), false));
   }
-  BOOST_TEST(without_bob->rules_of(*users->by_login("bob")->identity).empty());
+  BOOST_TEST(without_bob->policy_of(*users->by_login("bob")->identity).sets.empty());
 }
 
 BOOST_AUTO_TEST_CASE(rules_of_another_tenants_user_are_not_borrowed) {
@@ -205,7 +206,7 @@ BOOST_AUTO_TEST_CASE(rules_of_another_tenants_user_are_not_borrowed) {
   for (const char* name : {"bob", "work/kim"}) {
     const IdentityRef other =
         users->identify({.credential = kByService, .tenant = "default", .user = name});
-    BOOST_TEST(users->rules_of(*other).size() == 1U, name);  // only `pattern` rules apply
+    BOOST_TEST(users->policy_of(*other).sets.size() == 1U, name);  // only `pattern` rules apply
   }
 }
 

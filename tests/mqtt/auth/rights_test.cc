@@ -5,6 +5,7 @@
 #include "config/base/random.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/auth/role.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::auth::rights_test {
@@ -45,6 +46,63 @@ BOOST_AUTO_TEST_CASE(filters_that_cover_or_overlap) {
       BOOST_TEST(overlaps(one.b, one.a) == one.overlaps);
     }
   }
+}
+
+bool role_allows(std::string_view text, Action action, std::string_view topic) {
+  const std::vector<RuleSet> sets = read_role("r", text);
+  BOOST_REQUIRE(!sets.empty());
+  std::vector<const RuleSet*> rules;
+  for (const RuleSet& set : sets) rules.push_back(&set);
+  return Rights(rules, "bob", "c1", 1, 1).allows(action, topic);
+}
+
+BOOST_AUTO_TEST_CASE(group_rules_hold_under_every_spelling) {
+  const std::tuple<std::string, const char*, bool> cases[] = {
+      {"allow all #\ndeny subscribe @#", "g/a", false},
+      {"deny all @+\nallow all #", "g/a", false},
+      {"deny subscribe @g\nallow all #", "h/a", true},
+      {"deny subscribe @g/#\nallow all $x/#", "g/$x/a", false},
+      {"deny subscribe @+/a/b\nallow all #", "g/a/#", false},
+      {"deny subscribe @+/a/b\nallow all #", "g/a/c", true},
+      {"allow subscribe @%u\ndeny subscribe @#\nallow all a", "bob/a", true},
+      {"allow subscribe @%u\ndeny subscribe @#\nallow all a", "eve/a", false},
+      {"allow subscribe @g", "g/#", false},
+      {"allow subscribe @g/a\nallow receive #", "g/#", false},
+      {"deny subscribe a\nallow subscribe @g\nallow receive #", "g/a", false}};
+  for (const auto& [rules, subscription, allowed] : cases) {
+    for (const std::string_view written : topic::kSharedPrefixes) {
+      std::string text = rules;
+      while (text.find('@') != text.npos) text.replace(text.find('@'), 1, written);
+      for (const std::string_view prefix : topic::kSharedPrefixes)
+        BOOST_TEST(
+            role_allows(text, Action::subscribe, std::string(prefix) + subscription) == allowed,
+            text);
+    }
+  }
+  BOOST_TEST(role_allows("deny all $queue/#\nallow all a", Action::subscribe, "a"));
+  for (const Action action : {Action::publish, Action::subscribe, Action::receive})
+    BOOST_TEST(!role_allows("allow all $share/g/#", action, "a"));
+}
+
+BOOST_AUTO_TEST_CASE(an_unknown_placeholder_is_refused_and_fails_closed_if_stored) {
+  for (const char* rule :
+       {"allow all ${user}", "deny all a/${", "allow subscribe-literal ${username}",
+        "allow client-id %c", "deny client-id a", "allow publish $queue/a"})
+    BOOST_TEST(!parse_role(rule).ok(), rule);
+  BOOST_TEST(parse_acl_file("acl", "pattern a/${username}").ok());
+  for (const char* line : {"pattern a/${user}", "topic deny a/${username}"})
+    BOOST_TEST(!parse_acl_file("acl", line).ok(), line);
+  BOOST_TEST(!role_allows("deny all a/${user}\nallow all #", Action::publish, "a/bob"));
+  BOOST_TEST(!role_allows("allow all a/${user}", Action::publish, "a/${user}"));
+}
+
+BOOST_AUTO_TEST_CASE(patterns_of_client_ids) {
+  BOOST_TEST(fits_client_id("%u-*", "bob", "bob-1"));
+  BOOST_TEST(fits_client_id("*-${username}-*x", "bob", "a-bob-x"));
+  BOOST_TEST(!fits_client_id("%u-*", "bob", "abob-1"));
+  BOOST_TEST(!fits_client_id("%u*b", "bob", "bob"));
+  BOOST_TEST(!fits_client_id("%u", "*", "bob"));
+  BOOST_TEST(!fits_client_id("%u*", "", "bob"));
 }
 
 BOOST_AUTO_TEST_CASE(the_right_to_a_whole_filter) {
@@ -168,10 +226,10 @@ BOOST_AUTO_TEST_CASE(names_never_widen_a_rule) {
 
 BOOST_AUTO_TEST_CASE(rules_that_cannot_be) {
   for (const std::string_view good : {"#", "a/%c/+", "%u", "100%/x", "$SYS/#", "a b"}) {
-    BOOST_TEST(rule_problem(good).empty());
+    BOOST_TEST(rule_problem(good, false).empty());
   }
   for (const std::string_view bad : {"", "a#", "#/a", "a+", "$share/g/x", "%c#"}) {
-    BOOST_TEST(!rule_problem(bad).empty());
+    BOOST_TEST(!rule_problem(bad, false).empty());
   }
 }
 

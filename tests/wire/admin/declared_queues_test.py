@@ -153,7 +153,7 @@ def test_subscriptions_that_are_refused():
                       codes=[BAD_FILTER] * 2)
         subscribe_all(broker.user("part"), *forms, codes=[NOT_AUTHORIZED] * 3)
         subscribe_all(broker.user("red/other"), forms[0], codes=[BAD_FILTER])
-        for words in ("no_queue_of_this_name", "another_filter", "right_to_its_whole_filter"):
+        for words in ("no queue of this name", "another filter", "receive its whole filter"):
             broker.wait_for_log(words)
 
 

@@ -202,6 +202,7 @@ def test_users_bans_and_nodes():
         page.run("document.querySelector('dialog button').click()")
         page.until("!document.querySelector('.secret')")
         client = broker.client("meter", user_name="meter-7", password=secret)
+        client.ask(publish("meter-7/config", "x", 1, 1))
         page.size(400)
         page.run("location.hash = '#/client?tenant=default&id=meter'")
         submit(page, "Ban", "ban", kind="address", reason=HOSTILE)
@@ -211,6 +212,7 @@ def test_users_bans_and_nodes():
             page.size(width)
             for view, text in (("users", "meter-7"), ("users?list=roles", "%u/config"),
                                ("users?list=tenants", "shop"), ("users?list=tokens", "grafana"),
+                               ("", "were denied"), ("users?list=denials", "role sensor: deny"),
                                ("nodes", "cloud"), ("nodes", "failing"), ("bans", HOSTILE)):
                 page.run(f"location.hash = '#/{view}'")
                 page.until(f"document.body.innerText.includes({text!r})")

@@ -1,0 +1,123 @@
+#include "mqtt/auth/explain.h"
+
+#include <algorithm>
+#include <set>
+
+#include "mqtt/auth/role.h"
+
+namespace skald::auth {
+
+namespace {
+
+std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
+                      const Identity& identity) {
+  const std::string action(name_of(verdict.action));
+  if (const Rule* rule = verdict.rule) {
+    return (rule->origin.empty() ? "the acl of its login" : rule->origin) +
+           (rule->deny ? ": deny " : ": allow ") + action + " " + rule->filter;
+  }
+  const std::string role = policy.by_default ? "the default role " : "the role ";
+  if (verdict.allowed) return role + "all allows everything";
+  return "no rule in " +
+         (identity.given         ? "the acl of its login"
+          : policy.roles.empty() ? "the files"
+                                 : role + std::string(policy.roles)) +
+         " allows it to " + action;
+}
+
+IdentityRef identity_by(const Directory& users, const std::string& login, std::string_view by) {
+  Claims claims = claims_of_login(login);
+  if (by != "password") {
+    claims.credential = by == "certificate" ? kByCertificate
+                        : by == "token"     ? kByToken
+                                            : kByService;
+    return users.identify(std::move(claims));
+  }
+  if (const Account* account = users.by_login(login)) return account->identity;
+  Result<Identity> identity = make_identity(std::move(claims));
+  const bool is_stored = identity && find_user(*users.records(), identity->tenant, identity->user);
+  return is_stored ? std::make_shared<const Identity>(std::move(*identity)) : nullptr;
+}
+
+}  // namespace
+
+Explanation explain(const Directory& users, const Identity& identity, Action action,
+                    std::string_view client_id, std::string_view topic) {
+  const Policy policy = users.policy_of(identity);
+  if (policy.why_none != nullptr) return {Decision::denied, policy.why_none};
+  const Rights rights(policy.sets, identity.user, client_id, 0, 0);
+  const Rights::Verdict verdict = rights.check(action, topic);
+  const std::string words = words_for(verdict, policy, identity);
+  const bool by_group = action == Action::subscribe && rights.denies_group(topic) != nullptr;
+  if (users.has_rights_service() && !identity.given && !by_group)
+    return {Decision::unknown,
+            "the service at http_rights_url decides; if it answers ignore: " + words};
+  return {verdict.allowed ? Decision::allowed : Decision::denied, words};
+}
+
+Result<IdentityRef> supposed_identity(const Directory& users,
+                                      const std::vector<config::Listener>& listeners,
+                                      const std::string& login, std::string_view by,
+                                      std::uint64_t port) {
+  IdentityRef identity = login == "-" ? users.anonymous() : nullptr;
+  for (const std::string_view one : {"password", "certificate", "token", "service"}) {
+    if (!identity && (by.empty() || by == one)) identity = identity_by(users, login, one);
+  }
+  if (!identity) {
+    return Error{by.empty()
+                     ? "there is no such user; - stands for an anonymous client"
+                     : "this user cannot log in that way: password, certificate, token or service"};
+  }
+  auto listener = std::ranges::find_if(listeners, [&](const config::Listener& one) {
+    if (port != 0) return one.port == port;
+    return one.anonymous != config::Anonymous::unrestricted &&
+           (one.user_from != config::UserFrom::connect) == (identity->credential == kByCertificate);
+  });
+  if (listener == listeners.end() && port == 0) listener = listeners.begin();
+  if (listener == listeners.end()) return Error{"no [[listener]] has this port"};
+  if (listener->anonymous == config::Anonymous::unrestricted && users.unrestricted())
+    return users.unrestricted();
+  return with_listener_role(identity, listener->default_role);
+}
+
+std::string supposed_client_id(const Directory& users, const Identity& identity) {
+  const std::optional<StoredUser> user = users.stored_user(identity.tenant, identity.user);
+  if (user && !user->client_id.empty()) return std::string(user->client_id);
+  for (const RuleSet* set : users.policy_of(identity).sets) {
+    if (set->client_ids.empty()) continue;
+    std::string id;
+    for (const std::string& piece : pieces_of_pattern(set->client_ids.front(), identity.user))
+      id += piece + "1";
+    return id.substr(0, id.size() - 1);
+  }
+  return identity.user.empty() ? "anonymous" : identity.user;
+}
+
+std::vector<std::string> role_warnings(const Directory& users) {
+  constexpr std::size_t kWarningsMax = 10;
+  std::vector<std::string> lines;
+  const records::Table& table = *users.records();
+  if (table.count(records::Kind::role) > 0 && !users.has_access_list() &&
+      !users.default_roles().are_complete()) {
+    lines.emplace_back(
+        "a client without a role gets the default role all, and may do everything: set "
+        "[auth] default_role = \"none\", or \"all\" if that is meant");
+  }
+  const std::string defaults = users.default_roles().joined();
+  const std::vector<std::string_view> names = pieces_of(defaults, ',');
+  for (const std::string_view name : std::set(names.begin(), names.end())) {
+    if (users.policy_of_roles(name).why_none == nullptr) continue;
+    lines.push_back("the default role " + std::string(name) +
+                    " does not exist, so its clients are refused; `role set` makes it");
+  }
+  table.scan(records::key_of(records::Kind::role), {},
+             [&](std::string_view name, std::string_view text) {
+               if (has_unknown_placeholder(text))
+                 lines.push_back("the role " + std::string(name) +
+                                 " has an unknown placeholder; set it again");
+               return lines.size() < kWarningsMax;
+             });
+  return lines;
+}
+
+}  // namespace skald::auth
