@@ -164,7 +164,8 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
   admin::Bridges found;
   for (const auto& [name, one] : node_.bridges.all()) {
     found.bridges.push_back({name, node_.epoch.node, one.up, one.connects, one.sent, one.received,
-                             one.sent_dropped + one.received_dropped, one.troubles});
+                             one.sent_dropped + one.received_dropped, one.troubles,
+                             one.remote_text});
   }
   return {std::move(found), {}};
 }

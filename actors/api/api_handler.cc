@@ -70,10 +70,10 @@ Response forbidden(const config::ApiToken& token, const admin::Descriptor& opera
                             std::string(config::name_of(*operation.role)));
 }
 
-/// Clears every `payload` field in an answer, at any depth. This is generic so that answer types
+/// Clears all admin::kPayloadFields in an answer, at any depth. This is generic so that answer types
 /// added later cannot leak payloads.
 void drop_payloads(const admin::FieldRef& value) {
-  if (value.name == "payload") {
+  if (std::ranges::count(admin::kPayloadFields, value.name) > 0) {
     SKALD_ASSERT(value.kind == admin::FieldRef::Kind::text);
     value.text().clear();
   }

@@ -150,7 +150,8 @@ void BridgeActor::report() {
                      .received_set_aside = in.set_aside,
                      .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,
                      .received_stuck = core_->is_stuck(Side::remote) ? 1U : 0U,
-                     .troubles = core_->troubles()});
+                     .troubles = core_->troubles(),
+                     .remote_text = core_->remote_text()});
   actor_stats().say(core_->settings().options.name +
                     (core_->is_up() ? ": connected" : ": not connected"));
 }

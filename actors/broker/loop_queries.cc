@@ -322,7 +322,8 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
                            .topic = std::move(line.topic),
                            .qos = static_cast<std::uint64_t>(line.qos),
                            .bytes = line.bytes,
-                           .reason = std::move(line.reason)});
+                           .reason = std::move(line.reason),
+                           .remote_text = std::move(line.remote_text)});
   }
   return {std::move(found), {}};
 }

@@ -25,7 +25,9 @@ struct BridgeInfo {
   std::uint64_t received = 0;
   std::uint64_t dropped = 0;  ///< messages dropped, summed over both directions
   std::vector<std::string> troubles;
-  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles)
+  std::string
+      remote_text{};  ///< the last Reason String with which the other broker ended a connection
+  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles, remote_text)
 };
 
 struct Bridges {
@@ -47,13 +49,17 @@ struct ListBridges {
   }
   static std::string view(const Bridges& answer, const ClusterStatus& status) {
     Rows rows = {{"BRIDGE", "NODE", "UP", "CONNECTS", "SENT", "RECEIVED", "DROPPED", "TROUBLE"}};
+    std::string notes;
     for (const BridgeInfo& one : answer.bridges) {
       rows.push_back({one.name, name_of(status, one.node), one.up ? "yes" : "no",
                       std::to_string(one.connects), std::to_string(one.sent),
                       std::to_string(one.received), std::to_string(one.dropped),
                       or_dash(one.troubles.empty() ? "" : one.troubles.front())});
+      if (!one.remote_text.empty())
+        notes +=
+            one.name + ": the other broker last said: " + config::escaped(one.remote_text) + "\n";
     }
-    return table(rows) + below(answer.scope, status, false);
+    return table(rows) + notes + below(answer.scope, status, false);
   }
 };
 
@@ -72,8 +78,9 @@ struct SinkInfo {
   std::uint64_t failures = 0;
   std::uint64_t lag_messages = 0;  ///< messages in the sink's queue
   std::uint64_t lag_s = 0;         ///< age of the oldest queued message
+  std::string remote_text{};       ///< the target's own words for the last error
   SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
-               failures, lag_messages, lag_s)
+               failures, lag_messages, lag_s, remote_text)
 };
 
 struct Sinks {
@@ -122,7 +129,7 @@ struct ListSinks {
         notes += one.name + ": no node runs it; give all nodes the same [[sink]]\n";
       } else if (!one.last_error.empty()) {
         notes += one.name + ": last error, " + time_text(one.last_error_ms) +
-                 " UTC: " + config::escaped(one.last_error) + "\n";
+                 " UTC: " + with_remote_text(one.last_error, one.remote_text) + "\n";
       }
     }
     return table(rows) + notes + below(answer.scope, status, false);

@@ -25,6 +25,11 @@ inline constexpr std::uint64_t kRowsMax = 1000;
 /// Answers truncate payloads to this many bytes.
 inline constexpr std::size_t kPayloadShown = 256;
 
+/// The names of the fields, in any answer, that need the right to payloads. A `remote_text` holds
+/// the words of a client, broker or target that has received messages, and may quote them.
+inline constexpr std::string_view kPayloadFields[] = {"payload", "remote_text",
+                                                      "dead_letter_reason"};
+
 /// The maximum number of rows in one answer.
 constexpr std::uint64_t rows_of(std::uint64_t limit) {
   return limit == 0 || limit > kRowsMax ? kRowsMax : limit;

@@ -63,9 +63,11 @@ struct TraceLine {
   std::uint64_t packet_id = 0;
   std::string topic;  ///< a topic, or the filter of a subscription
   std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;  ///< payload size
-  std::string reason;       ///< an explanation, if any
-  SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason)
+  std::uint64_t bytes = 0;    ///< payload size
+  std::string reason;         ///< an explanation, if any
+  std::string remote_text{};  ///< the Reason String of a client's packet
+  SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason,
+               remote_text)
 };
 
 struct Trace {

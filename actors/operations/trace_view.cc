@@ -5,7 +5,6 @@
 
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
-#include "config/keys.h"
 
 namespace skald::admin {
 
@@ -22,7 +21,8 @@ std::string TraceView::add(const std::vector<TraceLine>& lines, const ClusterSta
                     line.event + (line.packet.empty() ? "" : " " + line.packet),
                     line.packet_id == 0 ? "-" : std::to_string(line.packet_id), or_dash(line.topic),
                     has_message ? std::to_string(line.qos) : "-",
-                    has_message ? size_text(line.bytes) : "-", config::escaped(line.reason)});
+                    has_message ? size_text(line.bytes) : "-",
+                    with_remote_text(line.reason, line.remote_text)});
   }
   for (const Row& row : rows) {
     for (std::size_t i = 0; i < kColumns; ++i) widths_[i] = std::max(widths_[i], row[i].size());

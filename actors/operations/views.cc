@@ -278,4 +278,9 @@ std::string messages_table(const std::vector<QueuedMessage>& messages) {
   return table(rows) + reasons;
 }
 
+std::string with_remote_text(const std::string& reason, const std::string& remote_text) {
+  return config::escaped(reason + (reason.empty() || remote_text.empty() ? "" : ": ") +
+                         remote_text);
+}
+
 }  // namespace skald::admin

@@ -59,4 +59,7 @@ bool is_losing_quorum(const ClusterStatus& status);
 /// The node's name, or its id if that is all that is known.
 std::string name_of(const ClusterStatus& status, NodeId node);
 
+/// Returns "REASON: REMOTE TEXT", or the one that is not empty, escaped.
+std::string with_remote_text(const std::string& reason, const std::string& remote_text);
+
 }  // namespace skald::admin

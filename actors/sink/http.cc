@@ -68,7 +68,7 @@ class HttpTarget final : public Target {
     const bool lacks_head = is_bare && (status_ == 405 || status_ == 501);
     if (outcome.kind == Outcome::Kind::failed && !lacks_head) return outcome;
     if (outcome.kind == Outcome::Kind::refused)
-      return failed("to a request without messages, " + outcome.why);
+      return failed("to a request without messages, " + outcome.why, outcome.remote_text);
     return {.why = "the server answers " + std::to_string(status_) +
                    (is_bare ? " to HEAD; no POST was tried" : " to an empty batch")};
   }
@@ -192,11 +192,11 @@ class HttpTarget final : public Target {
     curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &pause_s);
     // Omit the response body for statuses that meaning_of() explains. A 401 or 403 may echo our
     // credentials in a form that we cannot redact.
-    const bool is_shown = !answer_.empty() && *meaning_of(status_) == '\0';
-    return {is_about_all(status_) ? Outcome::Kind::failed : Outcome::Kind::refused,
-            "the server answers " + std::to_string(status_) + meaning_of(status_) +
-                (is_shown ? ": " + answer_ : ""),
-            static_cast<std::uint64_t>(std::clamp<curl_off_t>(pause_s, 0, INT32_MAX)) * 1000};
+    return {.kind = is_about_all(status_) ? Outcome::Kind::failed : Outcome::Kind::refused,
+            .why = "the server answers " + std::to_string(status_) + meaning_of(status_),
+            .retry_after_ms =
+                static_cast<std::uint64_t>(std::clamp<curl_off_t>(pause_s, 0, INT32_MAX)) * 1000,
+            .remote_text = *meaning_of(status_) == '\0' ? answer_ : ""};
   }
 
   CURL* const easy_ = curl_easy_init();

@@ -144,6 +144,7 @@ class KafkaTarget final : public Target {
     const std::string_view key =
         options().key == config::SinkKey::topic ? message.topic : message.client_id;
     rd_kafka_headers_t* const headers = kafka_headers(message);
+    note_sending();
     // Let the library copy the payload, because it still holds the record after a timeout.
     const Code code = rd_kafka_producev(
         producer_, RD_KAFKA_VTYPE_RKT, topic_, RD_KAFKA_VTYPE_MSGFLAGS, RD_KAFKA_MSG_F_COPY,
@@ -185,7 +186,7 @@ class KafkaTarget final : public Target {
   }
 
   Outcome unreachable() const {
-    return trouble_.empty() ? timed_out() : failed("Kafka: " + trouble_);
+    return trouble_.empty() ? timed_out() : failure("the connection to Kafka fails", trouble_);
   }
   std::string words_of(Code code) const {
     return "Kafka, topic " + options().topic + ": " + rd_kafka_err2str(code);

@@ -91,11 +91,13 @@ class PostgresqlTarget final : public Target {
                      (options().statement.empty() ? "rows for the table " + options().table
                                                   : "the statement")};
     }
+    note_sending();
     const char* encoding = PQparameterStatus(link_, "server_encoding");
     const Outcome outcome = run(
         statement(), arrays_of(batch, encoding != nullptr && std::string_view(encoding) == "UTF8"));
     const bool lacks_value = outcome.kind == Outcome::Kind::refused && state_ == "23502";
-    return lacks_value && !is_ok(check_columns()) ? failed(outcome.why) : outcome;
+    return lacks_value && !is_ok(check_columns()) ? failed(outcome.why, outcome.remote_text)
+                                                  : outcome;
   }
 
   /// Fails if the table has an extra NOT NULL column that no default or trigger fills, because it
@@ -247,11 +249,14 @@ class PostgresqlTarget final : public Target {
     const bool lacks_partition = state_ == "23514" && field(PG_DIAG_CONSTRAINT_NAME).empty();
     const bool is_of_rows =
         std::ranges::count(kOfRows, state_.substr(0, 2)) > 0 && !lacks_partition;
-    return {is_of_rows ? Outcome::Kind::refused : Outcome::Kind::failed,
-            "PostgreSQL: " + field(PG_DIAG_MESSAGE_PRIMARY) + " (" + state_ + ")"};
+    Outcome outcome = failure("PostgreSQL answers " + state_, field(PG_DIAG_MESSAGE_PRIMARY));
+    if (is_of_rows) outcome.kind = Outcome::Kind::refused;
+    return outcome;
   }
 
-  Outcome broken() const { return failed(std::string("PostgreSQL: ") + PQerrorMessage(link_)); }
+  Outcome broken() const {
+    return failure("the connection to PostgreSQL fails", PQerrorMessage(link_));
+  }
 
   PGconn* link_ = nullptr;
   std::string state_;  // SQLSTATE of the last error

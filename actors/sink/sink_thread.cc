@@ -159,7 +159,8 @@ void SinkThread::report() {
        .last_error_ms = stats.last_error_ms,
        .delivered = stats.delivered,
        .dead_letters = stats.dead_letters,
-       .failures = stats.failures});
+       .failures = stats.failures,
+       .remote_text = stats.remote_text});
 }
 
 }  // namespace skald::actors

@@ -42,7 +42,7 @@ Result<std::string> test_sink(const config::Options& options, const std::string&
   if (!target) return target.error();
   const sink::Outcome outcome = (*target)->test();
   const std::string words =
-      config::escaped(whole_characters(outcome.why, sink::Sink::kReasonBytes));
+      config::escaped(whole_characters(outcome.full_text(), sink::Sink::kReasonBytes));
   if (outcome.kind != sink::Outcome::Kind::taken) return Error{words};
   return words;
 }

@@ -38,6 +38,17 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
   return all;
 }
 
+/// Reduces `text` to one line without secrets.
+void clean_up(std::string& text, const config::SinkOptions& options) {
+  for (const std::string& secret : secrets_of(options)) {
+    for (std::size_t at = 0; (at = text.find(secret, at)) != text.npos;
+         at += config::kHidden.size())
+      text.replace(at, secret.size(), config::kHidden);
+  }
+  std::istringstream words(std::exchange(text, {}));
+  for (std::string word; words >> word;) text.append(text.empty() ? "" : " ").append(word);
+}
+
 }  // namespace
 
 Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
@@ -81,18 +92,13 @@ sink::Outcome Target::test() {
   return in_time([this] { return examine(); });
 }
 
-/// Runs `work` with a deadline, and reduces the outcome's text to one line without secrets.
+/// Runs `work` with a deadline, and cleans up the texts of a failure.
 sink::Outcome Target::in_time(const std::function<Outcome()>& work) {
   until_us_ = Clock::monotonic_us() + std::uint64_t{1000} * options_.timeout_ms;
   Outcome outcome = work();
   if (outcome.kind == Outcome::Kind::taken) return outcome;
-  std::string& why = outcome.why;
-  for (const std::string& secret : secrets_of(options_)) {
-    for (std::size_t at = 0; (at = why.find(secret, at)) != why.npos; at += config::kHidden.size())
-      why.replace(at, secret.size(), config::kHidden);
-  }
-  std::istringstream words(std::exchange(why, {}));
-  for (std::string word; words >> word;) why.append(why.empty() ? "" : " ").append(word);
+  clean_up(outcome.why, options_);
+  clean_up(outcome.remote_text, options_);
   return outcome;
 }
 

@@ -40,7 +40,18 @@ class Target {
 
   bool may_wait() const;
   Outcome timed_out() const;
-  static Outcome failed(std::string why) { return {Outcome::Kind::failed, std::move(why)}; }
+  static Outcome failed(std::string why, std::string remote_text = {}) {
+    return {.kind = Outcome::Kind::failed,
+            .why = std::move(why),
+            .remote_text = std::move(remote_text)};
+  }
+  /// A failure with the server's or library's `words`. After note_sending(), these may quote a
+  /// message, and become Outcome::remote_text.
+  Outcome failure(const std::string& why, const std::string& words) const {
+    return has_sent_ ? failed(why, words) : failed(why + ": " + words);
+  }
+  /// Call before a message leaves.
+  void note_sending() { has_sent_ = true; }
   /// The options, including the secrets read from files.
   const config::SinkOptions& options() const { return options_; }
 
@@ -50,6 +61,7 @@ class Target {
   config::SinkOptions options_;
   std::function<bool()> is_wanted_;
   std::uint64_t until_us_ = 0;
+  bool has_sent_ = false;
 };
 
 /// Returns `options` with the secrets filled in from `password_file`, `headers_file` and

@@ -23,6 +23,7 @@ struct BridgeStats {
   std::uint64_t sent_stuck = 0;  // 1 if sending is stuck, otherwise 0
   std::uint64_t received_stuck = 0;
   std::vector<std::string> troubles{};  // current problems, worded for operators
+  std::string remote_text{};            // bridge::Bridge::remote_text()
 };
 
 /// Holds the latest stats of each bridge, and records which node runs the bridges. Thread-safe.

@@ -362,7 +362,8 @@ bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
 }
 
 void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms) {
-  const std::string why = name_of(side) + event.why;
+  const std::string why = name_of(side) + (side == Side::local ? event.full_text() : event.why);
+  if (side == Side::remote && !event.remote_text.empty()) remote_text_ = event.remote_text;
   const bool refused = event.kind == Kind::refused;
   if (event.kind == Kind::closed && !is_about_the_connection(event.reason)) {
     return hung_up(side, why, now_ms);

@@ -85,6 +85,9 @@ class Bridge {
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }
   /// Lines for operators: why the bridge is down or stuck, and which filters were refused.
   std::vector<std::string> troubles() const;
+  /// The last Reason String with which the other broker has ended a connection. It may quote a
+  /// payload, so neither troubles() nor the log has it.
+  const std::string& remote_text() const { return remote_text_; }
   std::vector<LogLine> take_lines() { return std::exchange(lines_, {}); }
 
  private:
@@ -154,6 +157,7 @@ class Bridge {
   // The first refusal, other than "unsupported protocol version", in the current run through the
   // protocol versions. It is reported if all versions fail.
   std::string round_why_;
+  std::string remote_text_;
   // The session expiry that the other broker granted.
   std::optional<std::uint32_t> granted_expiry_s_;
   std::uint64_t up_ms_ = 0;  // when Phase::up began

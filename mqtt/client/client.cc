@@ -24,10 +24,6 @@ std::uint16_t number_at(std::string_view body, std::size_t at) {
   return static_cast<std::uint16_t>(byte_at(body, at) << 8 | byte_at(body, at + 1));
 }
 
-std::string reason_text(ReasonCode reason, const std::optional<std::string>& words) {
-  return codec::name(reason) + (words ? " (" + config::escaped(*words) + ")" : "");
-}
-
 Event broken(const char* why, ReasonCode reason = ReasonCode::malformed_packet) {
   return {.kind = Kind::broken, .reason = reason, .why = why};
 }
@@ -76,10 +72,10 @@ Event Client::on_connack(const codec::Frame& frame) {
   }
   const auto& connack = std::get<codec::Connack>(*packet);
   if (codec::is_error(connack.reason)) {
-    const std::string text = reason_text(connack.reason, connack.reason_string);
     return {.kind = Kind::refused,
             .reason = connack.reason,
-            .why = std::string(" refuses ") + name_ + ": " + text};
+            .why = std::string(" refuses ") + name_ + ": " + codec::name(connack.reason),
+            .remote_text = config::escaped(connack.reason_string.value_or(""))};
   }
   accepted_ = true;
   keep_alive_s_ = connack.server_keep_alive_s.value_or(keep_alive_s_);
@@ -118,7 +114,8 @@ Event Client::on_packet(const codec::Frame& frame) {
   const auto words = packet ? std::get<codec::Disconnect>(*packet).reason_string : std::nullopt;
   return {.kind = Kind::closed,
           .reason = reason_at(0),
-          .why = " ends the connection: " + reason_text(reason_at(0), words)};
+          .why = std::string(" ends the connection: ") + codec::name(reason_at(0)),
+          .remote_text = config::escaped(words.value_or(""))};
 }
 
 Event Client::on_answer(Event event) {

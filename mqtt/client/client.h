@@ -54,7 +54,12 @@ struct Event {
   /// The reason for the connection's end, as text to append to the broker's name, e.g. " sends no
   /// CONNACK".
   std::string why{};
+  /// The Reason String of that end, escaped. Another broker may quote a payload in it.
+  std::string remote_text{};
 
+  std::string full_text() const {
+    return remote_text.empty() ? why : why + " (" + remote_text + ")";
+  }
   bool is_end() const { return kind >= Kind::refused; }
 };
 

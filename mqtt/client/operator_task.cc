@@ -21,7 +21,7 @@ void OperatorTask::received(std::string& in, std::uint64_t now_ms) {
     const Event event = client_.read(rest);
     if (event.kind == Event::Kind::none) break;
     rest.remove_prefix(event.frame.bytes.size());
-    if (event.is_end()) finish(Error{"the node" + event.why});
+    if (event.is_end()) finish(Error{"the node" + event.full_text()});
     if (event.kind == Event::Kind::accepted) begin();
     if (event.kind == Event::Kind::done) on_done(event.reason);
     if (event.kind == Event::Kind::message) on_message(event, now_ms);

@@ -61,7 +61,11 @@ class PacketTracer {
     if constexpr (requires { packet.reason; }) words = words_of(packet.reason);
     if constexpr (requires { packet.reasons; }) words = words_of(packet.reasons);
     if constexpr (requires { packet.reason_string; }) {
-      if (packet.reason_string) words += ": " + *packet.reason_string;
+      if (packet.reason_string && event_.what == What::received) {
+        event_.remote_text = *packet.reason_string;
+      } else if (packet.reason_string) {
+        words += ": " + *packet.reason_string;
+      }
     }
     event_.reason = words;
     session_.tell_tracer(event_);

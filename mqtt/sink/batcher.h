@@ -30,9 +30,13 @@ struct Outcome {
   };
 
   Kind kind = Kind::taken;
-  std::string why{};
+  std::string why{};  ///< for the log and all operators, so it never quotes a message
   std::uint64_t retry_after_ms = 0;  ///< the delay that the target requests before a retry
   std::vector<bool> taken{};         ///< after a partial success, marks the messages that arrived
+  /// The target's own words. They may quote a message, so they are treated as payload.
+  std::string remote_text{};
+
+  std::string full_text() const { return remote_text.empty() ? why : why + ": " + remote_text; }
 };
 
 class Batcher {

@@ -11,6 +11,14 @@ namespace skald::sink {
 
 using client::Event;
 
+namespace {
+
+std::string printable_reason(std::string_view text) {
+  return config::escaped(whole_characters(text, Sink::kReasonBytes));
+}
+
+}  // namespace
+
 std::string Sink::queue() const { return std::string(config::kSinkQueue) + options_.name; }
 std::string Sink::dead_queue() const { return std::string(config::kSinkDeadQueue) + options_.name; }
 
@@ -48,7 +56,9 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
   if (event.kind == Event::Kind::message) {
     auto message = std::make_unique<Message>(event.frame.body);
     if (!message->id.empty()) return batcher_.add(std::move(message));
-    send_dead_letter(*message, "it was published at a node of a release without sinks", now_ms);
+    send_dead_letter(
+        *message, {Outcome::Kind::refused, "it was published at a node of a release without sinks"},
+        now_ms);
   } else if (event.kind == Event::Kind::ack) {
     on_dead_letter_ack(event, now_ms);
   } else if (event.kind == Event::Kind::accepted) {
@@ -57,7 +67,7 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
         {queue::alias_of(queue()) + "/" + options_.filter, {codec::QoS::at_least_once}}};
     client_.request(std::move(subscribe));
   } else if (event.is_end()) {
-    close("its own node" + event.why, now_ms);
+    close("its own node" + event.full_text(), now_ms);
   } else if (event.reason == codec::ReasonCode::topic_filter_invalid) {
     close(
         "its queue is missing or has another filter; restart with that filter, or drop the queue "
@@ -74,18 +84,19 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
 
 /// Publishes the dead letter under the packet id of the original message. Its PUBACK then tells
 /// which original to acknowledge.
-void Sink::send_dead_letter(const Message& message, const std::string& why, std::uint64_t now_ms) {
+void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std::uint64_t now_ms) {
   const std::string to = dead_queue();
   codec::PublishHead head;
   head.topic = to;
   head.packet_id = message.packet_id;
   head.qos = codec::QoS::at_least_once;
-  client_.send(head, message.as_dead_letter(queue(), why));
+  client_.send(head, message.as_dead_letter(queue(), printable_reason(refusal.full_text())));
   if (is_dead_queue_full_) return;
+  const std::string why = printable_reason(refusal.why);
   note_error(++refused_ < kSuspiciousRun ? "a message goes to " + to + ": " + why
                                          : "every message is refused, and goes to " + to +
                                                ", from where `requeue` brings it back: " + why,
-             now_ms);
+             now_ms, printable_reason(refusal.remote_text));
 }
 
 void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
@@ -114,7 +125,6 @@ std::optional<Batch> Sink::next(std::uint64_t now_ms) {
 
 void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   const Batcher::Settled settled = batcher_.answered(outcome, now_ms);
-  const std::string why = config::escaped(whole_characters(outcome.why, kReasonBytes));
   for (const std::uint16_t id : settled.taken) client_.send(codec::PacketType::puback, id);
   stats_.delivered += settled.taken.size();
   if (!settled.taken.empty()) {
@@ -122,10 +132,10 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
     is_dead_queue_full_ = false;
   }
   target_fails_ = !batcher_.has_target();
-  if (settled.dead) send_dead_letter(*settled.dead, why, now_ms);
+  if (settled.dead) send_dead_letter(*settled.dead, outcome, now_ms);
   if (target_fails_) {
     ++stats_.failures;
-    note_error(why, now_ms);
+    note_error(printable_reason(outcome.why), now_ms, printable_reason(outcome.remote_text));
   } else if (std::exchange(has_warned_, false)) {
     notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
   }
@@ -133,13 +143,16 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
 
 // -- operators
 
-void Sink::note_error(std::string text, std::uint64_t now_ms) {
+void Sink::note_error(std::string text, std::uint64_t now_ms, std::string remote_text) {
   if (now_ms >= log_ms_) {
     log_ms_ = now_ms + kLogEveryMs;
     has_warned_ = target_fails_;
-    notices_.push_back({Notice::Level::warning, "sink " + options_.name + ": " + text});
+    const char* const hint =
+        remote_text.empty() ? "" : "; `skald ctl sinks` shows the target's text";
+    notices_.push_back({Notice::Level::warning, "sink " + options_.name + ": " + text + hint});
   }
   stats_.last_error = std::move(text);
+  stats_.remote_text = std::move(remote_text);
   stats_.last_error_ms = now_ms;
 }
 

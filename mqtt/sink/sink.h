@@ -30,6 +30,7 @@ struct Stats {
   std::uint64_t dead_letters = 0;
   std::uint64_t failures = 0;
   std::string last_error;
+  std::string remote_text;  ///< Outcome::remote_text of the last error
   std::uint64_t last_error_ms = 0;
 };
 
@@ -74,9 +75,9 @@ class Sink {
 
  private:
   void on_event(const client::Event& event, std::uint64_t now_ms);
-  void send_dead_letter(const Message& message, const std::string& why, std::uint64_t now_ms);
+  void send_dead_letter(const Message& message, const Outcome& refusal, std::uint64_t now_ms);
   void on_dead_letter_ack(const client::Event& ack, std::uint64_t now_ms);
-  void note_error(std::string text, std::uint64_t now_ms);
+  void note_error(std::string text, std::uint64_t now_ms, std::string remote_text = {});
   std::string queue() const;
   std::string dead_queue() const;
 

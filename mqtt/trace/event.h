@@ -51,10 +51,11 @@ struct Event {
   What what = What::received;
   codec::PacketType packet = codec::PacketType::reserved;  // `reserved` if no packet is involved
   std::uint16_t packet_id = 0;
-  Message message{};          // for a subscription, this holds the filter
-  bool is_filter = false;     // `message.topic` is a filter
-  bool any_topic = false;     // the topic is unknown, so every traced filter matches
-  std::string_view reason{};  // human-readable
+  Message message{};               // for a subscription, this holds the filter
+  bool is_filter = false;          // `message.topic` is a filter
+  bool any_topic = false;          // the topic is unknown, so every traced filter matches
+  std::string_view reason{};       // human-readable
+  std::string_view remote_text{};  // a client's Reason String, which may quote a payload
   std::string_view tenant{};
   // The client id. Empty if the event concerns no client, or if this loop does not know the id.
   std::string_view client{};

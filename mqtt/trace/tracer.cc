@@ -36,7 +36,8 @@ Record line_of(const Event& event, mqtt::TimeMs now_ms) {
           .bytes = event.message.bytes,
           .client = std::string(event.client),
           .topic = std::string(event.message.topic),
-          .reason = std::string(event.reason)};
+          .reason = std::string(event.reason),
+          .remote_text = std::string(event.remote_text)};
 }
 
 }  // namespace

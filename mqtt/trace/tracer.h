@@ -40,9 +40,10 @@ struct Record {
   std::string client;
   std::string topic;
   std::string reason;
+  std::string remote_text;
 
   std::size_t size_bytes() const {
-    return sizeof(Record) + client.size() + topic.size() + reason.size();
+    return sizeof(Record) + client.size() + topic.size() + reason.size() + remote_text.size();
   }
 };
 

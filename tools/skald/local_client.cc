@@ -69,7 +69,7 @@ client::Event LocalClient::await(Kind kind) {
     taken_ += event.frame.bytes.size();
     if (event.kind == Kind::done && codec::is_error(event.reason)) ++refused_;
     if (event.kind == kind) return event;
-    if (event.is_end()) status_ = Error{"the node" + event.why};
+    if (event.is_end()) status_ = Error{"the node" + event.full_text()};
     if (event.kind == Kind::none) status_ = receive();
   }
   client_.output().clear();

@@ -2,7 +2,7 @@
 import {ask, command, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
-import {clientName, count, duration, nodeName, plural, size, time} from "./words.js";
+import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
 const kTraceLines = 200;
@@ -164,7 +164,7 @@ function trace(name, signal) {
         !lines.length ? empty("No packet yet.") : table([
           ["Event", (one) => `${one.event} ${one.packet}`],
           ["Topic", (one) => el("code", one.topic || "–")],
-          ["Details", (one) => one.reason || "–"],
+          ["Details", (one) => withRemoteText(one.reason, one) || "–"],
           ["Time", (one) => time(one.at_ms), "time"],
         ], lines, {label: "Trace"})));
       await new Promise((resolve) => setTimeout(resolve, answer.more ? 20 : 1000));

@@ -3,7 +3,7 @@ import {ask} from "./api.js";
 import {missing} from "./clients.js";
 import {el, empty, table} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
-import {count, duration, nodeName, time} from "./words.js";
+import {count, duration, nodeName, time, withRemoteText} from "./words.js";
 
 const kSoonS = 30 * 86400;  // for the end of a certificate
 
@@ -47,7 +47,8 @@ export function show(page, _, signal) {
       ["Bridge", (one) => one.name], node,
       ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],
       ...["Sent", "Received", "Dropped"].map((title) => [title, (one) => count(one[title.toLowerCase()]), "number"]),
-      ["Trouble", (one) => one.troubles.join("; ") || "–"],
+      ["Trouble", (one) => [...one.troubles, one.remote_text && `the other broker last said: ${one.remote_text}`]
+        .filter(Boolean).join("; ") || "–"],
     ], bridges, {label: "Bridges"}),
     el("h2", "Sinks"), !sinks.length ? empty("No sink is configured.") : table([
       ["Sink", (one) => one.name], ["Type", (one) => one.type || "–"],
@@ -55,7 +56,7 @@ export function show(page, _, signal) {
       ["State", (one) => state(one.state === "running", one.state, one.state, one.state === "failing" ? "bad" : "warn")],
       ["Lag", (one) => `${count(one.lag_messages)} (${duration(one.lag_s)})`, "number"],
       ["Delivered", (one) => count(one.delivered), "number"], ["Dead letters", (one) => count(one.dead_letters), "number"],
-      ["Last error", (one) => (one.last_error ? `${time(one.last_error_ms)}: ${one.last_error}` : "–")],
+      ["Last error", (one) => (one.last_error ? `${time(one.last_error_ms)}: ${withRemoteText(one.last_error, one)}` : "–")],
     ], sinks, {label: "Sinks"})];
   });
 }

@@ -1,7 +1,7 @@
 // What needs attention, how much passes, and the nodes.
 import {ask} from "./api.js";
 import {el, empty, notice, table, to} from "./dom.js";
-import {count, duration, kStores, nodeName, plural, rate, size} from "./words.js";
+import {count, duration, kStores, nodeName, plural, rate, size, withRemoteText} from "./words.js";
 
 const kEveryMs = 2000;
 const kStepMs = 10000;  // between two points of a chart
@@ -69,7 +69,7 @@ function troubles(status, stats, waits, sinks) {
   }
   for (const trouble of status.bridge_troubles) found.push(["warn", `Bridge ${trouble}`]);
   for (const sink of sinks.filter((one) => !["running", "starting"].includes(one.state))) {
-    const why = sink.state === "failing" ? sink.last_error : "no node runs it";
+    const why = sink.state === "failing" ? withRemoteText(sink.last_error, sink) : "no node runs it";
     found.push(["warn", `Sink ${sink.name} is ${plural(sink.lag_messages, "message")} behind: ${why}`, to("nodes")]);
   }
   for (const balancer of status.balancers_off) found.push(["note", `The balancer ${balancer} is switched off.`]);

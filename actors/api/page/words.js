@@ -50,6 +50,9 @@ export const kStores = {
   retain: {title: "Retained messages", about: "The last message of each topic that keeps one."},
 };
 
+/** A reason, followed by the words of the client, broker or target if the token may see them. */
+export const withRemoteText = (reason, row) => [reason, row.remote_text].filter(Boolean).join(": ");
+
 export function nodeName(status, id) {
   if (!id) return "–";
   return status?.nodes.find((node) => node.id === id)?.name || id.slice(0, 8);

@@ -43,8 +43,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response_only(status)
         if status == 429:
             self.send_header("Retry-After", "1")
-        self.send_header("Content-Length", "0")
+        quote = body if status != 200 and b"quote-me" in body else b""
+        self.send_header("Content-Length", str(len(quote)))
         self.end_headers()
+        self.wfile.write(quote)
 
 
 if __name__ == "__main__":
