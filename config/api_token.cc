@@ -2,12 +2,20 @@
 
 #include <algorithm>
 
+#include "config/accounts.h"
+#include "config/base/text.h"
+#include "config/filters.h"
+#include "config/keys.h"
+
 namespace skald::config {
 
 namespace {
 
 constexpr std::size_t kNameMax = 64;
 constexpr std::size_t kHashDigits = 64;
+constexpr std::size_t kTopicsBytesMax = 1024;
+constexpr std::string_view kTenantIs = "tenant=";
+constexpr std::string_view kTopicsAre = "topics=";
 
 /// Returns the text before the first space, and removes both from `rest`.
 std::string_view take_word(std::string_view& rest) {
@@ -18,6 +26,35 @@ std::string_view take_word(std::string_view& rest) {
 
 bool is_plain(char c) { return c > ' ' && c < 0x7f; }
 bool is_digit(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }
+
+Status check_token_tenant(std::string_view tenant) {
+  if (is_tenant_key(tenant)) return {};
+  return Error{quoted(tenant) + " is not a tenant's name"};
+}
+
+Status read_restrictions(std::string_view rest, ApiToken& to) {
+  if (rest.starts_with(kTenantIs)) {
+    to.tenant = take_word(rest).substr(kTenantIs.size());
+    if (Status valid = check_token_tenant(to.tenant); !valid) return valid;
+  }
+  if (rest.empty()) {
+    if (to.role == Role::publish) to.topics = {"#"};
+    return {};
+  }
+  // A filter may have spaces, so a misplaced tenant would otherwise pass for a part of one.
+  if (!rest.starts_with(kTopicsAre) || rest.find(" tenant=") != rest.npos)
+    return Error{"only tenant=TENANT and topics=FILTERS may follow the hash, in this order"};
+  if (to.role != Role::publish) return Error{"only the role publish can have topics"};
+  rest.remove_prefix(kTopicsAre.size());
+  if (rest.size() > kTopicsBytesMax) return Error{"the topics have more than 1024 bytes"};
+  for (std::size_t begin = 0, end = 0; begin <= rest.size(); begin = end + 1) {
+    end = std::min(rest.find(',', begin), rest.size());
+    const std::string& filter = to.topics.emplace_back(trimmed(rest.substr(begin, end - begin)));
+    if (const std::string problem = filter_problem(filter); !problem.empty())
+      return Error{"the filter " + config::quoted(filter) + " " + problem};
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -30,13 +67,28 @@ Result<ApiToken> read_api_token(std::string_view entry) {
   if (!is_name) return Error{"must begin with a name without spaces"};
   const auto named = std::ranges::find(kRoleNames, role);
   if (named == kRoleNames.end()) {
-    return Error{"the role of \"" + std::string(name) + "\" must be read, watch or operate"};
+    return Error{"the role of \"" + std::string(name) +
+                 "\" must be read, watch, operate or publish"};
   }
-  if (rest.size() != kHashDigits || !std::ranges::all_of(rest, is_digit)) {
+  const std::string_view hash = take_word(rest);
+  if (hash.size() != kHashDigits || !std::ranges::all_of(hash, is_digit)) {
     return Error{"\"" + std::string(name) + "\" needs the hash that `skald token` prints"};
   }
-  return ApiToken{std::string(name), static_cast<Role>(named - kRoleNames.begin()),
-                  std::string(rest)};
+  ApiToken token{std::string(name), static_cast<Role>(named - kRoleNames.begin()),
+                 std::string(hash)};
+  const Status restricted = read_restrictions(rest, token);
+  if (!restricted) return Error{quoted(name) + ": " + restricted.error().message};
+  return token;
+}
+
+Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics) {
+  std::string text;
+  if (!tenant.empty()) {
+    if (const Status valid = check_token_tenant(tenant); !valid) return valid.error();
+    text.append(" ").append(kTenantIs).append(tenant);
+  }
+  if (!topics.empty()) text.append(" ").append(kTopicsAre).append(topics);
+  return text;
 }
 
 }  // namespace skald::config

@@ -1,4 +1,8 @@
-// Tokens of the HTTP API, as `[admin] tokens` lists them: "NAME ROLE HASH".
+// Tokens of the HTTP API, as `[admin] tokens` lists them:
+//
+//   NAME ROLE HASH [tenant=TENANT] [topics=FILTER,FILTER...]
+//
+// The restrictions follow the hash, because 1.0.0 rejects a token with any text there.
 //
 // Pure. A token has 256 random bits, so nobody can guess one from its hash, and a plain SHA-256 is
 // enough.
@@ -9,24 +13,40 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 
 namespace skald::config {
 
-/// Each role includes those before it. `read` allows queries but shows no payloads, `watch` adds
-/// payloads and live messages, and `operate` adds commands.
-enum class Role : std::uint8_t { read, watch, operate };
-inline constexpr std::array<std::string_view, 3> kRoleNames = {"read", "watch", "operate"};
+/// `read` allows queries but shows no payloads, `watch` adds payloads and live messages, and
+/// `operate` adds all commands. `publish` allows only the command of that name.
+enum class Role : std::uint8_t { read, watch, operate, publish };
+inline constexpr std::array<std::string_view, 4> kRoleNames = {"read", "watch", "operate",
+                                                               "publish"};
+
+constexpr bool includes(Role held, Role needed) {
+  return held == needed || held == Role::operate || (held == Role::watch && needed == Role::read);
+}
 
 struct ApiToken {
   std::string name;  ///< identifies the token in the log
   Role role = Role::read;
-  std::string hash;  ///< SHA-256 of the token, 64 hexadecimal digits in lower case
+  std::string hash;      ///< SHA-256 of the token, 64 hexadecimal digits in lower case
+  std::string tenant{};  ///< the only tenant that the token reaches; empty: all, and the cluster
+  std::vector<std::string> topics{};  ///< the filters of the role `publish`; empty for other roles
 };
+
+/// The warning for a token of one tenant while `[admin] public_metrics` is true.
+inline constexpr const char* kMetricsArePublic =
+    "/metrics shows all tenants to everybody who reaches the port; set [admin] public_metrics = "
+    "false";
 
 constexpr std::string_view name_of(Role role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
 Result<ApiToken> read_api_token(std::string_view entry);
+/// Returns the text that follows the hash in an entry. `topics` are separated by commas. Both
+/// arguments may be empty. read_api_token() checks the topics.
+Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics);
 
 }  // namespace skald::config

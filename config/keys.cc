@@ -320,8 +320,10 @@ constexpr Key kKeys[] = {
   {"admin", "key_file", in<kAdmin, &D::key_file>, 0, kMaxPath, "",
    "PEM file of the private key; empty = in `certificate_file`", {}},
   {"admin", "tokens", in<kAdmin, &D::tokens>, 0, 100, "NAME ROLE HASH",
-   "tokens for the page and the API, as printed by `skald token`; ROLE is read, watch or operate",
-   {}, kReload},
+   "tokens for the page and the API, as printed by `skald token`; ROLE is read, watch, operate "
+   "or publish; `tenant=TENANT` and `topics=FILTERS` may follow", {}, kReload},
+  {"admin", "public_metrics", in<kAdmin, &D::public_metrics>, 0, 1, "",
+   "`/metrics` needs no token; if false, it needs one that may read all tenants", {}},
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",
    "how often `$SYS/broker/...` topics are updated; 0 = no such topics", {}},
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",

@@ -431,9 +431,14 @@ class Loader {
                         ": must be a tenant's name: letters, digits, _, - and .");
     }
     for (const std::string& entry : admin.tokens) {
-      if (const auto token = read_api_token(entry)) continue;
-      errors_.push_back(origin_of("admin", "tokens") +
-                        ": [admin] tokens: " + read_api_token(entry).error().message);
+      const Result<ApiToken> token = read_api_token(entry);
+      if (!token) {
+        errors_.push_back(origin_of("admin", "tokens") +
+                          ": [admin] tokens: " + token.error().message);
+      } else if (!token->tenant.empty() && admin.public_metrics) {
+        loaded_.warnings.push_back("the token " + token->name + " is for one tenant, but " +
+                                   kMetricsArePublic);
+      }
     }
   }
 

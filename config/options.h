@@ -305,6 +305,7 @@ struct AdminOptions {
   std::string certificate_file;  // empty: plain HTTP only
   std::string key_file;
   std::vector<std::string> tokens;  // "NAME ROLE HASH"; see config/api_token.h
+  bool public_metrics = true;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant
 

@@ -91,6 +91,7 @@ caf::behavior AdminActor::make_behavior() {
           send(who, ApiAnswered{number, std::move(answer)});
         };
         const std::uint64_t requester = add(reply);
+        requesters_.at(requester).tenant = asked.tenant;
         audit(requester, asked.question, asked.by);
         carry_out(requester, asked.question);
       },
@@ -341,9 +342,12 @@ void AdminActor::use_records(std::uint64_t requester, admin::Question question) 
              : caf::anon_send(self, Commanded{requester, admin::Refused{hashed.error().message}});
     });
   }
+  const auto known = requesters_.find(requester);
+  if (known == requesters_.end()) return;  // it has timed out, so its tenant is no longer known
   const auto files = node_.tenant_rules.newest();
   const auth::DirectoryRef users = files->users->with(node_.records.newest());
-  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms(), node_.level};
+  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms(), node_.level,
+                                 known->second.tenant};
   if (auto listed = admin::list_accounts(question, accounts))
     return answer(requester, std::move(*listed));
   records::Changes changes;

@@ -55,7 +55,8 @@ class AdminActor final : public Pinned {
     std::function<void(admin::Answer)> reply;
     std::uint64_t since_us = 0;
     bool is_peer = false;
-    std::string audit{};  // commands only: the line for the audit log
+    std::string audit{};   // commands only: the line for the audit log
+    std::string tenant{};  // ApiAsked::tenant
   };
 
   void tick();

@@ -11,8 +11,10 @@
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
 #include "actors/operations/json.h"
+#include "actors/operations/topics.h"
 #include "config/base/text.h"
 #include "mqtt/records/state.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::api {
 
@@ -63,14 +65,34 @@ Result<admin::Question> read(const admin::Descriptor& operation, const Request& 
   return question;
 }
 
-Response forbidden(const config::ApiToken& token, const admin::Descriptor& operation) {
-  return error_response(403, "forbidden",
-                        "the token \"" + token.name + "\" has the role " +
-                            std::string(config::name_of(token.role)) + "; this needs " +
-                            std::string(config::name_of(*operation.role)));
+Response forbidden(const config::ApiToken& token, const std::string& why) {
+  return error_response(403, "forbidden", "the token \"" + token.name + "\" " + why);
 }
 
-/// Clears all admin::kPayloadFields in an answer, at any depth. This is generic so that answer types
+Response lacks_role(const config::ApiToken& token, config::Role needed) {
+  return forbidden(token, "has the role " + std::string(config::name_of(token.role)) +
+                              "; this needs " + std::string(config::name_of(needed)));
+}
+
+Response beyond_tenant(const config::ApiToken& token) {
+  return forbidden(token, "is confined to the tenant \"" + token.tenant + "\"");
+}
+
+Response unknown_token(const Request& request) {
+  return unauthorized(request.authorization.empty() ? "send a token: Authorization: Bearer TOKEN"
+                                                    : "this node does not know the token");
+}
+
+bool is_get(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
+
+bool is_within_topics(const config::ApiToken& token, const admin::Question& question) {
+  const auto* publish = question.get_if<admin::Publish>();
+  return publish != nullptr && std::ranges::any_of(token.topics, [publish](const auto& filter) {
+           return topic::matches(filter, publish->topic);
+         });
+}
+
+/// Clears admin::kPayloadFields in an answer, at any depth. This is generic so that answer types
 /// added later cannot leak payloads.
 void drop_payloads(const admin::FieldRef& value) {
   if (std::ranges::count(admin::kPayloadFields, value.name) > 0) {
@@ -78,6 +100,18 @@ void drop_payloads(const admin::FieldRef& value) {
     value.text().clear();
   }
   for (const admin::FieldRef& item : value.items()) drop_payloads(item);
+}
+
+Response response_of(admin::Answer answer) {
+  if (const auto* refused = answer.get_if<admin::Refused>()) {
+    return error_response(409, "refused", refused->reason);
+  }
+  std::string text = admin::json_of(std::move(answer));
+  if (text.size() > kAnswerMax) {
+    return error_response(409, "too_large",
+                          "the answer is too large; ask for fewer rows by `limit`");
+  }
+  return json_response(200, std::move(text));
 }
 
 }  // namespace
@@ -96,7 +130,6 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
   for (const auto& [name, value] : table.all(records::Kind::token)) {
     auto token = config::read_api_token(name + " " + value);
     if (!token) continue;  // the token is disabled
-    if (!is_current) token->role = config::Role::read;
     stored_.push_back(std::move(*token));
   }
 }
@@ -119,14 +152,17 @@ const config::ApiToken* ApiHandler::find(std::string_view hash) const {
   return found;
 }
 
+/// True if the token depends on records that may be outdated.
+bool ApiHandler::is_in_doubt(const config::ApiToken& token) const {
+  return !stored_as_of_.second &&
+         (!token.tenant.empty() ||
+          std::ranges::count(tokens_, token.hash, &config::ApiToken::hash) == 0);
+}
+
 ApiHandler::Reply ApiHandler::take(const Request& request) const {
-  const auto now = [](Response response, std::optional<config::ApiToken> token = std::nullopt) {
-    return Reply{std::move(response), {}, nullptr, std::move(token)};
-  };
-  const std::string_view id = std::string_view(request.path).substr(kRoot.size());
-  const bool is_get = request.method == "GET" || request.method == "HEAD";
-  if (id == "openapi.json") {
-    return now(is_get ? json_response(200, openapi_document()) : wrong_method("GET"));
+  const auto now = [](Response response) { return Reply{std::move(response), {}, nullptr, {}}; };
+  if (request.path.substr(kRoot.size()) == "openapi.json") {
+    return now(is_get(request) ? json_response(200, openapi_document()) : wrong_method("GET"));
   }
   if (tokens_.empty() && stored_.empty()) {
     return now(error_response(
@@ -135,55 +171,75 @@ ApiHandler::Reply ApiHandler::take(const Request& request) const {
         "line that it prints to the configuration, and reload the node"));
   }
   const config::ApiToken* const token = token_of(request);
-  if (token == nullptr) {
-    return now(unauthorized(request.authorization.empty()
-                                ? "send a token: Authorization: Bearer TOKEN"
-                                : "this node does not know the token"));
+  if (token == nullptr) return now(unknown_token(request));
+  if (!token->tenant.empty() && !is_active_(token->tenant)) {
+    return now(
+        is_in_doubt(*token)
+            ? error_response(503, "no_majority", "this node cannot check the token's tenant now")
+            : unauthorized("the token's tenant is disabled, or does not exist"));
   }
-  const admin::Descriptor* const operation = admin::find_descriptor(id);
+  return take_with(*token, request);
+}
+
+ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& request) const {
+  const auto now = [&token](Response response) {
+    response.headers += token_headers(token);
+    return Reply{std::move(response), {}, nullptr, token};
+  };
+  const auto* const operation = admin::find_descriptor(request.path.substr(kRoot.size()));
   if (operation == nullptr || !operation->role) {
-    return now(error_response(404, "not_found", "no such operation; see /api/openapi.json"),
-               *token);
+    return now(error_response(404, "not_found", "no such operation; see /api/openapi.json"));
   }
-  if (is_get ? operation->method() != "GET" : operation->method() != request.method) {
-    return now(wrong_method(operation->method()), *token);
+  if (is_get(request) ? operation->method() != "GET" : operation->method() != request.method) {
+    return now(wrong_method(operation->method()));
   }
-  const bool is_lowered = !stored_as_of_.second &&
-                          std::ranges::count(stored_, token->hash, &config::ApiToken::hash) > 0;
-  if (token->role < *operation->role && is_lowered) {
-    return now(error_response(
-                   503, "no_majority",
-                   "this node reaches no majority of its cluster, so stored tokens may only read"),
-               *token);
+  const bool is_confined = !token.tenant.empty();
+  if (is_confined && operation->confine == nullptr) return now(beyond_tenant(token));
+  if (!config::includes(token.role, *operation->role))
+    return now(lacks_role(token, *operation->role));
+  if (is_in_doubt(token)) {
+    if (operation->role != config::Role::read) {
+      return now(error_response(503, "no_majority",
+                                "this node reaches no majority of its cluster, so stored tokens "
+                                "and those of tenants may only read"));
+    }
+    token.role = config::Role::read;
   }
-  if (token->role < *operation->role) return now(forbidden(*token, *operation), *token);
   Result<admin::Question> question = read(*operation, request);
-  if (!question) return now(error_response(400, "bad_request", question.error().message), *token);
-  return {{}, std::move(*question), operation, *token};
+  if (!question) return now(error_response(400, "bad_request", question.error().message));
+  if (is_confined && !operation->confine(*question, token.tenant)) return now(beyond_tenant(token));
+  if (token.role == config::Role::publish && !is_within_topics(token, *question))
+    return now(forbidden(token, "may not publish to this topic"));
+  return {{}, std::move(*question), operation, std::move(token)};
 }
 
-bool ApiHandler::grants(std::string_view hash, config::Role role) const {
+bool ApiHandler::may_watch(std::string_view hash, std::string_view tenant) const {
   const config::ApiToken* const token = find(hash);
-  return token != nullptr && token->role >= role;
+  return token != nullptr && config::includes(token->role, config::Role::watch) &&
+         !is_in_doubt(*token) &&
+         (token->tenant.empty() || (token->tenant == tenant && is_active_(token->tenant)));
 }
 
-Response response_to(admin::Answer answer, config::Role role) {
-  if (const auto* refused = answer.get_if<admin::Refused>()) {
-    return error_response(409, "refused", refused->reason);
-  }
-  if (role < config::Role::watch) drop_payloads(answer.record());
-  std::string text = admin::json_of(std::move(answer));
-  if (text.size() > kAnswerMax) {
-    return error_response(409, "too_large",
-                          "the answer is too large; ask for fewer rows by `limit`");
-  }
-  Response response = json_response(200, std::move(text));
-  response.headers = role_header(role);
+std::optional<Response> ApiHandler::refusal_of_metrics(const Request& request) const {
+  const config::ApiToken* const token = token_of(request);
+  if (token == nullptr) return unknown_token(request);
+  if (!token->tenant.empty()) return beyond_tenant(*token);
+  if (!config::includes(token->role, config::Role::read))
+    return lacks_role(*token, config::Role::read);
+  return std::nullopt;
+}
+
+Response response_to(admin::Answer answer, const config::ApiToken& token) {
+  if (!config::includes(token.role, config::Role::watch)) drop_payloads(answer.record());
+  Response response = response_of(std::move(answer));
+  response.headers = token_headers(token);
   return response;
 }
 
-std::string role_header(config::Role role) {
-  return "Skald-Role: " + std::string(config::name_of(role)) + "\r\n";
+std::string token_headers(const config::ApiToken& token) {
+  std::string headers = "Skald-Role: " + std::string(config::name_of(token.role)) + "\r\n";
+  if (!token.tenant.empty()) headers += "Skald-Tenant: " + token.tenant + "\r\n";
+  return headers;
 }
 
 Response error_response(int status, std::string_view code, std::string_view message) {

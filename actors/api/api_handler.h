@@ -5,6 +5,7 @@
 // document.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,34 +33,44 @@ class ApiHandler {
     std::optional<config::ApiToken> token;         ///< the request's token, if it is valid
   };
 
-  /// Requires: `tokens` are valid entries of `[admin] tokens`.
-  explicit ApiHandler(const std::vector<std::string>& tokens) { set_tokens(tokens); }
+  /// Requires: `tokens` are valid entries of `[admin] tokens`. A tenant's token works only while
+  /// `is_active` returns true for its tenant.
+  ApiHandler(const std::vector<std::string>& tokens,
+             std::function<bool(const std::string&)> is_active)
+      : is_active_(std::move(is_active)) {
+    set_tokens(tokens);
+  }
   void set_tokens(const std::vector<std::string>& tokens);
   /// Loads the API tokens from `table`. If `is_current` is false, the table may still list revoked
-  /// tokens, so its tokens get only the role `read`.
+  /// tokens and deleted tenants, so stored tokens and tenants' tokens may at most read.
   void set_records(const records::Table& table, bool is_current);
 
   /// Authorizes and parses an API request. Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
-  /// True if a token with this hash exists and has at least this role. Used to recheck open streams
-  /// after the tokens have changed.
-  bool grants(std::string_view hash, config::Role role) const;
+  /// True if a token with this hash may see the payloads of `tenant`, or of all tenants if that is
+  /// empty. Used to recheck open streams after the tokens have changed.
+  bool may_watch(std::string_view hash, std::string_view tenant) const;
+  /// Returns the refusal, unless the request's token may read all tenants.
+  std::optional<Response> refusal_of_metrics(const Request& request) const;
 
  private:
   const config::ApiToken* token_of(const Request& request) const;
   const config::ApiToken* find(std::string_view hash) const;
+  bool is_in_doubt(const config::ApiToken& token) const;
+  Reply take_with(config::ApiToken token, const Request& request) const;
 
+  std::function<bool(const std::string&)> is_active_;
   std::vector<config::ApiToken> tokens_;
   std::vector<config::ApiToken> stored_;
   // The revision of the records from which stored_ was loaded, and whether they were up to date.
   std::pair<std::uint64_t, bool> stored_as_of_;
 };
 
-/// Builds the response for a token of this role. Roles below `watch` get no payloads.
-Response response_to(admin::Answer answer, config::Role role);
-/// The HTTP header, including its line break, that tells the operators' web page which role its
-/// token has.
-std::string role_header(config::Role role);
+/// Builds the response for this token. It has payloads only if the token's role includes `watch`.
+Response response_to(admin::Answer answer, const config::ApiToken& token);
+/// The HTTP headers, including line breaks, that tell the operators' page the role and tenant of
+/// its token.
+std::string token_headers(const config::ApiToken& token);
 /// Builds a response with the body {"error": {"code": ..., "message": ...}}.
 Response error_response(int status, std::string_view code, std::string_view message);
 

@@ -111,8 +111,10 @@ json_t* describe(const admin::Descriptor& operation) {
   for (const char* status : {"400", "401", "403", "409", "503"}) {
     json_object_set_new(responses, status, reference_to("responses", "error"));
   }
-  const std::string needs =
-      "The token needs at least the role " + std::string(config::name_of(*operation.role)) + ".";
+  const std::string needs = "The token needs at least the role " +
+                            std::string(config::name_of(*operation.role)) +
+                            (operation.confine ? ". A tenant's token reaches only its tenant."
+                                               : ". A tenant's token is refused.");
   std::string summary(operation.help);
   summary[0] = static_cast<char>(std::toupper(summary[0]));
   if (!operation.details.empty()) summary.append(". ").append(operation.details);
@@ -157,7 +159,8 @@ json_t* make_document() {
       "{s:s,s:{s:s,s:s,s:s},s:[{s:[]}],s:o,s:o}", "openapi", "3.0.3", "info", "title", "Skald",
       "version", kRelease.version, "description",
       "Queries and commands for a node and its cluster. `skald token` creates a token. Its role is "
-      "read, watch (adds payloads and live messages) or operate (adds commands).",
+      "read, watch (adds payloads and live messages), operate (adds commands) or publish (only "
+      "publishes).",
       "security", "token", "paths", paths, "components", components);
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/operations/json.h"
 #include "actors/process/clock.h"
+#include "mqtt/auth/confinement.h"
 
 namespace skald::actors {
 
@@ -13,6 +14,10 @@ namespace {
 constexpr std::uint64_t kSilentTicks = 10;
 
 }  // namespace
+
+bool LiveMessages::has_room(const config::ApiToken& token) const {
+  return auth::has_place_for(token.tenant, streams_, kStreamsMax);
+}
 
 void LiveMessages::begin(std::uint64_t number, const caf::actor& acceptor,
                          const admin::FollowTopic& question, const config::ApiToken& token) {
@@ -29,11 +34,11 @@ void LiveMessages::begin(std::uint64_t number, const caf::actor& acceptor,
   };
   const client::OperatorTask::Follow request{question.filter, show};
   streams_[number] = {std::make_unique<OperatorClient>(base_, acceptor, tenant, request, nullptr),
-                      token.hash};
+                      token.hash, token.tenant};
   server_.begin_stream(number,
                        {.type = "text/event-stream",
                         .text = std::make_shared<const std::string>(": messages follow\n\n"),
-                        .headers = api::role_header(token.role)},
+                        .headers = api::token_headers(token)},
                        [this, number] { streams_.erase(number); });
 }
 
@@ -44,7 +49,7 @@ void LiveMessages::tell(std::uint64_t number, const std::string& head, const std
 void LiveMessages::end_revoked(const api::ApiHandler& handler) {
   std::vector<std::uint64_t> revoked;
   for (const auto& [number, stream] : streams_) {
-    if (!handler.grants(stream.token_hash, config::Role::watch)) revoked.push_back(number);
+    if (!handler.may_watch(stream.token_hash, stream.tenant)) revoked.push_back(number);
   }
   for (const std::uint64_t number : revoked) server_.end_stream(number);
 }

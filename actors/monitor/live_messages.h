@@ -24,11 +24,11 @@ class LiveMessages {
   LiveMessages(const LiveMessages&) = delete;
   LiveMessages& operator=(const LiveMessages&) = delete;
 
-  bool has_room() const { return streams_.size() < kStreamsMax; }
+  bool has_room(const config::ApiToken& token) const;
   /// Streams messages in response to request `number` until its peer disconnects.
   void begin(std::uint64_t number, const caf::actor& acceptor, const admin::FollowTopic& question,
              const config::ApiToken& token);
-  /// Ends the streams whose token has been revoked or no longer grants the role `watch`.
+  /// Ends the streams whose token has been revoked or may no longer watch their tenant.
   void end_revoked(const api::ApiHandler& handler);
   /// Sends each reader a keep-alive every 10 s, and closes the streams whose MQTT client has ended.
   /// Call it once a second.
@@ -38,6 +38,7 @@ class LiveMessages {
   struct Stream {
     std::unique_ptr<OperatorClient> client;
     std::string token_hash;
+    std::string tenant;          // the tenant to which the token is confined, if any
     std::uint64_t left_out = 0;  // messages dropped for a slow reader and not yet reported to it
   };
 

@@ -11,6 +11,7 @@
 #include "actors/broker/connection_log.h"
 #include "actors/process/clock.h"
 #include "actors/state/health.h"
+#include "actors/state/known_tenants.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -63,7 +64,8 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
       started_us_(Clock::monotonic_us()),
       started_s_(static_cast<double>(node.clock.now_ms()) / 1e3),
       socket_(std::move(http)),
-      api_handler_(node.options.admin.tokens),
+      api_handler_(node.options.admin.tokens,
+                   [&node](const std::string& tenant) { return is_tenant_active(tenant, node); }),
       loops_(node.connections.size()),
       stores_(std::size(kStoreKinds)),
       failing_(std::size(kStoreKinds)) {}
@@ -97,7 +99,7 @@ caf::behavior Monitor::make_behavior() {
             const auto question = questions_.extract(answered.number);
             if (question.empty() || !http_) return;
             http::Response response =
-                api::response_to(std::move(answered.answer), question.mapped().role);
+                api::response_to(std::move(answered.answer), question.mapped());
             http_->answer(answered.number, response);
           },
           [this](const NewRules& rules) { set_tokens(rules.options->admin.tokens); },

@@ -48,9 +48,9 @@ class Monitor final : public Pinned {
     std::map<std::string, std::string> told;  // values that subscribers already have, by topic
   };
 
-  struct OpenQuestion {
+  /// The token of a request, and when the request came.
+  struct OpenQuestion : config::ApiToken {
     std::uint64_t since_us = 0;
-    config::Role role = config::Role::read;  // the role of the request's token
   };
 
   void tick();

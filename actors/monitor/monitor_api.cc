@@ -9,6 +9,7 @@
 #include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
+#include "mqtt/auth/confinement.h"
 
 namespace skald::actors {
 
@@ -20,6 +21,10 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
                           .headers = "Allow: GET, HEAD\r\n"};
   }
   if (auto file = api::page_response(request.path)) return file;
+  if (request.path == "/metrics" && !node_.options.admin.public_metrics) {
+    follow_stored_tokens();
+    if (auto refusal = api_handler_.refusal_of_metrics(request)) return refusal;
+  }
   return metrics_or_health(request.path);
 }
 
@@ -30,17 +35,20 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   api::ApiHandler::Reply reply = api_handler_.take(request);
   if (reply.token) http_->trust(number);
   if (reply.response) return reply.response;
-  if (questions_.size() >= kQuestionsMax) {
+  const std::string& tenant = reply.token->tenant;
+  if (!auth::has_place_for(tenant, questions_, kQuestionsMax)) {
     return api::error_response(503, "busy", "this node is busy with other requests; try again");
   }
-  const std::string by = "the token \"" + reply.token->name + "\" from " + request.from;
+  const std::string by = "the token \"" + reply.token->name + "\"" +
+                         (tenant.empty() ? "" : " of the tenant " + tenant) + " from " +
+                         request.from;
   if (reply.operation->role == config::Role::watch)
     spdlog::info("api: {} by {}", reply.operation->name, by);
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
     return this->follow(number, *follow, *reply.token);
   }
-  questions_[number] = {Clock::monotonic_us(), reply.token->role};
-  send(node_.admin, ApiAsked{number, std::move(*reply.question), by});
+  questions_[number] = {*reply.token, Clock::monotonic_us()};
+  send(node_.admin, ApiAsked{number, std::move(*reply.question), by, tenant});
   return std::nullopt;
 }
 
@@ -52,7 +60,7 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
   if (const Status known = check_tenant_exists(question.tenant, node_); !known) {
     return api::error_response(409, "refused", known.error().message);
   }
-  if (!live_->has_room()) {
+  if (!live_->has_room(token)) {
     return api::error_response(503, "busy", "too many topic streams are open; try again later");
   }
   live_->begin(number, node_.acceptor, question, token);

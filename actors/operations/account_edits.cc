@@ -35,6 +35,7 @@ std::optional<std::string> wanted_text(const std::string& parameter) {
 struct Edits {
   auth::AccountEditor& editor;
   std::uint64_t now_ms;
+  bool has_public_metrics;
 
   static Answer done(const Status& status, const std::string& name, const std::string& what) {
     if (!status) return Refused{status.error().message};
@@ -44,7 +45,9 @@ struct Edits {
   Status set_user(auth::UserEdit edit, bool generates, Exists exists, Saved& saved) {
     if (generates) {
       edit.secret = hex_text(random_bytes(kUserSecretBytes));
-      saved.secrets.push_back({edit.login, *edit.secret});
+      const Result<std::string> login = editor.login_of(edit.login);
+      if (!login) return login.error();
+      saved.secrets.push_back({*login, *edit.secret});
     }
     return editor.set_user(edit, exists);
   }
@@ -120,12 +123,18 @@ struct Edits {
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));
-    const Status set = editor.set_token(q.name, q.role, hex_text(auth::digest_of(secret)));
+    const Status set =
+        editor.add_token(q.name, q.role, hex_text(auth::digest_of(secret)), q.tenant, q.topics);
     if (!set) return Refused{set.error().message};
-    return Saved{q.name + " is added, with the role " + q.role, {{q.name, secret}}};
+    std::string text = q.name + " is added, with the role " + q.role;
+    if (!q.tenant.empty()) {
+      text += " in the tenant " + q.tenant;
+      if (has_public_metrics) text.append(". Note that ").append(config::kMetricsArePublic);
+    }
+    return Saved{text, {{q.name, secret}}};
   }
   Answer operator()(const ChangeToken& q) {
-    return done(editor.set_token(q.name, q.role, ""), q.name, "is changed: " + q.role);
+    return done(editor.change_token(q.name, q.role), q.name, "is changed: " + q.role);
   }
   Answer operator()(const DeleteToken& q) {
     return done(editor.delete_token(q.name), q.name, "is deleted");
@@ -144,8 +153,9 @@ struct Edits {
 
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
   auth::AccountEditor editor(accounts.users, accounts.files, accounts.level);
+  editor.confine_to(accounts.tenant);
   Answer answer = Refused{"no actor answers this"};
-  Edits edit{editor, accounts.now_ms};
+  Edits edit{editor, accounts.now_ms, accounts.files.admin.public_metrics};
   with_operation(command, [&](const auto& one) {
     if constexpr (requires { edit(one); }) answer = edit(one);
   });

@@ -6,8 +6,10 @@
 #include "actors/operations/tenants.h"
 #include "actors/operations/users.h"
 #include "config/api_token.h"
+#include "mqtt/auth/account_editor.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/base64.h"
+#include "mqtt/auth/confinement.h"
 
 namespace skald::admin {
 
@@ -50,8 +52,12 @@ class PageOfNames {
   bool more_ = false;
 };
 
-Users list_users(NamePage question, const Accounts& accounts) {
+Answer list_users(NamePage question, const Accounts& accounts) {
   for (std::string* name : {&question.prefix, &question.after}) {
+    if (!accounts.tenant.empty()) {
+      const Status own = auth::confine_login(*name, accounts.tenant);
+      if (!own) return Refused{own.error().message};
+    }
     if (!name->empty()) *name = auth::spelled_out(*name);
   }
   PageOfNames<UserInfo> page(question);
@@ -82,6 +88,13 @@ Roles list_roles(const NamePage& question, const Accounts& accounts) {
 }
 
 Tenants list_tenants(const NamePage& question, const Accounts& accounts) {
+  if (const std::string& own = accounts.tenant; !own.empty()) {
+    const bool is_stored =
+        !accounts.users.records()->find(records::key_of(records::Kind::tenant, own)).empty();
+    PageOfNames<TenantInfo> alone(question);
+    alone.add({own, is_stored ? "stored" : "file"});
+    return alone.take<Tenants>();
+  }
   PageOfNames<TenantInfo> page(question);
   page.add_stored(accounts, records::Kind::tenant, [](std::string name, std::string_view state) {
     return TenantInfo{std::move(name), "stored", state != auth::kTenantEnabled};
@@ -94,13 +107,22 @@ Tenants list_tenants(const NamePage& question, const Accounts& accounts) {
 
 Tokens list_tokens(const Accounts& accounts) {
   Tokens found;
+  const auto add = [&found](const config::ApiToken& token, const char* source,
+                            std::string_view role) {
+    TokenInfo row{token.name, source, std::string(role), token.tenant};
+    if (role == config::name_of(config::Role::publish)) {
+      for (const std::string& one : token.topics)
+        row.topics.append(row.topics.empty() ? "" : ",").append(one);
+    }
+    found.tokens.push_back(std::move(row));
+  };
   for (const std::string& entry : accounts.files.admin.tokens) {
     const Result<config::ApiToken> token = config::read_api_token(entry);
-    if (token)
-      found.tokens.push_back({token->name, "file", std::string(config::name_of(token->role))});
+    if (token) add(*token, "file", config::name_of(token->role));
   }
   for (const auto& [name, value] : accounts.users.records()->all(records::Kind::token)) {
-    found.tokens.push_back({name, "stored", value.substr(0, value.find(' '))});
+    if (const auto token = auth::restrictions_of(name, value))
+      add(*token, "stored", value.substr(0, value.find(' ')));
   }
   return found;
 }
@@ -111,6 +133,7 @@ Answer list_bans(const NamePage& question, const Accounts& accounts) {
   Bans found;
   const auto add = [&](std::string_view name, std::string_view value) {
     const auth::Ban ban = auth::Ban::decode(value);
+    if (!accounts.tenant.empty() && ban.tenant != accounts.tenant) return true;
     if (!ban.holds(accounts.now_ms) || !ban.name.starts_with(question.prefix)) return true;
     if (found.bans.size() == rows_of(question.limit)) {
       found.next = auth::base64(name, false);

@@ -20,6 +20,7 @@ struct Accounts {
   const config::Options& files;
   std::uint64_t now_ms = 0;  ///< since 1970
   std::uint32_t level = 1;   ///< the cluster's level
+  std::string tenant{};      ///< the only tenant that the requester may see and change; empty: all
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().

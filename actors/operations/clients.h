@@ -11,6 +11,7 @@
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/codec/utf8.h"
 
@@ -109,6 +110,7 @@ struct ListClients {
       .name = "clients",
       .help = "list connected clients and offline persistent sessions",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all}};
 
   std::string tenant;
@@ -179,6 +181,7 @@ struct ShowClient {
       .name = "client",
       .help = "one client, its session and its subscriptions",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all}};
 
   ClientName name;
@@ -247,6 +250,7 @@ struct ShowQueue {
       .help = "messages that wait for a client",
       .details = "For the role read, each `payload` is empty.",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all}};
 
   ClientName name;
@@ -275,6 +279,7 @@ struct Disconnect {
       .name = "disconnect",
       .help = "close the connection of a client; its session stays",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops, Handler::all},
       .unanswered = "no such client is connected"};
 
@@ -288,7 +293,8 @@ struct EndSession {
       .name = "end",
       .help = "close the connection of a client and end its session",
       .details = "Its subscriptions and queued messages are deleted.",
-      .role = config::Role::operate};
+      .role = config::Role::operate,
+      .confinement = Confinement::by_tenant};
 
   ClientName name;
 
@@ -310,6 +316,7 @@ struct Kick {
       .help = "close all connections of a tenant, or of one of its users",
       .details = "Their sessions stay, and they may connect again.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_function,
       .handler = {Handler::parts, Handler::loops, Handler::all}};
 
   std::string kind;
@@ -322,6 +329,10 @@ struct Kick {
   Status check() const {
     const bool fits = (kind == "user" || kind == "tenant") && !name.empty();
     return fits ? Status() : Error{"say user or tenant, and its name"};
+  }
+  Status confine(const std::string& tenant) {
+    if (name.empty()) return check();
+    return kind == "user" ? auth::confine_login(name, tenant) : auth::confine_tenant(name, tenant);
   }
   void merge(Kicked& whole, Kicked& part) const { whole.closed += part.closed; }
   static std::string view(const Kicked& answer, const ClusterStatus& status) {
@@ -338,6 +349,7 @@ struct SubscribeClient {
           "Returns when the subscription is in effect. The client's permissions still apply "
           "to each message. A shared filter needs a connected client.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all},
       .unanswered = "there is no such session, or it has not answered in time"};
 
@@ -362,6 +374,7 @@ struct UnsubscribeClient {
       .name = "unsubscribe",
       .help = "remove a subscription from the session of a client",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all},
       .unanswered = "there is no such session, or it has not answered in time"};
 

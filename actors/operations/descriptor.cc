@@ -4,6 +4,7 @@
 
 #include "actors/operations/catalog.h"
 #include "config/base/assert.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/auth/directory.h"
 
 namespace skald::admin {
@@ -31,6 +32,30 @@ void describe_answer(Descriptor& to) {
   }
 }
 
+/// Requires: the question has a text parameter of this name.
+std::string& text_parameter(Question& question, std::string_view name) {
+  const Parameters all = descriptor_of(question).parameters(question);
+  const auto found = std::ranges::find(all, name, &Parameter::name);
+  SKALD_ASSERT(found != all.end());
+  return *std::get<std::string*>(found->value);
+}
+
+template <class Q>
+Status confine_question([[maybe_unused]] Question& any,
+                        [[maybe_unused]] const std::string& tenant) {
+  constexpr Confinement kHow = Q::kInfo.confinement;
+  if constexpr (kHow == Confinement::by_tenant) {
+    return auth::confine_tenant(text_parameter(any, "tenant"), tenant);
+  } else if constexpr (kHow == Confinement::by_login) {
+    return auth::confine_login(text_parameter(any, "name"), tenant);
+  } else if constexpr (kHow == Confinement::by_function) {
+    return any.get<Q>().confine(tenant);
+  } else {
+    static_assert(kHow == Confinement::by_accounts && Q::kInfo.handler.way == Handler::records);
+    return {};
+  }
+}
+
 /// Members are detected by name alone, so that one with a wrong signature fails to compile.
 template <class Q>
 Descriptor describe(const char* task) {
@@ -40,6 +65,7 @@ Descriptor describe(const char* task) {
   if constexpr (requires { &Q::check; })
     made.check = [](Question& any) { return any.get<Q>().check(); };
   if constexpr (requires { typename Q::Answer; }) describe_answer<Q>(made);
+  if constexpr (Q::kInfo.confinement != Confinement::forbidden) made.confine = confine_question<Q>;
   return made;
 }
 

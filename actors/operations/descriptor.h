@@ -19,6 +19,9 @@ struct Descriptor : OperationInfo {
   Answer answer{};    ///< an empty answer
   Parameters (*parameters)(Question&) = [](Question&) { return Parameters(); };
   Status (*check)(Question&) = [](Question&) { return Status(); };
+  /// Restricts the question to `tenant`, or fails if it names another. Null if the operation is
+  /// forbidden to a tenant's token.
+  Status (*confine)(Question&, const std::string& tenant) = nullptr;
   /// Null if a single actor gives the whole answer.
   void (*merge)(Answer& whole, Answer& part, const Question&) = nullptr;
   /// Null if the answer does not say which nodes gave it.

@@ -6,6 +6,7 @@
 //   using Answer = A;          the record (record.h) that answers it, unless that is Done
 //   Parameters parameters();   one Parameter for each field
 //   Status check();            validates it on the node before any actor gets it; may set fields
+//   Status confine(const std::string& tenant);                 see Confinement::by_function
 //   void merge(A& whole, A& part) const;
 //                              adds one actor's partial answer, except for its `more` flag. Without
 //                              it, a single actor gives the whole answer
@@ -84,22 +85,33 @@ struct Handler {
   Needs needs = service;
 };
 
+/// How an operation is kept within the tenant of a token that has one. Its answer and its refusals
+/// must then tell nothing of other tenants.
+enum class Confinement : std::uint8_t {
+  forbidden,    ///< such a token cannot use the operation
+  by_tenant,    ///< the parameter `tenant` must be that tenant, and defaults to it
+  by_login,     ///< the parameter `name` must be "TENANT/user"; "user" is turned into that
+  by_accounts,  ///< the operation's function in accounts.h obeys Accounts::tenant
+  by_function,  ///< the operation's confine() adjusts its parameters, or fails
+};
+
 struct OperationInfo {
   /// The name on the command line, in the HTTP path after "/api/", and between nodes.
   const char* name;
   /// One line of help. It is empty for internal questions, which are not offered to operators.
   std::string_view help{};
   std::string_view details{};  ///< sentences for the OpenAPI document
-  /// The lowest role that an API token needs for this question. Questions that need `operate` use
+  /// The role that an API token's role must include. Questions that need `operate` or `publish` use
   /// POST. If unset, the HTTP API does not offer the question.
   std::optional<config::Role> role{};
+  Confinement confinement = Confinement::forbidden;
   Handler handler{};
   /// The refusal if the operation has no merge(), and no actor answers it.
   const char* unanswered = "the node has not answered";
 
   /// True if `skald ctl` and `skald console` offer this question as a command.
   bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
-  bool is_command() const { return role == config::Role::operate; }
+  bool is_command() const { return role == config::Role::operate || role == config::Role::publish; }
   std::string_view method() const { return is_command() ? "POST" : "GET"; }
 };
 

@@ -106,6 +106,7 @@ struct ListQueues {
   static constexpr OperationInfo kInfo{.name = "queues",
                                        .help = "declared queues and shared groups",
                                        .role = config::Role::read,
+                                       .confinement = Confinement::by_tenant,
                                        .handler = {Handler::parts, Handler::inbox, Handler::all}};
 
   std::string tenant;
@@ -195,6 +196,7 @@ struct PeekQueue {
       .help = "one queue or group, its consumers and its first messages",
       .details = "The messages stay in the queue. For the role read, each `payload` is empty.",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::inbox, Handler::all}};
 
   std::string tenant{};
@@ -249,6 +251,7 @@ struct DeclareQueue {
           "Replaces all settings; omitted ones get their defaults. Returns when the queue "
           "accepts messages on all nodes.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::first_loop}};
 
   std::string tenant;
@@ -306,6 +309,7 @@ struct PurgeQueue {
   static constexpr OperationInfo kInfo{.name = "purge",
                                        .help = "drop the messages that wait in a queue or group",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_tenant,
                                        .handler = {Handler::first_loop}};
 
   std::string tenant;
@@ -320,6 +324,7 @@ struct Requeue {
       .help = "move the dead letters in a queue back to their original queues",
       .details = "Returns when the move has begun.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::first_loop}};
 
   std::string tenant;
@@ -336,6 +341,7 @@ struct UndeclareQueue {
           "If the queue has members, it remains as their shared group. Otherwise its messages "
           "are dropped.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::first_loop}};
 
   std::string tenant;

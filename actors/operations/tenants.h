@@ -29,6 +29,7 @@ struct ListTenants : NamePage {
       .name = "tenants",
       .help = "list stored tenants and those from this node's files",
       .role = config::Role::read,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   static std::string view(const Tenants& answer, const ClusterStatus& status) {
@@ -96,6 +97,7 @@ struct ListLimits {
       .name = "limits",
       .help = "limits of a tenant, and their use across the cluster",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::own}};
 
   std::string tenant;

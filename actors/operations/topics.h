@@ -31,7 +31,8 @@ struct Publish {
           "Returns when the publish is acknowledged. With `retain` and an empty payload, it "
           "removes the topic's retained message. Send a binary payload as the body, as "
           "application/octet-stream.",
-      .role = config::Role::operate};
+      .role = config::Role::publish,
+      .confinement = Confinement::by_tenant};
 
   std::string tenant;
   std::string topic;
@@ -89,6 +90,7 @@ struct ReadTrace {
           "Returns the packets and decisions since the previous answer. Poll about once a "
           "second, with `after` set to `next`. The trace ends 10 s after the last request.",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops, Handler::all}};
 
   ClientName name;
@@ -144,6 +146,7 @@ struct ShowRoute {
       .name = "route",
       .help = "the receivers of a topic, and how a message reaches each",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox | Handler::own, Handler::all}};
 
   std::string tenant;
@@ -202,6 +205,7 @@ struct ListRetained {
                                        .help = "retained messages",
                                        .details = "For the role read, each `payload` is empty.",
                                        .role = config::Role::read,
+                                       .confinement = Confinement::by_tenant,
                                        .handler = {Handler::parts, Handler::own}};
 
   std::string tenant;
@@ -236,6 +240,7 @@ struct FollowTopic {
           "counts the messages that were skipped because they came too fast. Shared filters "
           "and unknown tenants are refused.",
       .role = config::Role::watch,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::stream}};
 
   std::string tenant;

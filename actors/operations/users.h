@@ -63,6 +63,7 @@ struct ListUsers : NamePage {
       .help = "list stored users and those from this node's files",
       .details = "A prefix without a slash refers to the default tenant.",
       .role = config::Role::read,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   static std::string view(const Users& answer, const ClusterStatus& status) {
@@ -108,6 +109,7 @@ struct AddUser : UserFields {
           "A user without roles has the permissions of the ACL file, or all permissions if "
           "there is no such file.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
   static constexpr auto view = saved_text;
@@ -122,6 +124,7 @@ struct ChangeUser : UserFields {
           "Omitted fields keep their values. A new password or secret closes the user's "
           "connections.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
   static constexpr auto view = saved_text;
@@ -131,6 +134,7 @@ struct DisableUser : Named {
   static constexpr OperationInfo kInfo{.name = "user-disable",
                                        .help = "close a user's connections, and refuse new ones",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -138,6 +142,7 @@ struct EnableUser : Named {
   static constexpr OperationInfo kInfo{.name = "user-enable",
                                        .help = "let a disabled user log in again",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -145,6 +150,7 @@ struct DeleteUser : Named {
   static constexpr OperationInfo kInfo{.name = "user-delete",
                                        .help = "delete a user, and close its connections",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -155,6 +161,7 @@ struct ImportUsers {
       .help = "create or change many users",
       .details = "Imports up to 1000 lines. If one is invalid, none is imported.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   std::string lines{};
@@ -237,9 +244,11 @@ struct DeleteRole : Named {
 
 struct TokenInfo {
   std::string name;
-  std::string source;  ///< "file" or "stored"
-  std::string role;    ///< the role's name, or "disabled"
-  SKALD_RECORD(name, source, role)
+  std::string source;    ///< "file" or "stored"
+  std::string role;      ///< the role's name, or "disabled"
+  std::string tenant{};  ///< empty: the token is not confined
+  std::string topics{};  ///< the filters of the role publish, separated by commas
+  SKALD_RECORD(name, source, role, tenant, topics)
 };
 
 struct Tokens {
@@ -255,8 +264,9 @@ struct ListTokens {
                                        .handler = {Handler::records}};
 
   static std::string view(const Tokens& answer, const ClusterStatus&) {
-    Rows rows = {{"TOKEN", "SOURCE", "ROLE"}};
-    for (const TokenInfo& one : answer.tokens) rows.push_back({one.name, one.source, one.role});
+    Rows rows = {{"TOKEN", "SOURCE", "ROLE", "TENANT", "TOPICS"}};
+    for (const TokenInfo& one : answer.tokens)
+      rows.push_back({one.name, one.source, one.role, or_dash(one.tenant), or_dash(one.topics)});
     return table(rows);
   }
 };
@@ -274,9 +284,15 @@ struct AddToken : TokenFields {
       .role = config::Role::operate,
       .handler = {Handler::records}};
 
+  std::string tenant{};
+  std::string topics{};
+
   Parameters parameters() {
     return {{"name", &name, "name", "the token's user or purpose, shown in the log", kRequired},
-            {"role", &role, "--role", "read (if absent), watch or operate", !kRequired, "read"}};
+            {"role", &role, "--role", "read (if absent), watch, operate or publish", !kRequired,
+             "read"},
+            {"tenant", &tenant, "--tenant", "confine the token to this tenant"},
+            {"topics", &topics, "--topics", "for the role publish: comma-separated topic filters"}};
   }
   static constexpr auto view = saved_text;
 };
@@ -289,7 +305,7 @@ struct ChangeToken : TokenFields {
 
   Parameters parameters() {
     return {{"name", &name, "name", "its name", kRequired},
-            {"role", &role, "role", "read, watch, operate or disabled", kRequired}};
+            {"role", &role, "role", "read, watch, operate, publish or disabled", kRequired}};
   }
 };
 
@@ -320,6 +336,7 @@ struct ListBans : NamePage {
   static constexpr OperationInfo kInfo{.name = "bans",
                                        .help = "the bans that are in force",
                                        .role = config::Role::read,
+                                       .confinement = Confinement::by_accounts,
                                        .handler = {Handler::records}};
 
   static std::string view(const Bans& answer, const ClusterStatus&) {
@@ -338,6 +355,7 @@ struct Unban {
   static constexpr OperationInfo kInfo{.name = "unban",
                                        .help = "end a ban",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_accounts,
                                        .handler = {Handler::records}};
 
   std::string kind;
@@ -357,6 +375,7 @@ struct Ban : Unban {
       .help = "ban a client id, user, address or network on all nodes",
       .details = "Its connections are closed; its sessions stay.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   std::uint64_t seconds = 0;

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "config/keys.h"
+#include "mqtt/auth/account_editor.h"
 
 namespace skald::actors {
 
@@ -17,16 +18,21 @@ Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
   if (tenant.empty() || all.contains(tenant) ||
       rules->users->with(node.records.newest())->has_tenant(tenant))
     return {};
-  std::string names;
-  for (const std::string& one : all) names += (names.empty() ? "" : ", ") + one;
-  return Error{"there is no tenant \"" + config::escaped(tenant) +
-               "\"; tenants that are configured or have clients: " + names};
+  return Error{"there is no tenant \"" + config::escaped(tenant) + "\"; `tenants` lists them"};
 }
 
 Status check_tenant_may_exist(const std::string& tenant, const NodeState& node) {
   const auto rules = node.tenant_rules.newest();
   const bool may_come = rules && auth::is_tenant_name(tenant) && rules->users->has_vouchers();
   return may_come ? Status{} : check_tenant_exists(tenant, node);
+}
+
+bool is_tenant_active(const std::string& tenant, const NodeState& node) {
+  // Before the node serves, its records may lack the one that disables the tenant.
+  if (!node.state().has_loops()) return false;
+  const auto rules = node.tenant_rules.newest();
+  const auth::DirectoryRef users = rules->users->with(node.records.newest());
+  return auth::AccountEditor(*users, *rules->options, node.level).is_tenant_active(tenant);
 }
 
 }  // namespace skald::actors

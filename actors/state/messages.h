@@ -263,7 +263,8 @@ struct ConsoleAsked {
 struct ApiAsked {
   std::uint64_t number = 0;
   admin::Question question;
-  std::string by;  // the token's name and the peer's address, for the log
+  std::string by;      // the token's name and the peer's address, for the log
+  std::string tenant;  // the tenant to which the token is confined, if any
 };
 struct ApiAnswered {
   std::uint64_t number = 0;

@@ -5,6 +5,7 @@
 
 #include "config/api_token.h"
 #include "config/keys.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/role.h"
 
@@ -84,7 +85,19 @@ Status AccountEditor::needs_level_2(std::string_view feature) const {
 
 // -- users and roles
 
-Result<Identity> AccountEditor::identity_of(const std::string& login) const {
+Result<std::string> AccountEditor::login_of(std::string login) const {
+  if (only_tenant_.empty()) return login;
+  // The first user ends anonymous access, which would affect other tenants.
+  if (!users_.is_guarded())
+    return Error{"a token for one tenant cannot add the first user of the cluster"};
+  if (const Status own = confine_login(login, only_tenant_); !own) return own.error();
+  return login;
+}
+
+Result<Identity> AccountEditor::identity_of(const std::string& name) const {
+  const Result<std::string> allowed = login_of(name);
+  if (!allowed) return allowed.error();
+  const std::string& login = *allowed;
   if (!is_plain_name(login)) {
     return Error{
         "a user's name has 1 to 1024 bytes, no control characters, and no blanks around it"};
@@ -184,7 +197,7 @@ Status AccountEditor::add_tenant(const std::string& name) {
     return about("tenant", name, "exists already");
   }
   replace(key, std::string(kTenantEnabled));
-  return {};
+  return erase_tokens_of(name);
 }
 
 Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
@@ -199,6 +212,7 @@ Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
 Status AccountEditor::delete_tenant(const std::string& name) {
   if (is_tenant_of_files(name)) return about("tenant", name, kOfFiles);
   if (table_.has_prefix(stored_user_key(name, ""))) return about("tenant", name, "still has users");
+  if (Status erased = erase_tokens_of(name); !erased) return erased;
   table_.scan(records::key_of(Kind::limit, name + "/"), {}, [this](std::string_view limit, auto) {
     changes_.push_back({records::key_of(Kind::limit, limit)});
     return true;
@@ -208,6 +222,31 @@ Status AccountEditor::delete_tenant(const std::string& name) {
 
 // -- tokens
 
+Result<config::ApiToken> restrictions_of(const std::string& name, std::string_view record) {
+  record.remove_prefix(std::min(record.find(' '), record.size()));
+  return config::read_api_token(name + " publish" + std::string(record));
+}
+
+bool AccountEditor::is_tenant_active(const std::string& name) const {
+  const std::string_view state = table_.find(records::key_of(Kind::tenant, name));
+  return state.empty() ? is_tenant_of_files(name) : state == kTenantEnabled;
+}
+
+/// Keeps a tenant's tokens from passing to a later tenant of that name. Adding a tenant needs this,
+/// too: its predecessor may have been in a file, or have got a token while it was being deleted.
+Status AccountEditor::erase_tokens_of(const std::string& tenant) {
+  for (const std::string& entry : files_.admin.tokens) {
+    if (const auto token = config::read_api_token(entry); token && token->tenant == tenant)
+      return about("token", token->name,
+                   "names this tenant; first remove it from [admin] tokens on all nodes");
+  }
+  for (const auto& [name, record] : table_.all(Kind::token)) {
+    if (const auto token = restrictions_of(name, record); token && token->tenant == tenant)
+      replace(records::key_of(Kind::token, name), "");
+  }
+  return {};
+}
+
 Status AccountEditor::check_token_name(const std::string& name) const {
   const auto is_named = [&name](const std::string& entry) { return entry.starts_with(name + " "); };
   const bool is_stored = !table_.find(records::key_of(Kind::token, name)).empty();
@@ -215,23 +254,50 @@ Status AccountEditor::check_token_name(const std::string& name) const {
   return about("token", name, kOfFiles);
 }
 
+/// `rest` is the record after its role.
 Status AccountEditor::set_token(const std::string& name, const std::string& role,
-                                std::string hash) {
-  if (!config::read_api_token(name + " read " + std::string(64, '0'))) {
+                                const std::string& rest) {
+  if (role != kTokenDisabled && std::ranges::count(config::kRoleNames, role) == 0) {
+    return Error{"a token's role is read, watch, operate, publish or disabled"};
+  }
+  const auto token = role == kTokenDisabled ? restrictions_of(name, role + rest)
+                                            : config::read_api_token(name + " " + role + rest);
+  if (!token) return token.error();
+  if (role == config::name_of(config::Role::publish) || rest != " " + token->hash) {
+    if (Status may = needs_level_2("a stored token for one tenant or for publishing"); !may)
+      return may;
+  }
+  replace(records::key_of(Kind::token, name), role + rest);
+  return {};
+}
+
+Status AccountEditor::add_token(const std::string& name, const std::string& role,
+                                const std::string& hash, const std::string& tenant,
+                                const std::string& topics) {
+  if (name.find(' ') != name.npos || !config::read_api_token(name + " read " + hash)) {
     return Error{"a token's name has up to 64 visible ASCII characters, and no spaces"};
   }
   if (Status free = check_token_name(name); !free) return free;
-  if (role != kTokenDisabled && std::ranges::count(config::kRoleNames, role) == 0) {
-    return Error{"a token's role is read, watch, operate or disabled"};
+  if (!table_.find(records::key_of(Kind::token, name)).empty())
+    return about("token", name, "exists already");
+  const Result<std::string> restrictions = config::restrictions_text(tenant, topics);
+  if (!restrictions) return restrictions.error();
+  if (!tenant.empty()) {
+    if (!is_tenant_active(tenant)) return about("tenant", tenant, "does not exist, or is disabled");
+    // Rewrite the tenant's record, so that the command fails if the tenant is deleted meanwhile.
+    const std::string key = records::key_of(Kind::tenant, tenant);
+    if (!table_.find(key).empty()) replace(key, std::string(kTenantEnabled));
   }
-  const std::string key = records::key_of(Kind::token, name);
-  const std::string_view before = table_.find(key);
-  if (before.empty() == hash.empty()) {
-    return about("token", name, before.empty() ? "does not exist" : "exists already");
-  }
-  if (hash.empty()) hash = before.substr(before.find(' ') + 1);
-  replace(key, role + " " + hash);
-  return {};
+  return set_token(name, role, " " + hash + *restrictions);
+}
+
+Status AccountEditor::change_token(const std::string& name, const std::string& role) {
+  if (name.find(' ') != name.npos) return about("token", name, "does not exist");
+  if (Status free = check_token_name(name); !free) return free;
+  const std::string_view before = table_.find(records::key_of(Kind::token, name));
+  const std::size_t end_of_role = before.find(' ');
+  if (end_of_role == before.npos) return about("token", name, "does not exist");
+  return set_token(name, role, std::string(before.substr(end_of_role)));
 }
 
 Status AccountEditor::delete_token(const std::string& name) {
@@ -242,10 +308,26 @@ Status AccountEditor::delete_token(const std::string& name) {
 
 // -- bans
 
+/// Gives the ban the editor's only tenant, or fails if it reaches further. `names`: see key_of().
+Status AccountEditor::confine(Ban& ban, Claims& names) const {
+  if (only_tenant_.empty()) return {};
+  if (ban.kind == "address")
+    return Error{"the ban of an address holds in all tenants, and this token is confined to one"};
+  std::string named(ban.tenant);
+  if (ban.kind == "user" && named.empty()) {
+    names = claims_of_login(ban.name);
+    named = names.tenant.value_or("");
+    ban.name = names.user;
+  }
+  ban.tenant = only_tenant_;
+  return confine_tenant(named, only_tenant_);
+}
+
 /// Fills in the ban's tenant, and returns the key of its record. If a user is banned without a
 /// tenant, the name is parsed as "user" or "tenant/user". `ban` then points into `names`, so
 /// `names` must outlive it.
 Result<std::string> AccountEditor::key_of(Ban& ban, Claims& names) const {
+  if (const Status own = confine(ban, names); !own) return own.error();
   if (ban.kind == "address") {
     if (!ban.tenant.empty()) return Error{"an address is banned in all tenants; omit the tenant"};
     return ban.key();

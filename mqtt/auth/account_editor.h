@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/api_token.h"
 #include "config/options.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/directory.h"
@@ -35,8 +36,11 @@ struct UserEdit {
 /// "roles", "client_id" and "disabled". With `names_only`, a line that is not JSON is just a name.
 Result<UserEdit> parse_user_line(std::string_view line, bool names_only);
 
-/// A token's record is "ROLE HASH". A disabled token has this word in place of its role.
+/// A token's record is its entry (config/api_token.h) without the name. A disabled token has this
+/// word in place of its role.
 inline constexpr std::string_view kTokenDisabled = "disabled";
+/// Reads a token's record for its restrictions, even if it is disabled. Ignore the result's role.
+Result<config::ApiToken> restrictions_of(const std::string& name, std::string_view record);
 
 class AccountEditor {
  public:
@@ -49,6 +53,12 @@ class AccountEditor {
   AccountEditor(const Directory& users, const config::Options& files, std::uint32_t level)
       : users_(users), table_(*users.records()), files_(files), level_(level) {}
 
+  /// Restricts the edits of users and bans to `tenant`, which a login without a tenant then means.
+  /// An empty name restricts nothing.
+  void confine_to(std::string tenant) { only_tenant_ = std::move(tenant); }
+  /// The name with which the user that an edit calls `login` logs in.
+  Result<std::string> login_of(std::string login) const;
+
   Status set_user(const UserEdit& edit, Exists exists);
   Status delete_user(const std::string& login);
   Status set_role(const std::string& name, const std::string& rules);
@@ -58,23 +68,30 @@ class AccountEditor {
   Status enable_tenant(const std::string& name, bool enabled);
   /// Deletes the tenant and its limits. Fails while the tenant has users.
   Status delete_tenant(const std::string& name);
-  /// Creates a token with this role and hash. If `hash` is empty, changes the role of an existing
-  /// token instead.
-  Status set_token(const std::string& name, const std::string& role, std::string hash);
+  /// `tenant` and `topics` restrict the token (config/api_token.h), and may be empty.
+  Status add_token(const std::string& name, const std::string& role, const std::string& hash,
+                   const std::string& tenant, const std::string& topics);
+  /// Changes the role. The token keeps its restrictions.
+  Status change_token(const std::string& name, const std::string& role);
   Status delete_token(const std::string& name);
   /// Adds the ban, and erases some expired ones.
   Status ban(Ban ban, std::uint64_t now_ms);
   Status unban(Ban ban);
 
   bool is_tenant_of_files(const std::string& name) const;
+  /// True if the tenant exists and is enabled. Otherwise its tokens are refused.
+  bool is_tenant_active(const std::string& name) const;
   records::Changes take_changes() { return std::move(changes_); }
 
  private:
-  Result<Identity> identity_of(const std::string& login) const;
+  Result<Identity> identity_of(const std::string& name) const;
   Result<std::string> key_of(Ban& ban, Claims& names) const;
   /// Fails at level 1, and names the command that raises it. `feature` begins the sentence.
   Status needs_level_2(std::string_view feature) const;
   Status check_token_name(const std::string& name) const;
+  Status set_token(const std::string& name, const std::string& role, const std::string& rest);
+  Status erase_tokens_of(const std::string& tenant);
+  Status confine(Ban& ban, Claims& names) const;
   void replace(const std::string& key, std::string value);
   Status erase(const std::string& key, const char* kind, std::string_view name);
 
@@ -82,6 +99,7 @@ class AccountEditor {
   const records::Table& table_;
   const config::Options& files_;
   const std::uint32_t level_;
+  std::string only_tenant_;
   records::Changes changes_;
   std::set<std::string> users_set_;  // keys of the users set so far, to detect duplicates
 };

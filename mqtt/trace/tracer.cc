@@ -61,7 +61,9 @@ void Tracer::tell(const Event& event) {
 Tracer::Trace* Tracer::find(const Subject& subject, std::uint64_t after) {
   const auto found = std::ranges::find(traces_, subject, &Trace::subject);
   if (found != traces_.end()) return &*found;
-  if (traces_.size() == kTracesMax) return nullptr;
+  const std::size_t of_tenant = std::ranges::count_if(
+      traces_, [&subject](const Trace& one) { return one.subject.tenant == subject.tenant; });
+  if (of_tenant == kTracesMax || traces_.size() == kAllTracesMax) return nullptr;
   const std::uint64_t first = std::max<std::uint64_t>(now_ms_ * 1000, after) + 1;
   Trace& fresh = traces_.emplace_back();
   fresh.subject = subject;

@@ -5,7 +5,7 @@
 // session::Workspace::tracer, which is null while no trace is active.
 //
 // A trace begins with the first read() of its subject, and ends kKeepMs after the last one. At most
-// kTracesMax traces run at once. Each keeps only its newest lines, up to kLinesMax lines and
+// kAllTracesMax traces run at once. Each keeps only its newest lines, up to kLinesMax lines and
 // kBytesMax bytes, and tells its reader how many lines were missed.
 #pragma once
 
@@ -49,7 +49,8 @@ struct Record {
 
 class Tracer {
  public:
-  static constexpr std::size_t kTracesMax = 8;
+  static constexpr std::size_t kTracesMax = 8;  ///< for each tenant
+  static constexpr std::size_t kAllTracesMax = 4 * kTracesMax;
   static constexpr std::size_t kLinesMax = 4000;
   static constexpr std::size_t kBytesMax = 1 << 20;
   static constexpr mqtt::TimeMs kKeepMs = 10'000;
@@ -68,7 +69,7 @@ class Tracer {
     std::uint64_t last = 0;      // pass this as `after` to the next read()
     std::uint64_t left_out = 0;  // lower bound on the lines that the reader has missed
     bool more = false;           // more lines are ready to be read
-    bool refused = false;        // no trace was started, because kTracesMax are running
+    bool refused = false;        // no trace was started, because too many are running
   };
   /// Returns the lines with numbers above `after`; 0 starts at the oldest line.
   Answer read(const Subject& subject, std::uint64_t after);

@@ -22,10 +22,10 @@ wire_tests = {
               'printed_text_test', 'cert_test', 'container_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
-            'declared_queues_test'],
+            'declared_queues_test', 'tenant_tokens_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
-  'sinks': ['sinks_test'],
+  'sinks': ['sinks_test', 'quoted_payloads_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.

@@ -10,6 +10,7 @@
 #include "actors/api/token_hash.h"
 #include "config/api_token.h"
 #include "config/base/hex.h"
+#include "config/keys.h"
 
 namespace skald::tools {
 
@@ -19,14 +20,25 @@ constexpr std::size_t kRandomBytes = 32;
 
 }  // namespace
 
+void refuse_empty_restrictions(CLI::App& command) {
+  for (const char* option : {"--tenant", "--topics"}) {
+    command.get_option(option)->check(
+        [](const std::string& value) { return std::string(value.empty() ? "it is empty" : ""); });
+  }
+}
+
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   CLI::App* token = app.add_subcommand("token", "make a token for a node's page and HTTP API");
   token
       ->add_option("--role", arguments.role,
                    "read: queries without payloads; watch: adds payloads and live messages; "
-                   "operate: adds commands")
-      ->check(CLI::IsMember({"read", "watch", "operate"}))
+                   "operate: adds commands; publish: only publishes")
+      ->check(CLI::IsMember({"read", "watch", "operate", "publish"}))
       ->capture_default_str();
+  token->add_option("--tenant", arguments.tenant, "confine the token to this tenant");
+  token->add_option("--topics", arguments.topics,
+                    "for the role publish: comma-separated topic filters");
+  refuse_empty_restrictions(*token);
   token->add_option("name", arguments.name, "the token's user or purpose, shown in the log")
       ->required();
   return token;
@@ -40,10 +52,18 @@ int run_token(const TokenArguments& arguments) {
     return 1;
   }
   const std::string secret = "skald_" + hex_text(std::string_view(random.data(), random.size()));
-  const std::string entry = arguments.name + " " + arguments.role + " " + api::hash_of(secret);
+  std::string entry = arguments.name + " " + arguments.role + " " + api::hash_of(secret);
   if (!config::read_api_token(entry)) {
     std::fputs("skald token: a name has up to 64 visible ASCII characters, and no spaces\n",
                stderr);
+    return 1;
+  }
+  const auto restrictions = config::restrictions_text(arguments.tenant, arguments.topics);
+  if (restrictions) entry += *restrictions;
+  const Result<config::ApiToken> token =
+      restrictions ? config::read_api_token(entry) : restrictions.error();
+  if (!token) {
+    std::fprintf(stderr, "skald token: %s\n", token.error().message.c_str());
     return 1;
   }
   std::fprintf(stderr, "The token, which is shown only now:\n");
@@ -51,8 +71,8 @@ int run_token(const TokenArguments& arguments) {
   std::fflush(stdout);
   std::fprintf(stderr,
                "\nAdd its hash to the configuration of every node, and reload them (SIGHUP):\n"
-               "[admin]\ntokens = [\"%s\"]\n",
-               entry.c_str());
+               "[admin]\ntokens = [%s]\n",
+               config::quoted(entry).c_str());
   return 0;
 }
 

@@ -17,9 +17,12 @@ export class Refusal extends Error {
   }
 }
 
-/** The role of the token, as the last answer says. */
+/** The role and tenant of the token, as the last answer says. */
 let role = "read";
-export const mayWatch = () => role !== "read";
+let tenant = "";
+export const ownTenant = () => tenant;
+export const mayRead = () => role !== "publish";
+export const mayWatch = () => role === "watch" || role === "operate";
 export const mayOperate = () => role === "operate";
 
 export async function send(path, options = {}) {
@@ -31,10 +34,11 @@ export async function send(path, options = {}) {
     if (error.name === "AbortError") throw error;
     throw new Refusal(0, "silent", "This node does not answer.");
   }
-  if (response.ok) {
-    role = response.headers.get("Skald-Role") ?? role;
-    return response;
+  if (response.headers.has("Skald-Role")) {
+    role = response.headers.get("Skald-Role");
+    tenant = response.headers.get("Skald-Tenant") ?? "";
   }
+  if (response.ok) return response;
   const answer = await response.json().catch(() => ({}));
   const {code = "error", message = `HTTP status ${response.status}`} = answer.error ?? {};
   if (code === "unauthorized" || code === "no_tokens") {
@@ -52,6 +56,9 @@ export async function ask(operation, parameters = {}, signal = undefined) {
   const query = new URLSearchParams(given(parameters)).toString();
   return (await send(`api/${operation}${query ? "?" + query : ""}`, {signal})).json();
 }
+
+/** The status for the names of nodes, or null: a tenant's token sees only their ids. */
+export const askNodes = (signal) => (tenant ? null : ask("status", {}, signal));
 
 export async function command(operation, parameters) {
   const body = JSON.stringify(Object.fromEntries(given(parameters)));

@@ -1,8 +1,9 @@
 // Shows the view that the address names, and asks for a token when the node wants one.
-import {token} from "./api.js";
+import {ask, mayRead, ownTenant, token} from "./api.js";
 import {el, notice} from "./dom.js";
 import * as bans from "./bans.js";
 import * as clients from "./clients.js";
+import * as limits from "./limits.js";
 import * as nodes from "./nodes.js";
 import * as overview from "./overview.js";
 import * as queues from "./queues.js";
@@ -10,27 +11,39 @@ import * as ranges from "./ranges.js";
 import * as topics from "./topics.js";
 import * as users from "./users.js";
 
-const views = {"": overview, clients, client: clients, queues, ranges, topics, users, bans, nodes};
+const kAllViews = {"": overview, clients, client: clients, queues, ranges, topics, users, bans, nodes};
+const kTenantViews = {"": limits, clients, client: clients, queues, topics, users, bans};
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 let leave = () => {};  // ends what the present view has begun
+let known = null;  // the token whose role and tenant the node has told
 
-function show() {
+async function show() {
   leave();
-  leave = () => {};
+  const until = new AbortController();
+  leave = () => until.abort();
   if (!token.get()) return login();
+  if (known !== token.get()) {
+    const refusal = await ask("tenants", {limit: 1}, until.signal).then(() => null, (error) => error);
+    if (until.signal.aborted) return;
+    if (refusal?.code === "forbidden" && !mayRead()) {
+      token.clear();
+      return login("This token may only publish, by the HTTP API.");
+    }
+    if (!refusal) known = token.get();
+  }
   const [name, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
-  const view = views[name] ?? overview;
+  const views = ownTenant() ? kTenantViews : kAllViews;
+  const view = views[name] ?? views[""];
   bar.hidden = false;
   for (const link of bar.querySelectorAll("nav a")) {
+    link.hidden = !views[link.dataset.view];
     const here = link.dataset.view === (name === "client" ? "clients" : name);
     link.toggleAttribute("aria-current", here);
     if (here) link.setAttribute("aria-current", "page");
   }
   const page = el("div.view");
   content.replaceChildren(page);
-  const until = new AbortController();
-  leave = () => until.abort();
   view.show(page, Object.fromEntries(new URLSearchParams(query)), until.signal, name);
 }
 

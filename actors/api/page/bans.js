@@ -1,5 +1,5 @@
 // The bans that are in force, and the button by which a client is banned.
-import {ask} from "./api.js";
+import {ask, ownTenant} from "./api.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading} from "./manage.js";
 import {clientName, time} from "./words.js";
@@ -9,9 +9,11 @@ const kTerms = [
   {name: "seconds", title: "For", options: [[3600, "an hour"], [86400, "a day"], [604800, "a week"], [0, "ever"]]},
   {name: "reason", title: "Reason", hint: "For operators; the client is not told."}];
 
+const mayBan = ([kind]) => kind !== "address" || !ownTenant();
+
 export function banButton(client) {
   const names = {client: client.name.id, user: client.user, address: client.address.replace(/^\[|\]?:\d+$/g, "")};
-  const options = Object.entries(names).filter(([, name]) => name).map(([kind, name]) => [kind, `${kind} ${name}`]);
+  const options = Object.entries(names).filter(mayBan).filter(([, name]) => name).map(([kind, name]) => [kind, `${kind} ${name}`]);
   return action("Ban", {title: `Ban ${clientName(client.name)}`, kind: "danger",
     fields: [{name: "kind", title: "Keep out", options}, ...kTerms],
     request: (values) => ["ban", {...values, name: names[values.kind], tenant: values.kind === "address" ? "" : client.name.tenant}],
@@ -23,9 +25,10 @@ export function show(page, {after}, signal) {
   reloading(page, signal, async (reload) => {
     const {bans, next} = await ask("bans", {after}, signal);
     return [el("div.tools", action("Add ban", {kind: "primary", request: (values) => ["ban", values], fields: [
-      {name: "kind", title: "Keep out", options: Object.entries(kKinds)},
-      {name: "name", title: "Name", required: true, hint: "A network is written like 192.0.2.0/24."},
-      {name: "tenant", title: "Tenant", hint: "For a client id or user. Leave empty for the default tenant."}, ...kTerms]}, reload)),
+      {name: "kind", title: "Keep out", options: Object.entries(kKinds).filter(mayBan)},
+      {name: "name", title: "Name", required: true, hint: !ownTenant() && "A network is written like 192.0.2.0/24."},
+      !ownTenant() && {name: "tenant", title: "Tenant", hint: "For a client id or user. Leave empty for the default tenant."},
+      ...kTerms].filter(Boolean)}, reload)),
     !bans.length ? empty("Nobody is banned.") : table([
       ["Name", (one) => clientName({tenant: one.tenant, id: one.name})],
       ["Kind", (one) => kKinds[one.kind]],

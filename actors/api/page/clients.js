@@ -1,5 +1,5 @@
 // Clients with search, and one client with its session.
-import {ask, command, mayOperate, mayWatch} from "./api.js";
+import {ask, askNodes, command, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
@@ -75,7 +75,7 @@ function showAll(page, parameters, signal) {
     try {
       const [answer, status] = await Promise.all([
         ask("clients", {...parameters, limit: 50, after_tenant: last?.tenant, after_id: last?.id}, signal),
-        ask("status", {}, signal)]);
+        askNodes(signal)]);
       rows = fresh ? answer.clients : rows.concat(answer.clients);
       draw(answer, status);
     } catch (error) {
@@ -193,7 +193,7 @@ function showOne(page, {tenant, id = ""}, signal) {
   const load = async () => {
     const [answer, queue, status] = await Promise.all([
       ask("client", {tenant, id, limit: 200}, signal), ask("queue", {tenant, id, limit: 20}, signal),
-      ask("status", {}, signal)]);
+      askNodes(signal)]);
     const [client] = answer.client;
     if (!client) {
       result.replaceChildren(...[missing(answer.scope, status), empty("This client is not connected and has no session.")]

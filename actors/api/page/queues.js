@@ -1,5 +1,5 @@
 // Declared queues and shared groups, and one of them with its consumers and first messages.
-import {ask, command, mayOperate} from "./api.js";
+import {ask, askNodes, command, mayOperate} from "./api.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, rate, size} from "./words.js";
 import {messages, missing} from "./clients.js";
@@ -96,7 +96,7 @@ export function show(page, parameters, signal) {
   page.append(name ? el("h1.name", title(parameters)) : el("h1", "Queues"), result, commands);
   const measure = meter();
   const load = async () => {
-    const [answer, status] = await Promise.all([ask(name ? "peek" : "queues", parameters, signal), ask("status", {}, signal)]);
+    const [answer, status] = await Promise.all([ask(name ? "peek" : "queues", parameters, signal), askNodes(signal)]);
     measure(answer.queue ?? answer.queues);
     const focused = result.querySelector("a:focus")?.href;
     result.replaceChildren(...[missing(answer.scope, status), ...(name ? single : all)(answer, status)].filter(Boolean));

@@ -1,5 +1,5 @@
 // One topic: who gets its messages, which one is kept, and what is published now.
-import {ask, command, mayOperate, mayWatch, send} from "./api.js";
+import {ask, askNodes, command, mayOperate, mayWatch, ownTenant, send} from "./api.js";
 import {confirm, el, empty, notice, table, to} from "./dom.js";
 import {clientName, count, nodeName, plural} from "./words.js";
 import {messages, missing} from "./clients.js";
@@ -126,10 +126,11 @@ function kept(answer, topic, tenant, done, fail) {
     exact && el("div.actions", el("button", {type: "button", onclick: clear}, "Remove")));
 }
 
-export function show(page, {topic = "", tenant = ""}, signal) {
+export function show(page, {topic = "", tenant = ownTenant()}, signal) {
   const field = el("input", {type: "search", id: "topic", value: topic, spellcheck: "false",
     placeholder: "home/kitchen/temperature, or home/#"});
-  const owner = el("input", {type: "search", id: "tenant", value: tenant, spellcheck: "false", placeholder: "default"});
+  const owner = el("input", {type: "search", id: "tenant", value: tenant, spellcheck: "false", placeholder: "default",
+    readOnly: Boolean(ownTenant())});
   page.append(el("h1", "Topics"), el("form.search", {role: "search", onsubmit: (event) => {
     event.preventDefault();
     location.hash = to("topics", {...(field.value && {topic: field.value}), ...(owner.value && {tenant: owner.value})});
@@ -144,7 +145,7 @@ export function show(page, {topic = "", tenant = ""}, signal) {
   };
   const load = async () => {
     error.replaceChildren();
-    const [status, retainedNow, route] = await Promise.all([ask("status", {}, signal),
+    const [status, retainedNow, route] = await Promise.all([askNodes(signal),
       ask("retained", {filter: topic || "#", tenant, limit: 50}, signal),
       topic && !hasWildcard(topic) ? ask("route", {topic, tenant, limit: 200}, signal) : null]);
     retained.replaceChildren(kept(retainedNow, topic || "#", tenant, load, fail));

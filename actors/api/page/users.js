@@ -1,5 +1,5 @@
 // Users, roles, tenants and tokens of the API.
-import {ask} from "./api.js";
+import {ask, ownTenant} from "./api.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
 
@@ -9,7 +9,10 @@ const kClientId = {name: "client_id", title: "Client id", hint: "The only client
 const kPassword = {name: "password", title: "Password", type: "password", hint: "Empty: Skald generates a secret, which is best for devices."};
 const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
   hint: "One per line: allow|deny publish|subscribe|all FILTER. The first matching rule decides."};
-const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "disabled"].map((one) => [one, one])};
+const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "publish", "disabled"].map((one) => [one, one])};
+const kRestrictions = [
+  {name: "tenant", title: "Tenant", hint: "The only tenant that the token reaches. Leave empty for the whole cluster."},
+  {name: "topics", title: "Topics", hint: "For the role publish: topic filters, separated by commas. Leave empty for #."}];
 
 const short = (name) => name.replace(/^default\/(?=[^/]*$)/, "");
 const enabled = (one) => state(!one.disabled, "enabled", "disabled");
@@ -31,7 +34,8 @@ const adder = (word, operation, fields, then) =>
 /** For each list: the buttons above it, and its columns. */
 const kLists = {
   users: (then) => [[
-    adder("Add user", "user-add", [{...kName, hint: "USER, or TENANT/USER"}, kPassword, kRoles, kClientId], then),
+    adder("Add user", "user-add", [{...kName, hint: ownTenant() ? `Logs in as ${ownTenant()}/NAME.` : "USER, or TENANT/USER"},
+      kPassword, kRoles, kClientId], then),
     action("Import", {title: "Import users", fields: [
       {name: "generate", title: "Each line is", options: [[false, "NAME:HASH"], [true, "a name, which gets a secret"]]},
       {name: "lines", title: "Users", rows: 6, required: true, hint: "For more than some hundred: skald ctl user import FILE"},
@@ -55,10 +59,11 @@ const kLists = {
   ]],
   tenants: (then) => [[adder("Add tenant", "tenant-add", [kName], then)], [
     ["Tenant", (one) => el("a", {href: to("users", {prefix: `${one.name}/`})}, one.name)], ["State", enabled], ["Source", source],
-    ...ifStored((one) => [toggle("tenant", one, then), remove("tenant", one, "Its sessions and messages stay.", then)]),
+    ...ifStored((one) => [toggle("tenant", one, then), remove("tenant", one, "Its tokens are deleted. Its sessions and messages stay.", then)]),
   ]],
-  tokens: (then) => [[adder("Add token", "token-add", [kName, kTokenRole], then)], [
-    ["Token", (one) => one.name], ["Role", (one) => one.role], ["Source", source],
+  tokens: (then) => [[adder("Add token", "token-add", [kName, kTokenRole, ...kRestrictions], then)], [
+    ["Token", (one) => one.name], ["Role", (one) => one.role], ["Tenant", (one) => one.tenant || "–"],
+    ["Topics", (one) => one.topics || "–"], ["Source", source],
     ...ifStored(({name, role}) => [
       action("Change", {title: `Change ${name}`, fields: [{...kTokenRole, value: role}],
         request: (values) => ["token-change", {name, ...values}]}, then),
@@ -67,9 +72,9 @@ const kLists = {
 };
 
 export function show(page, {list: wanted, prefix = "", after}, signal) {
-  const list = Object.hasOwn(kLists, wanted) ? wanted : "users";
+  const list = Object.hasOwn(kLists, wanted) && !ownTenant() ? wanted : "users";
   const title = (name) => name[0].toUpperCase() + name.slice(1);
-  page.append(el("h1", title(list)), el("div.tabs", Object.keys(kLists).map((name) =>
+  page.append(el("h1", title(list)), el("div.tabs", {hidden: Boolean(ownTenant())}, Object.keys(kLists).map((name) =>
     el("a", {href: to("users", {list: name}), "aria-current": name === list && "page"}, title(name)))));
   const field = el("input", {type: "search", value: prefix, "aria-label": "Name", placeholder: "Name begins with …"});
   const search = list !== "tokens" && el("form", {role: "search", onsubmit: (event) => {

@@ -15,10 +15,15 @@ namespace {
 const std::string kReader = "skald_reader";
 const std::string kWatcher = "skald_watcher";
 const std::string kOperator = "skald_operator";
+const config::ApiToken kReads{"grafana", config::Role::read, ""};
+const config::ApiToken kWatches{"support", config::Role::watch, ""};
+
+bool is_shop(const std::string& tenant) { return tenant == "shop"; }
 
 ApiHandler handler_with_tokens() {
   return ApiHandler({"grafana read " + hash_of(kReader), "support watch " + hash_of(kWatcher),
-                     "ops operate " + hash_of(kOperator)});
+                     "ops operate " + hash_of(kOperator)},
+                    is_shop);
 }
 
 Request request(std::string method, std::string path, const std::string& token = {}) {
@@ -92,8 +97,32 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(restricted_tokens_gain_nothing_without_a_majority) {
+  ApiHandler handler({"own operate " + hash_of(kOperator) + " tenant=shop"}, is_shop);
+  records::Table table;
+  table.set(records::key_of(records::Kind::token, "till"), "publish " + hash_of("till"));
+  for (const bool is_current : {true, false}) {
+    handler.set_records(table, is_current);
+    BOOST_TEST(handler.may_watch(hash_of(kOperator), "shop") == is_current);
+    BOOST_TEST(!handler.may_watch(hash_of(kOperator), "other"));
+    BOOST_TEST(!handler.may_watch(hash_of(kOperator), ""));
+    for (const admin::Descriptor& one : operations()) {
+      const auto status = [&](const std::string& token) {
+        Request full = request(std::string(one.method()), "/api/" + std::string(one.name), token);
+        full.query = arguments_of(one) + (one.question.is<admin::Kick>() ? "kind=user" : "");
+        return status_of(handler.take(full));
+      };
+      const int allowed = is_current || one.role == config::Role::read ? 0 : 503;
+      BOOST_TEST(status("till") == (one.question.is<admin::Publish>() ? allowed : 403), one.name);
+      BOOST_TEST(
+          status(kOperator) == (one.confinement == admin::Confinement::forbidden ? 403 : allowed),
+          one.name);
+    }
+  }
+}
+
 BOOST_AUTO_TEST_CASE(without_tokens_the_answer_says_how_to_make_one) {
-  const ApiHandler handler({});
+  const ApiHandler handler({}, is_shop);
   const ApiHandler::Reply reply = handler.take(request("GET", "/api/status", kReader));
   BOOST_REQUIRE_EQUAL(status_of(reply), 403);
   BOOST_TEST(reply.response->text->find("`skald token`") != std::string::npos);
@@ -117,15 +146,15 @@ BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
 }
 
 BOOST_AUTO_TEST_CASE(answers_become_responses) {
-  const Response refused = response_to(admin::Refused{"no \"such\" client"}, config::Role::read);
+  const Response refused = response_to(admin::Refused{"no \"such\" client"}, kReads);
   BOOST_TEST(refused.status == 409);
   BOOST_TEST(refused.text->find(R"("message": "no \"such\" client")") != std::string::npos);
   admin::Retained large;
   large.messages.resize(1000);
   for (auto& one : large.messages) one.topic = std::string(10'000, 'x');
-  BOOST_TEST(response_to(large, config::Role::read).status == 409);
+  BOOST_TEST(response_to(large, kReads).status == 409);
   large.messages.resize(10);
-  BOOST_TEST(response_to(large, config::Role::read).status == 200);
+  BOOST_TEST(response_to(large, kReads).status == 200);
 }
 
 /// Payloads must be hidden from tokens with the role `read`. The test counts the payload fields in
@@ -147,8 +176,8 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   peeked.messages = queue.messages;
   for (const admin::Answer& answer :
        {admin::Answer(queue), admin::Answer(retained), admin::Answer(peeked)}) {
-    BOOST_TEST(response_to(answer, config::Role::read).text->find("secret") == std::string::npos);
-    BOOST_TEST(response_to(answer, config::Role::watch).text->find("secret") != std::string::npos);
+    BOOST_TEST(response_to(answer, kReads).text->find("secret") == std::string::npos);
+    BOOST_TEST(response_to(answer, kWatches).text->find("secret") != std::string::npos);
   }
 }
 

@@ -127,6 +127,10 @@ BOOST_AUTO_TEST_CASE(few_traces_at_once) {
   }
   BOOST_TEST(world.tracer.read({"t", "one more", ""}, 0).refused);
   BOOST_TEST(!world.tracer.read({"t", "c0", ""}, 0).refused);
+  for (std::size_t i = Tracer::kTracesMax; i <= Tracer::kAllTracesMax; ++i) {
+    BOOST_TEST(world.tracer.read({std::to_string(i), "c", ""}, 0).refused ==
+               (i == Tracer::kAllTracesMax));
+  }
 }
 
 /// A reader may pass any position as `after`, including one that the tracer never returned.

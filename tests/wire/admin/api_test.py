@@ -19,10 +19,10 @@ OWN = brokers(None)
 EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
 
 
-def make_token(name, role):
+def make_token(name, role, *options):
     """What `skald token` prints: the secret, and the entry for the configuration."""
-    made = subprocess.run([Node.program, "token", "--role", role, name], capture_output=True,
-                          text=True, check=True)
+    made = subprocess.run([Node.program, "token", "--role", role, name, *options],
+                          capture_output=True, text=True, check=True)
     return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
 
 

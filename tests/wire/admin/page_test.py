@@ -38,12 +38,12 @@ def keep(page, name):
         page.picture(os.path.join(place, name + ".png"))
 
 
-def log_in(page, broker, token):
+def log_in(page, broker, token, shows=".tiles"):
     page.visit(broker.url())
     page.until("document.activeElement?.id === 'token'")
     page.write(token)
     page.press("Enter")
-    page.until("document.querySelector('.tiles')")
+    page.until(f"document.querySelector({shows!r})")
 
 
 def stays_at_home(page, broker):
@@ -258,6 +258,41 @@ def test_tokens_that_may_not():
         page.until("document.body.innerText.includes('needs the role watch')")
         check("home/kitchen/temperature" in page.text(), "a reader sees retained topics")
         check("21.5" not in page.text() and "Follow" not in page.text(), "and no payloads")
+
+
+@OWN
+def test_the_token_of_a_tenant():
+    with Served(more="[tenant.shop]\nTotalConnections = 9\n") as broker, Chromium() as page:
+        fill(broker)
+        secret = broker.command("user-add", name="shop/bob")[1]["secrets"][0]["secret"]
+        till = broker.subscriber("orders", name="till", user_name="shop/bob", password=secret)
+        broker.command("declare", tenant="shop", name="jobs", filter="jobs/#")
+        log_in(page, broker, broker.token)
+        page.run("location.hash = '#/users?list=tokens'")
+        submit(page, "Add token", name="own", role="operate", tenant="shop")
+        token = page.run("document.querySelector('.secret').value")
+        page.run("sessionStorage.clear()")
+        log_in(page, broker, token, "table")
+        equal(page.run("document.querySelector('nav').innerText").split(),
+              ["Overview", "Clients", "Queues", "Topics", "Users", "Bans"])
+        for view, text in (("nodes", "TotalConnections"), ("clients", "shop/till"),
+                           ("queues", "shop/jobs"), ("queues?name=jobs", "Purge"),
+                           ("topics?topic=orders", "shop/till"), ("bans", "Nobody is banned"),
+                           ("users?list=tokens", "shop/bob"), ("client?id=till", "End session")):
+            page.run(f"location.hash = '#/{view}'")
+            page.until(f"document.body.innerText.includes({text!r})")
+            keep(page, f"tenant-{view.split('?')[0]}")
+            for foreign in ("sensor", "alarms", "Tokens"):
+                check(foreign not in page.text(), f"{view} shows {foreign}")
+        submit(page, "Ban", kind="user")
+        till.expect_end(0x98)
+        submit(page, "Add ban", name="other")
+        page.until("document.body.innerText.includes('shop/other')")
+        equal(page.complaints(), [], "errors of the page")
+        page.run("sessionStorage.clear()")
+        backend = broker.command("token-add", name="backend", role="publish")[1]
+        log_in(page, broker, backend["secrets"][0]["secret"], ".notice")
+        check("only publish" in page.text(), page.text())
 
 
 if __name__ == "__main__":

@@ -54,10 +54,10 @@ ALWAYS = {
     "": "--version",
     "node": "--config --port --data",
     "cert": "--dir",
-    "token": "--role",
+    "token": "--role --tenant --topics",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
-           "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters "
+           "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--here --roles --role --client-id --reason --live",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "

@@ -46,7 +46,8 @@ class Sinking(Node):
     def until(self, error="", **wanted):
         def holds():
             sink = self.sink()
-            return wanted.items() <= sink.items() and error in sink["last_error"] + sink["remote_text"]
+            said = sink["last_error"] + sink["remote_text"]
+            return wanted.items() <= sink.items() and error in said
         try:
             until(holds, f"{wanted} {error}", SOON)
         except Exception:

@@ -1,0 +1,40 @@
+// The rules for an API token that is confined to one tenant. Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "config/base/result.h"
+#include "mqtt/auth/identity.h"
+
+namespace skald::auth {
+
+/// Sets an empty `named` to `tenant`, and fails if it is another tenant. The error is the same
+/// whether that tenant exists or not.
+inline Status confine_tenant(std::string& named, const std::string& tenant) {
+  if (named.empty()) named = tenant;
+  if (named == tenant) return {};
+  return Error{"this token is confined to the tenant \"" + tenant + "\""};
+}
+
+/// Turns "user" into "TENANT/user", and fails if `login` names another tenant.
+inline Status confine_login(std::string& login, const std::string& tenant) {
+  const Claims claims = claims_of_login(login);
+  std::string named = claims.tenant.value_or(tenant);
+  if (Status own = confine_tenant(named, tenant); !own) return own;
+  login = tenant + "/" + claims.user;
+  return {};
+}
+
+/// True if a token may add an entry to `open`, a map of at most `most` requests whose values have a
+/// `tenant`. One tenant gets at most half of the places, and never the last one. An empty `tenant`
+/// means a token that is not confined.
+bool has_place_for(std::string_view tenant, const auto& open, std::size_t most) {
+  if (tenant.empty()) return open.size() < most;
+  std::size_t own = 0;
+  for (const auto& one : open) own += one.second.tenant == tenant ? 1 : 0;
+  return open.size() + own + 1 < most;
+}
+
+}  // namespace skald::auth

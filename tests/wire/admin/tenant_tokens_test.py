@@ -1,0 +1,239 @@
+"""API tokens for one tenant, and the role publish."""
+import json
+import subprocess
+
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.api_test import Stream, make_token, operations
+from tests.wire.harness import brokers, main
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
+
+OWN = brokers(None)
+PRIVATE = "private"  # marks the names and payloads of the other tenants
+# The operations that a tenant's token may use, with parameters that succeed in this order. All
+# others must be forbidden.
+CONFINED = {
+    "clients": {}, "client": {"id": "away"}, "queue": {"id": "away"}, "trace": {},
+    "route": {"topic": "news/a"}, "retained": {}, "messages": {"filter": "#"}, "queues": {},
+    "peek": {"name": "jobs"}, "users": {}, "bans": {}, "tenants": {}, "limits": {},
+    "publish": {"topic": "news/a", "payload": "x", "retain": True},
+    "subscribe": {"id": "away", "filter": "more"},
+    "unsubscribe": {"id": "away", "filter": "news/#"},
+    "declare": {"name": "jobs", "max_age_s": 3600}, "requeue": {"name": "jobs"},
+    "purge": {"name": "jobs"}, "undeclare": {"name": "jobs"},
+    "disconnect": {"id": "here"}, "end": {"id": "away"}, "kick": {"kind": "user", "name": "bob"},
+    "ban": {"kind": "user", "name": "bob"}, "unban": {"kind": "user", "name": "banned"},
+    "user-add": {"name": "new"}, "user-change": {"name": "bob", "client_id": "x"},
+    "user-disable": {"name": "bob"}, "user-enable": {"name": "locked"},
+    "user-import": {"lines": "imported", "generate": True}, "user-delete": {"name": "bob"},
+}
+
+
+def populate(site, tenant, mark):
+    """All tenants have the same names, and some with their `mark`. Returns a connected client."""
+    if tenant != "default":
+        site.ctl("tenant", "add", tenant)
+    login = {"user_name": f"{tenant}/bob", "password": site.add("user", f"{tenant}/bob")}
+    for name in ("locked", mark):
+        site.add("user", f"{tenant}/{name}")
+    site.ctl("user", "disable", f"{tenant}/locked")
+    site.ctl("ban", "user", f"{tenant}/banned", "--reason", mark)
+    site.ctl("limit", tenant, "TotalConnections", "50")
+    for name in ("jobs", mark):
+        site.ctl("declare", name, "news/#", "--tenant", tenant)
+    for name in ("away", mark):
+        away = site.node.client(name, properties=prop(0x11, 3600), **login)
+        away.exchange(subscribe(1, ("news/#", 1), (mark, 1)), suback(1, 1, 1))
+        away.send(disconnect())
+        away.expect_end()
+    here = site.node.client("here", **login)
+    here.exchange(publish("news/a", mark.encode(), 1, 1, retain=True), puback(1))
+    return here
+
+
+def state_of(site, tenant):
+    def rows(operation, field, **parameters):
+        return [{key: value for key, value in row.items()
+                 if key not in ("silent_ms", "oldest_age_s", "node", "used", "since_ms")}
+                for row in site.ask(operation, **parameters)[field]]
+    return [*(rows(name, name, tenant=tenant) for name in ("clients", "queues", "limits")),
+            rows("retained", "messages", tenant=tenant),
+            rows("client", "subscriptions", tenant=tenant, id="away"),
+            rows("users", "users", prefix=f"{tenant}/"),
+            [ban for ban in rows("bans", "bans") if ban["tenant"] != "shop"],
+            *(rows(name, name) for name in ("roles", "tenants", "tokens"))]
+
+
+def text_parameters(document, name):
+    (about,) = document["paths"][f"/api/{name}"].values()
+    schemas = ({one["name"]: one["schema"] for one in about["parameters"]} if "parameters" in about
+               else about["requestBody"]["content"]["application/json"]["schema"]["properties"])
+    return [key for key, schema in schemas.items() if schema["type"] == "string"]
+
+
+def attempt(site, method, name, token, parameters):
+    """Status and text. A stream has no text."""
+    if name == "messages":
+        more = dict(parameters)
+        stream = Stream(site.api, more.pop("filter"), token, **more)
+        stream.close()
+        return stream.status, ""
+    status, answer = site.api.answer(method, name, token, **parameters)
+    check(PRIVATE not in json.dumps(answer), f"{name} {parameters}: {answer}")
+    return status, json.dumps(answer)
+
+
+def walk(site, token):
+    document = site.api.document()
+    methods = {name: method for name, method, _ in operations(document)}
+    for name, method, sample in operations(document):
+        if name not in CONFINED:
+            equal(attempt(site, method, name, token, sample)[0], 403, f"{name} is not in CONFINED")
+    for name, own in CONFINED.items():
+        status, text = attempt(site, methods[name], name, token, own)
+        equal(status, 200, f"{name}: {text}")
+        check("rival" not in text and "default" not in text, f"{name}: {text}")
+    for name, own in CONFINED.items():
+        for key in set(text_parameters(document, name)) - {"password"}:
+            for value in ("rival", "rival/", f"rival/{own.get(key, 'bob')}", "default/bob",
+                          "/rival/bob", '{"name": "rival/new"}', ""):
+                status, text = attempt(site, methods[name], name, token, {**own, key: value})
+                check(status == 403 or key != "tenant" or not value or "confined" in text,
+                      f"{name} with the tenant {value}: {text}")
+                if "confined" in text:
+                    absent = {**own, key: value.replace("rival", "ghost")}
+                    equal(attempt(site, methods[name], name, token, absent)[1],
+                          text.replace("rival", "ghost"), "the refusal for an absent tenant")
+    for name, kind, whom in (("kick", "tenant", "rival"), ("ban", "address", "192.0.2.2"),
+                             ("unban", "address", "192.0.2.1")):
+        text = attempt(site, "POST", name, token, {"kind": kind, "name": whom})[1]
+        check("confined" in text, f"{name} {kind}: {text}")
+
+
+def follow(site, token, clients):
+    """A stream and a trace get the messages of the last of the clients only."""
+    stream = Stream(site.api, "live/#", token)
+    until(lambda: site.ask("route", tenant="shop", topic="live/a")["receivers"], "the stream")
+    attempt(site, "GET", "trace", token, {})
+    for client in clients:
+        topic = "live/mine" if client is clients[-1] else f"live/{PRIVATE}"
+        equal(client.ask(publish(topic, b"x", 1, 1)).type, 4)
+    equal(stream.event()[1]["topic"], "live/mine")
+    until(lambda: "live/mine" in attempt(site, "GET", "trace", token, {})[1], "the trace")
+    stream.close()
+
+
+@OWN
+def test_every_operation_stays_within_the_tenant():
+    for count in (1, 3):
+        with Site(count, "public_metrics = false\n") as site:
+            clients = [populate(site, tenant, mark) for tenant, mark in
+                       (("rival", PRIVATE), ("default", PRIVATE), ("shop", "mine"))]
+            site.ctl("ban", "address", "192.0.2.1", "--reason", PRIVATE)
+            token = site.add("token", "own", "--role", "operate", "--tenant", "shop")
+            follow(site, token, clients)
+            before = [state_of(site, tenant) for tenant in ("rival", "default")]
+            walk(site, token)
+            equal([state_of(site, tenant) for tenant in ("rival", "default")], before)
+            equal([site.api.raw("GET", "/metrics", one)[0]
+                   for one in (None, token, site.tokens["read"])], [401, 403, 200], "metrics")
+            site.nodes[-1].wait_for_log('user-delete name="shop/bob" .*"own" of the tenant shop')
+
+
+def expect_everywhere(site, token, status):
+    until(lambda: all(api.call("GET", "clients", token)[0] == status for api in site.apis),
+          f"status {status}")
+
+
+@OWN
+def test_tokens_end_with_their_tenant():
+    for count in (1, 3):
+        with Site(count) as site:
+            site.ctl("token", "add", "early", "--tenant", "shop", fails=True)
+            site.ctl("tenant", "add", "shop")
+            stored = site.add("token", "own", "--role", "operate", "--tenant", "shop")
+            site.add("token", "dormant", "--role", "disabled", "--tenant", "shop")
+            check("first user" in attempt(site, "POST", "user-add", stored, {"name": "a"})[1],
+                  "anonymous clients of other tenants stay")
+            filed, entry = make_token("own", "watch", "--tenant", "shop")
+            site.reload(entries=[entry])
+            site.ctl("token", "change", "own", "watch")
+            streams = [Stream(site.api, "#", token) for token in (stored, filed) * 2]
+            equal([one.status for one in (*streams, Stream(site.api, "#", stored),
+                                          Stream(site.api, "#", site.tokens["watch"]))],
+                  [200] * 4 + [503, 200], "a tenant gets half of the streams")
+            site.ctl("tenant", "disable", "shop")
+            for token in (stored, filed):
+                expect_everywhere(site, token, 401)
+            until(lambda: not site.ask("route", tenant="shop", topic="a")["receivers"], "no stream")
+            site.ctl("tenant", "enable", "shop")
+            for token in (stored, filed):
+                expect_everywhere(site, token, 200)
+                equal(site.api.call("GET", "status", token)[0], 403)
+            check("[admin] tokens" in site.ctl("tenant", "delete", "shop", fails=True), "why")
+            site.reload()
+            site.ctl("tenant", "delete", "shop")
+            equal([one for one in site.ask("tokens")["tokens"] if one["tenant"]], [])
+            site.reload(entries=[entry])
+            expect_everywhere(site, filed, 401)
+            check("[admin] tokens" in site.ctl("tenant", "add", "shop", fails=True), "why")
+            site.reload()
+            site.ctl("tenant", "add", "shop")
+            expect_everywhere(site, stored, 401)
+
+
+@OWN
+def test_taking_away_opens_nothing():
+    with Site(1, "[tenant.shop]\n") as site:
+        token = site.add("token", "own", "--tenant", "shop")
+        site.reload()
+        expect_everywhere(site, token, 401)
+        site.ctl("tenant", "add", "shop")
+        expect_everywhere(site, token, 401)
+        token = site.add("token", "twin", "--role", "operate")
+        filed, entry = make_token("twin", "read", "--tenant", "shop")
+        site.entries = []
+        site.reload(entries=[entry])
+        site.ctl("token", "delete", "twin")
+        equal([site.api.call("GET", "status", one)[0] for one in (token, filed)], [401, 403])
+        site.reload()
+        for one in (None, token, filed):
+            expect_everywhere(site, one, 403)
+
+
+@OWN
+def test_the_role_publish():
+    filed, entry = make_token("any", "publish")
+    with Site(1, "[tenant.shop]\n", [entry]) as site:
+        till = site.add("token", "till", "--role", "publish", "--tenant", "shop",
+                        "--topics", "orders/#,big sale/+")
+        for name, method, sample in operations(site.api.document()):
+            equal(attempt(site, method, name, filed, sample)[0], 200 if name == "publish" else 403)
+        check("topics" in site.ctl("token", "change", "till", "operate", fails=True), "why")
+        for role in ("disabled", "publish"):
+            site.ctl("token", "change", "till", role)
+        for token, tenant, topic, status in (
+                (till, "", "orders/1", 200), (till, "shop", "big sale/a", 200),
+                (till, "", "big sale/a/b", 403), (till, "default", "orders/1", 403),
+                (till, "", "", 403), (filed, "shop", "other", 200), (filed, "", "$SYS/a", 403)):
+            equal(site.api.call("POST", "publish", token, tenant=tenant, topic=topic, payload="x",
+                                retain=True)[0], status, topic)
+        until(lambda: [one["topic"] for one in site.ask("retained", tenant="shop")["messages"]]
+              == ["big sale/a", "orders/1", "other"], "the messages")
+
+
+@OWN
+def test_no_restriction_is_dropped_in_silence():
+    with Site(1, env={"node.founding_level": 1}) as site:
+        site.add("token", "plain")
+        for words in ("add a --tenant default", "add a --role publish", "change plain publish"):
+            check("ctl level 2" in site.ctl("token", *words.split(), fails=True), words)
+        for command in (("token",), ("ctl", "--data", site.data(0), "token", "add")):
+            for wrong in (("--tenant", ""), ("--tenant", "a b"), ("--topics", "a")):
+                done = subprocess.run([Node.program, *command, "a", *wrong], capture_output=True,
+                                      check=False)
+                check(done.returncode != 0 and not done.stdout, f"{command} {wrong}")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
