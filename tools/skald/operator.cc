@@ -20,7 +20,6 @@
 #include "config/keys.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
-#include "tools/skald/token.h"
 #include "tools/skald/trace.h"
 
 namespace skald::tools {
@@ -392,8 +391,6 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
 void add_words(Command& command, admin::SetRole&) {
   command.line.get_option("rules")->expected(1, -1)->allow_extra_args()->join('\n');
 }
-
-void add_words(Command& command, admin::AddToken&) { refuse_empty_restrictions(command.line); }
 
 /// A node of 1.0.0 would ignore the restrictions, and make a token without them.
 int perform(const Command&, admin::AddToken& token, const Invocation& call) {

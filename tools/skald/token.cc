@@ -20,13 +20,6 @@ constexpr std::size_t kRandomBytes = 32;
 
 }  // namespace
 
-void refuse_empty_restrictions(CLI::App& command) {
-  for (const char* option : {"--tenant", "--topics"}) {
-    command.get_option(option)->check(
-        [](const std::string& value) { return std::string(value.empty() ? "it is empty" : ""); });
-  }
-}
-
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   CLI::App* token = app.add_subcommand("token", "make a token for a node's page and HTTP API");
   token
@@ -38,7 +31,6 @@ CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   token->add_option("--tenant", arguments.tenant, "confine the token to this tenant");
   token->add_option("--topics", arguments.topics,
                     "for the role publish: comma-separated topic filters");
-  refuse_empty_restrictions(*token);
   token->add_option("name", arguments.name, "the token's user or purpose, shown in the log")
       ->required();
   return token;

@@ -13,9 +13,6 @@ struct TokenArguments {
   std::string topics;
 };
 
-/// Refuses an empty --tenant or --topics. Otherwise an unset variable in a script would make a
-/// token without that restriction.
-void refuse_empty_restrictions(CLI::App& command);
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments);
 /// Runs `skald token`, and returns the exit code.
 int run_token(const TokenArguments& arguments);

@@ -4,7 +4,8 @@ import {el, empty, table} from "./dom.js";
 import {reloading} from "./manage.js";
 import {count} from "./words.js";
 
-const value = (one) => (one.value > Number.MAX_SAFE_INTEGER ? "no limit" : count(one.value));
+const isUnlimited = ({name, value}) => value > Number.MAX_SAFE_INTEGER || (value === 0 && name.startsWith("Total"));
+const value = (one) => (isUnlimited(one) ? "no limit" : count(one.value));
 const kColumns = [["Name", (one) => one.name], ["Value", value, "number"]];
 
 export function show(page, _, signal) {

@@ -275,9 +275,9 @@ def test_the_token_of_a_tenant():
         log_in(page, broker, token, "table")
         equal(page.run("document.querySelector('nav').innerText").split(),
               ["Overview", "Clients", "Queues", "Topics", "Users", "Bans"])
-        for view, text in (("nodes", "TotalConnections"), ("clients", "shop/till"),
-                           ("queues", "shop/jobs"), ("queues?name=jobs", "Purge"),
-                           ("topics?topic=orders", "shop/till"), ("bans", "Nobody is banned"),
+        for view, text in (("nodes", "TotalConnections"), ("clients", "shop / till"),
+                           ("queues", "shop / jobs"), ("queues?name=jobs", "Purge"),
+                           ("topics?topic=orders", "shop / till"), ("bans", "Nobody is banned"),
                            ("users?list=tokens", "shop/bob"), ("client?id=till", "End session")):
             page.run(f"location.hash = '#/{view}'")
             page.until(f"document.body.innerText.includes({text!r})")
@@ -287,7 +287,7 @@ def test_the_token_of_a_tenant():
         submit(page, "Ban", kind="user")
         till.expect_end(0x98)
         submit(page, "Add ban", name="other")
-        page.until("document.body.innerText.includes('shop/other')")
+        page.until("document.body.innerText.includes('shop / other')")
         equal(page.complaints(), [], "errors of the page")
         page.run("sessionStorage.clear()")
         backend = broker.command("token-add", name="backend", role="publish")[1]
