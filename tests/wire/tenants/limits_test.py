@@ -61,7 +61,7 @@ def test_mistakes_are_explained():
                 (("red", "MaximumQoS", "3"), "MaximumQoS must be an integer from 0 to 2"),
                 (("red", "TotalConnections", "many"), "must be an integer from 0 to "),
                 (("red", "TotalConnections", ""), "to reset the limit, say --reset"),
-                (("green", "MaximumQoS", "1"), "or have clients: default, red")):
+                (("green", "MaximumQoS", "1"), "`tenants` lists them")):
             why = ctl(data, "limit", *arguments, fails=True)
             check(wanted in why, f"{arguments}: {why}")
         check("no tenant \"green\"" in ctl(data, "limits", "green", fails=True), "of a question")
