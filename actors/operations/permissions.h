@@ -37,6 +37,7 @@ struct ListDenials {
       .help = "the latest denied publishes and subscriptions, with their rules",
       .details = "Each event loop keeps a sample of 64 for each tenant.",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops, Handler::all}};
   std::string tenant{};
   std::uint64_t limit = kRowsUsual;
@@ -74,6 +75,7 @@ struct ExplainPermission {
       .help = "whether a user may publish or subscribe, and which rule decides",
       .details = "It does not know the rules that a token or a login service gives a client.",
       .role = config::Role::read,
+      .confinement = Confinement::by_login,
       .handler = {Handler::first_loop}};
   std::string name{};
   std::string action{};

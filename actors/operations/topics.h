@@ -31,7 +31,8 @@ struct Publish {
           "Returns when the publish is acknowledged. With `retain` and an empty payload, it "
           "removes the topic's retained message. Send a binary payload as the body, as "
           "application/octet-stream.",
-      .role = config::Role::operate};
+      .role = config::Role::publish,
+      .confinement = Confinement::by_tenant};
 
   std::string tenant;
   std::string topic;
@@ -63,9 +64,11 @@ struct TraceLine {
   std::uint64_t packet_id = 0;
   std::string topic;  ///< a topic, or the filter of a subscription
   std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;  ///< payload size
-  std::string reason;       ///< an explanation, if any
-  SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason)
+  std::uint64_t bytes = 0;    ///< payload size
+  std::string reason;         ///< an explanation, if any
+  std::string remote_text{};  ///< the Reason String of a client's packet
+  SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason,
+               remote_text)
 };
 
 struct Trace {
@@ -87,6 +90,7 @@ struct ReadTrace {
           "Returns the packets and decisions since the previous answer. Poll about once a "
           "second, with `after` set to `next`. The trace ends 10 s after the last request.",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops, Handler::all}};
 
   ClientName name;
@@ -142,6 +146,7 @@ struct ShowRoute {
       .name = "route",
       .help = "the receivers of a topic, and how a message reaches each",
       .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox | Handler::own, Handler::all}};
 
   std::string tenant;
@@ -200,6 +205,7 @@ struct ListRetained {
                                        .help = "retained messages",
                                        .details = "For the role read, each `payload` is empty.",
                                        .role = config::Role::read,
+                                       .confinement = Confinement::by_tenant,
                                        .handler = {Handler::parts, Handler::own}};
 
   std::string tenant;
@@ -234,6 +240,7 @@ struct FollowTopic {
           "counts the messages that were skipped because they came too fast. Shared filters "
           "and unknown tenants are refused.",
       .role = config::Role::watch,
+      .confinement = Confinement::by_tenant,
       .handler = {Handler::stream}};
 
   std::string tenant;

@@ -66,6 +66,7 @@ struct ListUsers : AccountPage {
       .help = "list stored users and those from this node's files",
       .details = "A prefix without a slash refers to the default tenant.",
       .role = config::Role::read,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   static std::string view(const Users& answer, const ClusterStatus& status) {
@@ -111,6 +112,7 @@ struct AddUser : UserFields {
       .help = "create a user, with a generated secret or a password",
       .details = "A user without roles follows the ACL file and the default role.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
   static constexpr auto view = saved_text;
@@ -125,6 +127,7 @@ struct ChangeUser : UserFields {
           "Omitted fields keep their values. A new password or secret closes the user's "
           "connections.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
   static constexpr auto view = saved_text;
@@ -134,6 +137,7 @@ struct DisableUser : Named {
   static constexpr OperationInfo kInfo{.name = "user-disable",
                                        .help = "close a user's connections, and refuse new ones",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -141,6 +145,7 @@ struct EnableUser : Named {
   static constexpr OperationInfo kInfo{.name = "user-enable",
                                        .help = "let a disabled user log in again",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -148,6 +153,7 @@ struct DeleteUser : Deletion {
   static constexpr OperationInfo kInfo{.name = "user-delete",
                                        .help = "delete a user, and refuse its name from now on",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_login,
                                        .handler = {Handler::records}};
 };
 
@@ -158,6 +164,7 @@ struct ImportUsers {
       .help = "create or change many users",
       .details = "Imports up to 1000 lines. If one is invalid, none is imported.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   std::string lines{};
@@ -240,9 +247,11 @@ struct DeleteRole : Named {
 
 struct TokenInfo {
   std::string name;
-  std::string source;  ///< "file" or "stored"
-  std::string role;    ///< the role's name, or "disabled"
-  SKALD_RECORD(name, source, role)
+  std::string source;    ///< "file" or "stored"
+  std::string role;      ///< the role's name, or "disabled"
+  std::string tenant{};  ///< empty: the token is not confined
+  std::string topics{};  ///< the filters of the role publish, separated by commas
+  SKALD_RECORD(name, source, role, tenant, topics)
 };
 
 struct Tokens {
@@ -258,8 +267,9 @@ struct ListTokens {
                                        .handler = {Handler::records}};
 
   static std::string view(const Tokens& answer, const ClusterStatus&) {
-    Rows rows = {{"TOKEN", "SOURCE", "ROLE"}};
-    for (const TokenInfo& one : answer.tokens) rows.push_back({one.name, one.source, one.role});
+    Rows rows = {{"TOKEN", "SOURCE", "ROLE", "TENANT", "TOPICS"}};
+    for (const TokenInfo& one : answer.tokens)
+      rows.push_back({one.name, one.source, one.role, or_dash(one.tenant), or_dash(one.topics)});
     return table(rows);
   }
 };
@@ -277,9 +287,15 @@ struct AddToken : TokenFields {
       .role = config::Role::operate,
       .handler = {Handler::records}};
 
+  std::string tenant{};
+  std::string topics{};
+
   Parameters parameters() {
     return {{"name", &name, "name", "the token's user or purpose, shown in the log", kRequired},
-            {"role", &role, "--role", "read (if absent), watch or operate", !kRequired, "read"}};
+            {"role", &role, "--role", "read (if absent), watch, operate or publish", !kRequired,
+             "read"},
+            {"tenant", &tenant, "--tenant", "confine the token to this tenant"},
+            {"topics", &topics, "--topics", "for the role publish: comma-separated topic filters"}};
   }
   static constexpr auto view = saved_text;
 };
@@ -292,7 +308,7 @@ struct ChangeToken : TokenFields {
 
   Parameters parameters() {
     return {{"name", &name, "name", "its name", kRequired},
-            {"role", &role, "role", "read, watch, operate or disabled", kRequired}};
+            {"role", &role, "role", "read, watch, operate, publish or disabled", kRequired}};
   }
 };
 
@@ -323,6 +339,7 @@ struct ListBans : NamePage {
   static constexpr OperationInfo kInfo{.name = "bans",
                                        .help = "the bans that are in force",
                                        .role = config::Role::read,
+                                       .confinement = Confinement::by_accounts,
                                        .handler = {Handler::records}};
 
   static std::string view(const Bans& answer, const ClusterStatus&) {
@@ -341,6 +358,7 @@ struct Unban {
   static constexpr OperationInfo kInfo{.name = "unban",
                                        .help = "end a ban",
                                        .role = config::Role::operate,
+                                       .confinement = Confinement::by_accounts,
                                        .handler = {Handler::records}};
 
   std::string kind;
@@ -360,6 +378,7 @@ struct Ban : Unban {
       .help = "ban a client id, user, address or network on all nodes",
       .details = "Its connections are closed; its sessions stay.",
       .role = config::Role::operate,
+      .confinement = Confinement::by_accounts,
       .handler = {Handler::records}};
 
   std::uint64_t seconds = 0;

@@ -392,6 +392,13 @@ void add_words(Command& command, admin::SetRole&) {
   command.line.get_option("rules")->expected(1, -1)->allow_extra_args()->join('\n');
 }
 
+/// A node of 1.0.0 would ignore the restrictions, and make a token without them.
+int perform(const Command&, admin::AddToken& token, const Invocation& call) {
+  if (call.status.supported_level < 2 && !(token.tenant.empty() && token.topics.empty()))
+    return call.fail("the node's release does not know --tenant and --topics; upgrade it");
+  return call.show(token);
+}
+
 /// Adds the descriptor's subcommand. Commands for stored records are grouped by noun: "user-add"
 /// becomes `user add`.
 CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {

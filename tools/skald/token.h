@@ -9,6 +9,8 @@ namespace skald::tools {
 struct TokenArguments {
   std::string name;
   std::string role = "read";
+  std::string tenant;
+  std::string topics;
 };
 
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments);
