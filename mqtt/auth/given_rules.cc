@@ -66,7 +66,6 @@ bool is_conditional(const json_t* rule) {
   const char* name = nullptr;
   json_t* value = nullptr;
   json_object_foreach(const_cast<json_t*>(rule), name, value) {
-    if (json_is_null(value)) continue;
     if (std::find(kKnown.begin(), kKnown.end(), name) == kKnown.end()) return true;
   }
   return false;

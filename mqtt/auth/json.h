@@ -22,7 +22,8 @@ inline Json parse_json(std::string_view text) {
 }
 
 /// Returns the named member. Returns null if `object` is not an object, or the member is missing or
-/// `null`, which many serializers write for an unset field.
+/// `null`, which many serializers write for an unset field. Do not use it for a claim whose absence
+/// gives a client more rights.
 inline const json_t* member_of(const json_t* object, const char* name) {
   const json_t* member = json_object_get(object, name);
   return json_is_null(member) ? nullptr : member;

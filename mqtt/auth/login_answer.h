@@ -1,6 +1,6 @@
 // The result of checking a login by token or HTTP service, and the parser for its JSON claims.
 //
-// Does no I/O. A `null` claim counts as missing. If a claim is invalid, the client is refused.
+// Does no I/O. If a claim is invalid or `null`, the client is refused.
 // Ignoring the claim instead could put the client into the default tenant, or give it wider rights.
 #pragma once
 

@@ -73,16 +73,16 @@ LoginAnswer read_login_answer(long status, std::string_view body, const std::str
   if (result != ServiceResult::allow) {
     return {result, "refused by the HTTP service", codec::ReasonCode::bad_user_name_or_password};
   }
-  const json_t* attributes = member_of(answer.get(), "client_attrs");
+  const json_t* attributes = json_object_get(answer.get(), "client_attrs");
   if (attributes != nullptr && !json_is_object(attributes)) {
     return {ServiceResult::deny, "client_attrs from the HTTP service is not an object"};
   }
   const bool is_superuser = json_is_true(member_of(answer.get(), "is_superuser"));
   return read_claims(
       {.credential = kByService, .user = user, .rules = is_superuser ? all_rights() : nullptr},
-      {.tenant = member_of(attributes, "tenant"),
-       .acl = is_superuser ? nullptr : member_of(answer.get(), "acl"),
-       .end = member_of(answer.get(), "expire_at")},
+      {.tenant = json_object_get(attributes, "tenant"),
+       .acl = is_superuser ? nullptr : json_object_get(answer.get(), "acl"),
+       .end = json_object_get(answer.get(), "expire_at")},
       now_ms);
 }
 

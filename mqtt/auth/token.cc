@@ -42,7 +42,7 @@ LoginAnswer TokenRules::read(std::string_view payload, std::uint64_t now_ms) con
   const Json json = parse_json(payload);
   if (!json_is_object(json.get())) return refused("the token holds no claims");
   const auto claim = [&json](const std::string& name) {
-    return member_of(json.get(), name.c_str());
+    return json_object_get(json.get(), name.c_str());
   };
   if (const json_t* begins = claim("nbf")) {
     if (!json_is_number(begins)) return refused("the token's start time (nbf) is invalid");

@@ -7,7 +7,7 @@ wire_tests = {
                'stalled_client_test', 'fleet_test', 'presence_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test'],
-  'auth': ['fail_closed_test',
+  'auth': ['fail_closed_test', 'claims_test',
            'auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
            'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test', 'stored_users_test'],
   'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test',

@@ -55,9 +55,11 @@ BOOST_AUTO_TEST_CASE(answers_about_logins) {
       {429, "", ServiceResult::failed},
       {500, R"({"result": "allow"})", ServiceResult::failed},
       {0, R"({"result": "allow"})", ServiceResult::failed},
-      // A null field counts as absent. A field with an invalid value denies the login.
-      {200, R"({"result": "allow", "acl": null, "expire_at": null, "client_attrs": null})",
-       ServiceResult::allow},
+      // A field with an invalid value or null denies the login.
+      {200, R"({"result": "allow", "acl": null})", ServiceResult::deny},
+      {200, R"({"result": "allow", "expire_at": null})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": null})", ServiceResult::deny},
+      {200, R"({"result": "allow", "client_attrs": {"tenant": null}})", ServiceResult::deny},
       {200, R"({"result": "allow", "acl": 7})", ServiceResult::deny},
       {200, R"({"result": "allow", "client_attrs": "home"})", ServiceResult::deny},
       {200, R"({"result": "allow", "client_attrs": {"tenant": "a b"}})", ServiceResult::deny},

@@ -307,21 +307,6 @@ def test_strangers_are_limited_and_delay_no_question_of_rights():
 
 
 @OWN
-def test_claims_that_are_null_or_invalid():
-    answers = {"nulls": {"acl": None, "expire_at": None, "client_attrs": None},
-               "number": {"client_attrs": {"tenant": 42}},
-               "empty": {"client_attrs": {"tenant": ""}}}
-
-    def login(question):
-        return {"result": "allow", **answers[question["username"]]}
-
-    with Service(login) as service, Guarded(service.config()) as broker:
-        broker.refused(NOT_AUTHORIZED, "number")
-        broker.refused(NOT_AUTHORIZED, "empty")
-        quiet(broker.user("nulls"))
-
-
-@OWN
 def test_configurations_that_make_no_sense():
     with Guarded("") as broker:
         for config, what in (('http_url = "auth.example.org"', "http_url: must be an address like"),
