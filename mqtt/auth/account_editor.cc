@@ -116,6 +116,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (edit.hash && !edit.hash->empty()) {
     const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
     if (!parsed) return wrong("is refused: " + parsed.error().message);
+    if (parsed->level() > level_) return needs_level_2("this kind of password hash");
     hash = parsed->text();
   }
   const std::string digest = edit.secret ? digest_of(*edit.secret) : "";

@@ -3,9 +3,10 @@ argon2 = dependency('libargon2')
 crypto = dependency('libcrypto')
 rhonabwy = dependency('librhonabwy')
 jansson = dependency('jansson')
+xcrypt = dependency('libxcrypt')  # for bcrypt
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
-  files('explain.cc',
+  files('explain.cc', 'emqx_users.cc',
         'admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
         'filters.cc', 'login_scheduler.cc', 'given_rules.cc', 'identity.cc', 'authorizer.cc',
         'jwks_cache.cc', 'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc',
@@ -14,6 +15,6 @@ auth_lib = static_library('skald_auth',
         'stored_user.cc', 'account_editor.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
-    rhonabwy, records])
+    rhonabwy, records, xcrypt])
 auth = declare_dependency(link_with: auth_lib, 
   dependencies: [config, codec, topic, absl_map, absl_hash, records])

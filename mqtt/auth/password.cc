@@ -1,6 +1,7 @@
 #include "mqtt/auth/password.h"
 
 #include <argon2.h>
+#include <crypt.h>
 #include <gsasl.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -10,6 +11,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -27,6 +29,19 @@ constexpr std::uint32_t kMaxMemoryKib = 1 << 20;
 constexpr std::uint32_t kMaxPasses = 64;
 constexpr std::uint32_t kMaxLanes = 64;
 constexpr std::uint32_t kMaxIterations = 10'000'000;
+constexpr std::uint32_t kMaxBcryptCost = 16;
+constexpr std::size_t kBcryptSaltEnd = 29;  // "$2b$10$" and 22 characters
+constexpr std::size_t kBcryptTextBytes = 60;
+constexpr std::size_t kBcryptPasswordBytes = 72;  // bcrypt ignores the rest
+
+struct NamedDigest {
+  std::string_view name;
+  const EVP_MD* (*get)();
+};
+constexpr NamedDigest kDigests[] = {{"md5", EVP_md5},       {"ripemd160", EVP_ripemd160},
+                                    {"sha1", EVP_sha1},     {"sha224", EVP_sha224},
+                                    {"sha256", EVP_sha256}, {"sha384", EVP_sha384},
+                                    {"sha512", EVP_sha512}};
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
@@ -94,13 +109,26 @@ bool argon2id_raw(std::string_view password, std::string_view salt, const Argon2
   return argon2_ctx(&context, Argon2_id) == ARGON2_OK;
 }
 
-bool sha512(std::string_view password, std::string_view salt, std::string& out) {
+bool bcrypt_raw(std::string_view password, std::string setting, std::string& out) {
+  // For 2a, libxcrypt alters the hashes of some passwords with bytes of 0xff. Other libraries
+  // compute the same for 2a and 2b.
+  setting[2] = 'b';
+  const auto memory = std::make_unique<crypt_data>();
+  const std::string phrase(password.substr(0, kBcryptPasswordBytes));
+  const char* const text = crypt_rn(phrase.c_str(), setting.c_str(), memory.get(), sizeof *memory);
+  if (text == nullptr || std::string_view(text).size() != kBcryptTextBytes) return false;
+  out = text + kBcryptSaltEnd;
+  return true;
+}
+
+bool digest_both(const EVP_MD* digest, std::string_view first, std::string_view second,
+                 std::string& out) {
   EVP_MD_CTX* context = EVP_MD_CTX_new();
   if (context == nullptr) return false;
   unsigned int size = 0;
-  const bool done = EVP_DigestInit_ex(context, EVP_sha512(), nullptr) == 1 &&
-                    EVP_DigestUpdate(context, password.data(), password.size()) == 1 &&
-                    EVP_DigestUpdate(context, salt.data(), salt.size()) == 1 &&
+  const bool done = EVP_DigestInit_ex(context, digest, nullptr) == 1 &&
+                    EVP_DigestUpdate(context, first.data(), first.size()) == 1 &&
+                    EVP_DigestUpdate(context, second.data(), second.size()) == 1 &&
                     EVP_DigestFinal_ex(context, bytes(out), &size) == 1;
   EVP_MD_CTX_free(context);
   return done && size == out.size();
@@ -162,12 +190,63 @@ Result<PasswordHash> PasswordHash::parse_scram(std::string_view text) {
   return read;
 }
 
+Result<PasswordHash> PasswordHash::parse_bcrypt(std::string_view text) {
+  constexpr std::string_view kAlphabet =
+      "./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+  if (text.size() != kBcryptTextBytes || text[6] != '$' ||
+      text.find_first_not_of(kAlphabet, 7) != std::string_view::npos) {
+    return Error{"password hash: the bcrypt hash is incomplete or damaged"};
+  }
+  if (number(text.substr(4, 2), kMaxBcryptCost).value_or(0) < 4) {
+    return Error{"password hash: the cost of bcrypt must be from 4 to 16"};
+  }
+  PasswordHash read;
+  read.kind_ = Kind::bcrypt;
+  read.salt_ = text.substr(0, kBcryptSaltEnd);
+  read.hash_ = text.substr(kBcryptSaltEnd);
+  return read;
+}
+
+/// Parses "$pbkdf2-DIGEST$iterations$salt$hash" or "$salted-DIGEST$salt$hash".
+Result<PasswordHash> PasswordHash::parse_with_digest(std::string_view text) {
+  const std::vector<std::string_view> parts = split(text.substr(text.find('-') + 1), '$');
+  const auto* digest = std::ranges::find(kDigests, parts[0], &NamedDigest::name);
+  if (digest == std::end(kDigests)) {
+    return Error{
+        "password hash: the digests are md5, ripemd160, sha1, sha224, sha256, sha384 and sha512"};
+  }
+  const Error damaged{"password hash: salt or hash is incomplete or not base64"};
+  const bool iterates = text.starts_with("$pbkdf2-");
+  if (parts.size() != (iterates ? 4U : 3U)) return damaged;
+  const auto salt = from_base64(parts[parts.size() - 2]);
+  const auto hash = from_base64(parts.back());
+  const auto block = static_cast<std::size_t>(EVP_MD_get_size(digest->get()));
+  if (!salt || !hash || (!iterates && hash->size() != block)) return damaged;
+  if (hash->size() < 16) return Error{"password hash: shorter than 16 bytes"};
+  PasswordHash read;
+  read.kind_ = iterates ? Kind::pbkdf2 : Kind::salted;
+  read.digest_ = static_cast<std::uint8_t>(digest - kDigests);
+  read.salt_ = *salt;
+  read.hash_ = *hash;
+  if (!iterates) return read;
+  // PBKDF2 repeats all iterations for each block of its result.
+  const auto most = static_cast<std::uint32_t>(kMaxIterations / ((hash->size() - 1) / block + 1));
+  const auto iterations = number(parts[1], most);
+  if (!iterations)
+    return Error{"password hash: iterations must be from 1 to " + std::to_string(most)};
+  read.iterations_ = *iterations;
+  return read;
+}
+
 Result<PasswordHash> PasswordHash::parse(std::string_view text) {
   // Base64 padding does not count, because text() may add some, and its result must parse again.
   if (text.size() - std::ranges::count(text, '=') > kMaxHashTextBytes) {
     return Error{"password hash: longer than " + std::to_string(kMaxHashTextBytes) + " characters"};
   }
   if (text.starts_with("SCRAM-SHA-256$")) return parse_scram(text);
+  if (text.starts_with("$2a$") || text.starts_with("$2b$") || text.starts_with("$2y$"))
+    return parse_bcrypt(text);
+  if (text.starts_with("$pbkdf2-") || text.starts_with("$salted-")) return parse_with_digest(text);
   const std::vector<std::string_view> parts = split(text, '$');
   const Error unknown{
       "not a password hash: make one with `skald passwd`, or use one of mosquitto_passwd ($7$ or "
@@ -247,15 +326,21 @@ Result<PasswordHash> PasswordHash::scram(std::string_view password, std::string_
 }
 
 bool PasswordHash::derive(std::string_view password, std::string& out) const {
+  const EVP_MD* const digest =
+      kind_ == Kind::pbkdf2 || kind_ == Kind::salted ? kDigests[digest_].get() : EVP_sha512();
   switch (kind_) {
     case Kind::argon2id:
       return argon2id_raw(password, salt_, cost_, out);
+    case Kind::bcrypt:
+      return bcrypt_raw(password, salt_, out);
+    case Kind::pbkdf2:
     case Kind::pbkdf2_sha512:
       return PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), bytes(salt_),
                                static_cast<int>(salt_.size()), static_cast<int>(iterations_),
-                               EVP_sha512(), static_cast<int>(out.size()), bytes(out)) == 1;
+                               digest, static_cast<int>(out.size()), bytes(out)) == 1;
     case Kind::sha512:
-      return sha512(password, salt_, out);
+    case Kind::salted:
+      return digest_both(digest, password, salt_, out);
     case Kind::scram_sha256: {
       std::string server_key;
       return scram_keys(prepared(password), salt_, iterations_, out, server_key);
@@ -267,7 +352,13 @@ bool PasswordHash::derive(std::string_view password, std::string& out) const {
 PasswordHash::Match PasswordHash::matches(std::string_view password) const {
   std::string derived(hash_.size(), '\0');
   if (hash_.empty() || !derive(password, derived)) return Match::failed;
-  const bool same = CRYPTO_memcmp(derived.data(), hash_.data(), hash_.size()) == 0;
+  bool same = CRYPTO_memcmp(derived.data(), hash_.data(), hash_.size()) == 0;
+  if (kind_ == Kind::salted) {
+    if (!digest_both(kDigests[digest_].get(), salt_, password, derived)) return Match::failed;
+    same |= CRYPTO_memcmp(derived.data(), hash_.data(), hash_.size()) == 0;
+  }
+  // libxcrypt has seen only the part before the first NUL.
+  if (kind_ == Kind::bcrypt && password.find('\0') != std::string_view::npos) return Match::no;
   return same ? Match::yes : Match::no;
 }
 
@@ -285,6 +376,14 @@ std::string PasswordHash::text() const {
     case Kind::scram_sha256:
       return "SCRAM-SHA-256$" + std::to_string(iterations_) + ":" + base64(salt_, true) + "$" +
              base64(hash_, true) + ":" + base64(server_key_, true);
+    case Kind::bcrypt:
+      return salt_ + hash_;
+    case Kind::pbkdf2:
+      return "$pbkdf2-" + std::string(kDigests[digest_].name) + "$" + std::to_string(iterations_) +
+             "$" + base64(salt_, false) + "$" + base64(hash_, false);
+    case Kind::salted:
+      return "$salted-" + std::string(kDigests[digest_].name) + "$" + base64(salt_, false) + "$" +
+             base64(hash_, false);
   }
   return {};
 }

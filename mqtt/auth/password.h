@@ -1,11 +1,18 @@
 // Reads, makes and verifies password hashes.
 //
-// Reads four formats:
+// Reads these formats:
 // * "$argon2id$v=19$m=..,t=..,p=..$salt$hash" (RFC 9106)
 // * "$7$iterations$salt$hash" (Mosquitto: PBKDF2, SHA-512)
 // * "$6$salt$hash" (Mosquitto: SHA-512 of password and salt)
 // * "SCRAM-SHA-256$iterations:salt$stored key:server key", as PostgreSQL writes it. This format
 //   also serves logins by SCRAM (scram.h).
+// * "$2b$cost$salt and hash", also with 2a or 2y (bcrypt)
+// * "$pbkdf2-DIGEST$iterations$salt$hash"
+// * "$salted-DIGEST$salt$hash": one digest of the password, with the salt before or behind it. Both
+//   are tried, because EMQX's files do not tell, and its dashboard and its configuration file have
+//   opposite defaults. The salt may be empty.
+//
+// DIGEST is md5, ripemd160, sha1, sha224, sha256, sha384 or sha512.
 //
 // A pure value; the caller provides the salt. Making or verifying a hash takes tens of
 // milliseconds: never do it on a loop. Hashes are compared in constant time.
@@ -42,14 +49,22 @@ struct ScramKeys {
 
 class PasswordHash {
  public:
-  enum class Kind : std::uint8_t { argon2id, pbkdf2_sha512, sha512, scram_sha256 };
+  enum class Kind : std::uint8_t {
+    argon2id,
+    pbkdf2_sha512,
+    sha512,
+    scram_sha256,
+    bcrypt,
+    pbkdf2,
+    salted
+  };
   // `failed` means that the check could not run, for example for lack of memory.
   enum class Match : std::uint8_t { yes, no, failed };
 
   static constexpr std::size_t kSaltBytes = 16;
 
-  /// Parses a hash in one of the four formats. The error says what is wrong, but never shows the
-  /// hash. Costs beyond 1 GiB of memory, 64 passes, 64 lanes or 10,000,000 iterations are rejected,
+  /// Parses a hash in one of the formats above. The error says what is wrong, but never shows the
+  /// hash. Costs beyond 1 GiB of memory, 64 passes, 64 lanes, 10,000,000 iterations or bcrypt's 16 are rejected,
   /// because a typing error could stop the node.
   static Result<PasswordHash> parse(std::string_view text);
   static Result<PasswordHash> argon2id(std::string_view password, std::string_view salt,
@@ -64,6 +79,8 @@ class PasswordHash {
   /// The text that parse() accepts.
   std::string text() const;
   Kind kind() const { return kind_; }
+  /// The lowest level at which all nodes can read this kind of hash.
+  std::uint32_t level() const { return kind_ >= Kind::bcrypt ? 2 : 1; }
   /// Requires: kind scram_sha256.
   ScramKeys scram() const { return {iterations_, salt_, hash_, server_key_}; }
 
@@ -71,14 +88,17 @@ class PasswordHash {
 
  private:
   static Result<PasswordHash> parse_scram(std::string_view text);
+  static Result<PasswordHash> parse_bcrypt(std::string_view text);
+  static Result<PasswordHash> parse_with_digest(std::string_view text);
   bool derive(std::string_view password, std::string& out) const;
 
   Kind kind_ = Kind::argon2id;
   Argon2Cost cost_;
   std::uint32_t iterations_ = 0;
-  std::string salt_;
-  std::string hash_;        // for scram_sha256: the stored key
-  std::string server_key_;  // only for scram_sha256
+  std::uint8_t digest_ = 0;  // for pbkdf2 and salted: an index into the table of digests
+  std::string salt_;         // for bcrypt: all text before the hash
+  std::string hash_;         // for scram_sha256: the stored key
+  std::string server_key_;   // only for scram_sha256
 };
 
 }  // namespace skald::auth

@@ -3,12 +3,51 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "actors/operations/accounts.h"
 #include "actors/operations/overview.h"
+#include "config/file.h"
 #include "config/keys.h"
 #include "mqtt/mosquitto/dynamic_security.h"
 #include "tools/skald/ctl.h"
 
 namespace skald::tools {
+
+Result<std::string> read_user_lines(const std::string& file, const admin::ImportUsers& model,
+                                    const auth::EmqxOptions& emqx) {
+  Result<std::string> text = config::read_account_file(file);
+  if (!text) return text;
+  if (!auth::is_emqx_file(*text)) {
+    if (emqx.algorithm.empty() && emqx.superuser_roles.empty()) return text;
+    return Error{file + " is not a file of EMQX, so --algorithm and --superuser-roles have no use"};
+  }
+  if (model.generate) return Error{file + " is a file of EMQX; --generate takes a list of names"};
+  auto read = auth::read_emqx_users(*text, emqx);
+  if (!read) return Error{file + ": " + read.error().message + "\nNothing is imported."};
+  if (model.roles.empty()) {
+    read->notes.emplace_back(
+        "EMQX's rules are not in this file: without --roles, new users may do everything, unless a "
+        "default role or an ACL file limits them");
+  }
+  if (const auto clear = std::ranges::count(read->users, std::string(), &auth::EmqxUser::hash)) {
+    read->notes.push_back("clear passwords to hash, about 30 a second: " + std::to_string(clear));
+  }
+  for (const std::string& note : read->notes) {
+    std::fprintf(stderr, "note: %s\n", config::escaped(note).c_str());
+  }
+  std::string lines;
+  std::size_t number = 1;
+  for (auth::EmqxUser& user : read->users) {
+    if (user.hash.empty()) {
+      admin::UserFields fields;
+      fields.password = user.password;
+      if (const Status hashed = admin::hash_password(fields); !hashed) return hashed.error();
+      user.hash = fields.hash;
+    }
+    lines.append(user.number - number, '\n').append(user.line());
+    number = user.number;
+  }
+  return lines;
+}
 
 Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
                     const std::function<void(const admin::Saved&)>& saved) {

@@ -6,9 +6,15 @@
 #include <string_view>
 
 #include "actors/operations/users.h"
+#include "mqtt/auth/emqx_users.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {
+
+/// Reads a file of users as lines for import_users(). A file of EMQX is translated so that each user
+/// keeps its number: its clear passwords are hashed, and notes go to standard error.
+Result<std::string> read_user_lines(const std::string& file, const admin::ImportUsers& model,
+                                    const auth::EmqxOptions& emqx);
 
 /// Imports the users in `lines` in batches. Each request is a copy of `model` with one batch of
 /// lines, and `saved` is called with each answer. Stops at the first batch that fails; the error

@@ -16,7 +16,6 @@
 #include "actors/operations/json.h"
 #include "actors/operations/recovery.h"
 #include "actors/operations/views.h"
-#include "config/file.h"
 #include "config/keys.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
@@ -62,6 +61,7 @@ struct Command {
   std::uint64_t seconds = 60;
   bool asks_password = false;
   std::string file{};  // file of users to import
+  auth::EmqxOptions emqx{};
 };
 
 void add_parameter(Command& command, const admin::Parameter& parameter) {
@@ -366,14 +366,25 @@ int perform(const Command& command, Question& user, const Invocation& call) {
 }
 
 void add_words(Command& command, admin::ImportUsers&) {
-  command.line.add_option("file", command.file, "one user a line: NAME:HASH, or a JSON object")
+  command.line
+      .add_option("file", command.file,
+                  "one user a line: NAME:HASH, or a JSON object; or EMQX's CSV or JSON")
       ->required();
+  command.line
+      .add_option("--algorithm", command.emqx.algorithm,
+                  "for EMQX's hashes, unless they are bcrypt or salted MD5 or SHA: plain, "
+                  "unsalted, or like pbkdf2:sha256:4096")
+      ->excludes("--generate");
+  command.line
+      .add_option("--superuser-roles", command.emqx.superuser_roles,
+                  "roles for EMQX's superusers, such as all")
+      ->excludes("--generate");
 }
 
 /// Imports the users in batches. Generated secrets are printed after each batch, so that a later
 /// error does not lose them.
 int perform(const Command& command, admin::ImportUsers& model, const Invocation& call) {
-  const Result<std::string> lines = config::read_account_file(command.file);
+  const Result<std::string> lines = read_user_lines(command.file, model, command.emqx);
   if (!lines) return call.fail(lines.error().message);
   admin::Saved all{command.file + " is imported"};
   const Status done = import_users(*lines, model, call.ask, [&](const admin::Saved& saved) {

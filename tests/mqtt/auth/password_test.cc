@@ -103,6 +103,20 @@ BOOST_AUTO_TEST_CASE(what_is_no_hash) {
       "$7$101$" + salt + "$" + hash,
       "$6$" + salt + "$" + hash,
       "$6$" + salt,
+      "$2b$",
+      "$2b$03$" + std::string(53, 'e'),
+      "$2b$17$" + std::string(53, 'e'),
+      "$2x$10$" + std::string(53, 'e'),
+      "$2b$10$" + std::string(52, 'e'),
+      "$2b$10$" + std::string(53, '!'),
+      "$salted-",
+      "$salted-sha256$" + salt + "$",
+      "$salted-sha512$" + salt + "$" + hash,
+      "$salted-md4$" + salt + "$" + hash,
+      "$pbkdf2-sha256$" + salt + "$" + hash,
+      "$pbkdf2-sha256$1$" + salt + "$",
+      "$pbkdf2-sha256$0$" + salt + "$" + hash,
+      "$pbkdf2-sha256$5000001$" + salt + "$" + long_hash,
   };
   for (const std::string& text : bad) {
     BOOST_TEST_CONTEXT(text) {

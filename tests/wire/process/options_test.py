@@ -37,6 +37,8 @@ REFUSED = (
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
+    ("ctl --data data user import a --generate --algorithm plain", "excludes"),
+    ("ctl --data data user import a --generate --superuser-roles all", "excludes"),
     ("console --data data top --json", "--json"),
 )
 # `bench` warns and goes on: the mode and other options, then the options without effect.
