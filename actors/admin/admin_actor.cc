@@ -192,7 +192,11 @@ void AdminActor::handle(std::uint64_t requester, admin::ShowStatus&) {
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::CheckHealth& question) {
   std::string why = !question.live ? why_not_ready(node_) : node_.is_alive() ? "" : kPartIsSilent;
-  if (why.empty()) return answer(requester, admin::Done{"ok"});
+  if (why.empty()) {
+    const std::vector<std::string> expired = node_.expiry_warnings().expired;
+    const bool is_fine = question.live || expired.empty();
+    return answer(requester, admin::Done{is_fine ? "ok" : "ready, but " + expired.front()});
+  }
   why.pop_back();
   answer(requester, admin::Refused{std::move(why)});
 }
@@ -387,11 +391,15 @@ void AdminActor::complete() {
   if (node_.state().has_loops())
     status_.role_warnings =
         auth::role_warnings(*node_.tenant_rules.newest()->users->with(node_.records.newest()));
+  const node::ExpiryWarnings expiries = node_.expiry_warnings();
+  status_.expired = expiries.expired;
+  status_.expiring = expiries.expiring;
   if (status_.nodes.empty()) {
     status_.nodes.push_back({status_.self, node_.options.node.name, {}, true, 0, {}});
     status_.nodes.back().zone = node_.options.node.zone;
     status_.nodes.back().reload_failed = !status_.reload_error.empty();
     status_.nodes.back().denies = status_.denied_publishes + status_.denied_subscriptions > 0;
+    status_.nodes.back().certificates = expiries.summary();
   }
   add_epochs(epochs_);
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);

@@ -109,8 +109,8 @@ void ClusterActor::tick() {
   collect();
   usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
   const ReloadStatus::Outcome reload = node_.reloads.outcome();
-  cluster_.set_files(reload.digest, !reload.error.empty());
   cluster_.set_denies(node_.denied_publishes + node_.denied_subscriptions > 0);
+  cluster_.set_files(reload.digest, !reload.error.empty(), node_.expiry_warnings().summary());
   if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
   carry_out();
@@ -167,8 +167,8 @@ ClusterInfo ClusterActor::look(StatusWanted wanted) {
   for (const cluster::NodeInfo& one : cluster_.nodes()) {
     info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
-                          one.drains, one.zone, one.reload_failed, one.has_other_files,
-                          one.denies});
+                          one.drains, one.zone, one.reload_failed, one.has_other_files, one.denies,
+                          one.certificates});
   }
   return info;
 }

@@ -570,6 +570,25 @@ void add_limited(const NodeSummary& summary, const NodeFacts& facts, Families& o
        [](const auto& one) { return one.refused; });
 }
 
+void add_expiries(const NodeFacts& facts, Families& out) {
+  const auto add_earliest = [&](auto time_of) {
+    std::map<std::string, std::int64_t> earliest;
+    for (const node::Expiry& one : facts.expiries) {
+      std::int64_t& time = earliest.try_emplace(one.file, time_of(one)).first->second;
+      time = std::min(time, time_of(one));
+    }
+    for (const auto& [file, time] : earliest)
+      out.number({{"file", file}}, static_cast<double>(time));
+  };
+  out.begin("skald_certificate_expires_seconds",
+            "earliest expiry of a file's certificates or revocation lists, in seconds since 1970",
+            false);
+  add_earliest([](const node::Expiry& one) { return one.at_s; });
+  out.begin("skald_certificate_warns_seconds",
+            "when the node begins to warn of a file's expiry, in seconds since 1970", false);
+  add_earliest([](const node::Expiry& one) { return one.warns_s(); });
+}
+
 void add_logins(const NodeFacts& facts, Families& out) {
   out.counter("skald_login_failures_total",
               "logins refused for a wrong name, password or token, or for lack of permission",
@@ -651,11 +670,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
               "connections refused at the connection limit, or because they did not come from a "
               "trusted proxy",
               facts.connections_refused);
-  out.begin("skald_certificate_expires_seconds",
-            "expiry time of a listener or cluster certificate, in seconds since 1970", false);
-  for (const auto& [file, ends_s] : facts.certificates) {
-    out.number({{"file", file}}, static_cast<double>(ends_s));
-  }
+  add_expiries(facts, out);
   add_logins(facts, out);
   add_bridges(facts, out);
   out.gauge("skald_filters",

@@ -16,6 +16,7 @@
 #include "actors/state/log_stats.h"
 #include "actors/state/peer_stats.h"
 #include "balancers/cluster/ready.h"
+#include "mqtt/node/expiry.h"
 #include "mqtt/records/table.h"
 #include "mqtt/tenant/usage.h"
 
@@ -65,8 +66,7 @@ struct NodeFacts {
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
   std::vector<std::pair<std::string, bool>> stores_failing;
-  // Each certificate file with its expiry time, in seconds since 1970.
-  std::vector<std::pair<std::string, std::int64_t>> certificates;
+  std::vector<node::Expiry> expiries;
   EventCounts events{};  // events that the monitor itself noted
   AuthStats logins;
   ProcessStats process;

@@ -361,9 +361,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.connections_refused = node_.connections_refused;
   facts.level = node_.level;
   facts.connections_max = node_.connections_max;
-  for (const net::Expiry& expiry : node_.expiries.all()) {
-    facts.certificates.emplace_back(expiry.file, expiry.at_s);
-  }
+  facts.expiries = node_.expiries.all();
   facts.ready = ready;
   facts.reload_failed = !node_.reloads.outcome().error.empty();
   facts.nodes_with_other_files = node_.nodes_with_other_files;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <map>
 
 #include "actors/net/revocation.h"
 #include "actors/net/tls_files.h"
@@ -19,17 +20,59 @@ namespace {
 using Certificate = std::unique_ptr<X509, FreeBy<X509_free>>;
 using File = std::unique_ptr<BIO, FreeBy<BIO_free_all>>;
 
-/// Finds the earliest expiry time among the certificates in the file. Clients reject the whole
-/// chain once any of its certificates has expired.
-void read_end(Certificates& read) {
-  const File file(BIO_new_file(read.file.c_str(), "r"));
-  while (file) {
-    const Certificate one(PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
+/// A file with more authorities is taken as a public bundle, in which some unused one is always
+/// about to expire.
+constexpr std::size_t kOwnAuthoritiesMax = 10;
+
+std::int64_t seconds_of(const ASN1_TIME* time) {
+  std::tm parts{};
+  return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
+}
+
+/// Identifies an authority by its name, and by its key or the key's id, which may be null.
+std::string authority_of(const X509_NAME* name, const ASN1_STRING* key) {
+  std::string id = std::to_string(X509_NAME_hash_ex(name, nullptr, nullptr, nullptr)) + " ";
+  if (key == nullptr) return id;
+  return id.append(reinterpret_cast<const char*>(ASN1_STRING_get0_data(key)),
+                   static_cast<std::size_t>(ASN1_STRING_length(key)));
+}
+
+/// Appends the expiry times in a PEM file to `all`, unless there are more than `most`. If an
+/// authority has several certificates or lists, the latest counts, because OpenSSL prefers a valid
+/// one.
+void read_expiries(const std::string& path, Expiry::Kind kind, std::vector<Expiry>& all,
+                   std::size_t most = SIZE_MAX) {
+  struct stat status {};
+  if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return;
+  std::map<std::string, Expiry> latest;
+  const auto note = [&](const std::string& id, std::int64_t at_s, std::int64_t issued_s) {
+    if (!latest.contains(id) || latest[id].at_s < at_s) latest[id] = {path, at_s, kind, issued_s};
+  };
+  const File file(BIO_new_file(path.c_str(), "r"));
+  while (file && kind == Expiry::Kind::revocation_list) {
+    const std::unique_ptr<X509_CRL, FreeBy<X509_CRL_free>> list(
+        PEM_read_bio_X509_CRL(file.get(), nullptr, nullptr, nullptr));
+    if (!list) break;
+    const ASN1_TIME* end = X509_CRL_get0_nextUpdate(list.get());
+    if (end == nullptr) continue;
+    const int at = X509_CRL_get_ext_by_NID(list.get(), NID_authority_key_identifier, -1);
+    const ASN1_STRING* key =
+        at < 0 ? nullptr : X509_EXTENSION_get_data(X509_CRL_get_ext(list.get(), at));
+    note(authority_of(X509_CRL_get_issuer(list.get()), key), seconds_of(end),
+         seconds_of(X509_CRL_get0_lastUpdate(list.get())));
+  }
+  while (file && kind != Expiry::Kind::revocation_list && latest.size() <= most) {
+    const Certificate one(PEM_read_bio_X509_AUX(file.get(), nullptr, nullptr, nullptr));
     if (!one) break;
-    const std::int64_t ends_s = expiry_of(one.get());
-    read.ends_s = read.ends_s == 0 ? ends_s : std::min(read.ends_s, ends_s);
+    // In a chain that the node presents, every certificate counts.
+    note(kind == Expiry::Kind::certificate
+             ? std::to_string(latest.size())
+             : authority_of(X509_get_subject_name(one.get()), X509_get0_pubkey_bitstr(one.get())),
+         expiry_of(one.get()), 0);
   }
   ERR_clear_error();
+  if (latest.size() > most) return;
+  for (const auto& [id, expiry] : latest) all.push_back(expiry);
 }
 
 void configure(SSL_CTX* context) {
@@ -56,7 +99,8 @@ Status load_own(const config::Listener& listener, SSL_CTX* context, Certificates
   if (stat(key.c_str(), &status) == 0 && (status.st_mode & (S_IROTH | S_IWOTH)) != 0) {
     read.warnings.push_back(key + ": every user of this machine can read the private key");
   }
-  read_end(read);
+  read_expiries(listener.certificate_file, Expiry::Kind::certificate, read.expiries);
+  if (!read.expiries.empty()) read.ends_s = std::ranges::min(read.expiries, {}, &Expiry::at_s).at_s;
   return {};
 }
 
@@ -106,7 +150,6 @@ std::string alternative_name(const X509* certificate, int kind) {
 Result<Certificates> load_certificates(const config::Listener& listener) {
   ERR_clear_error();
   Certificates read;
-  read.file = listener.certificate_file;
   read.context = {SSL_CTX_new(TLS_server_method()), &SSL_CTX_free};
   if (!read.context) return Error{"OpenSSL cannot serve TLS"};
   configure(read.context.get());
@@ -114,12 +157,25 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
     return loaded.error();
   }
   if (Status loaded = load_clients(listener, read.context.get()); !loaded) return loaded.error();
+  read_expiries(listener.client_ca_file, Expiry::Kind::authority, read.expiries);
+  read_expiries(listener.revoked_file, Expiry::Kind::revocation_list, read.expiries);
   return read;
 }
 
+std::vector<Expiry> outgoing_expiries(const config::Options& options) {
+  std::vector<Expiry> all;
+  const auto read = [&all](const auto& client) {
+    read_expiries(client.certificate_file, Expiry::Kind::certificate, all);
+    read_expiries(client.ca_file, Expiry::Kind::authority, all, kOwnAuthoritiesMax);
+  };
+  std::ranges::for_each(options.bridges, read);
+  std::ranges::for_each(options.sinks, read);
+  read_expiries(options.auth.http_ca_file, Expiry::Kind::authority, all, kOwnAuthoritiesMax);
+  return all;
+}
+
 std::int64_t expiry_of(const X509* certificate) {
-  std::tm parts{};
-  return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1 ? timegm(&parts) : 0;
+  return seconds_of(X509_get0_notAfter(certificate));
 }
 
 std::string common_name_of(const X509* certificate) {

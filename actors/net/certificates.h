@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/net/expiries.h"
 #include "config/base/result.h"
 #include "config/options.h"
 
@@ -16,14 +17,18 @@ namespace skald::actors::net {
 
 struct Certificates {
   std::shared_ptr<SSL_CTX> context;
-  std::string file;         // path of the certificate file
-  std::int64_t ends_s = 0;  // earliest expiry of the certificates in `file`, since 1970
+  std::int64_t ends_s = 0;       // earliest expiry in the listener's own chain, since 1970
+  std::vector<Expiry> expiries;  // of that chain, the clients' authorities and their lists
   std::vector<std::string> warnings;
 };
 
 /// Reads the listener's certificate files into a TLS context. An error names the file and says what
 /// is wrong with it.
 Result<Certificates> load_certificates(const config::Listener& listener);
+
+/// Reads the expiry times from the files with which bridges, sinks and `[auth]` connect to servers.
+/// A file that cannot be read has none; the connection reports that.
+std::vector<Expiry> outgoing_expiries(const config::Options& options);
 
 /// The certificate's expiry time, in seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);

@@ -8,17 +8,8 @@
 
 namespace skald::actors::net {
 
-namespace {
-
-constexpr std::int64_t kDayS = 24 * 60 * 60;
-constexpr std::int64_t kWarnedAheadS = 30 * kDayS;
-
-}  // namespace
-
 void Expiries::set(std::vector<Expiry> all) {
   std::ranges::sort(all, {}, [](const Expiry& one) { return std::tie(one.file, one.at_s); });
-  const auto same_file = [](const Expiry& a, const Expiry& b) { return a.file == b.file; };
-  all.erase(std::unique(all.begin(), all.end(), same_file), all.end());
   warned_s_ = 0;
   const std::lock_guard lock(mutex_);
   all_ = std::move(all);
@@ -29,16 +20,20 @@ std::vector<Expiry> Expiries::all() const {
   return all_;
 }
 
+node::ExpiryWarnings Expiries::warnings(std::int64_t now_s) const {
+  const std::lock_guard lock(mutex_);
+  return node::expiry_warnings(all_, now_s);
+}
+
 void Expiries::warn(std::int64_t now_s) {
-  if (now_s - warned_s_ < kDayS) return;
+  node::ExpiryWarnings now = warnings(now_s);
+  const bool is_known =
+      now.expired == warned_.expired && now.expiring.size() == warned_.expiring.size();
+  if (is_known && now_s - warned_s_ < Expiry::kDayS) return;
   warned_s_ = now_s;
-  for (const Expiry& one : all()) {
-    if (one.at_s <= now_s) {
-      spdlog::error("{}: the certificate has expired; new connections fail", one.file);
-    } else if (one.at_s - now_s < kWarnedAheadS) {
-      spdlog::warn("{}: the certificate expires in {} days", one.file, (one.at_s - now_s) / kDayS);
-    }
-  }
+  warned_ = std::move(now);
+  for (const std::string& line : warned_.expired) spdlog::error("{}", line);
+  for (const std::string& line : warned_.expiring) spdlog::warn("{}", line);
 }
 
 }  // namespace skald::actors::net

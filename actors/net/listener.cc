@@ -81,6 +81,11 @@ std::int64_t Listener::certificate_ends_s() const {
   return certificates_.ends_s;
 }
 
+std::vector<Expiry> Listener::expiries() const {
+  const std::lock_guard lock(mutex_);
+  return certificates_.expiries;
+}
+
 std::shared_ptr<SSL_CTX> Listener::context() const {
   const std::lock_guard lock(mutex_);
   return certificates_.context;

@@ -47,6 +47,7 @@ class Listener {
   void use(Certificates certificates);
   /// The certificate's expiry time, in seconds since 1970; 0 without TLS.
   std::int64_t certificate_ends_s() const;
+  std::vector<Expiry> expiries() const;
 
  private:
   Listener(const config::Listener& options, config::Networks proxies);

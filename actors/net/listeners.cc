@@ -76,8 +76,7 @@ void Listeners::use(std::vector<Certificates> certificates) {
 std::vector<Expiry> Listeners::expiries() const {
   std::vector<Expiry> all;
   for (const auto& listener : all_) {
-    if (!listener->has_tls()) continue;
-    all.push_back({listener->options().certificate_file, listener->certificate_ends_s()});
+    for (Expiry& one : listener->expiries()) all.push_back(std::move(one));
   }
   return all;
 }

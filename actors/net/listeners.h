@@ -32,7 +32,7 @@ class Listeners {
   /// Sets the certificates for new connections. Requires: they come from read_certificates().
   void use(std::vector<Certificates> certificates);
 
-  /// The expiry times of the listeners' certificates.
+  /// The expiry times of the listeners' certificates, authorities and revocation lists.
   std::vector<Expiry> expiries() const;
 
  private:

@@ -156,11 +156,12 @@ std::size_t TlsLayer::decrypt(char* at, std::size_t size) {
 
 void TlsLayer::fail() {
   end_ = Io::Status::failed;
-  // For a server's certificate, report the exact verification error, which the operator needs. For
-  // a client's certificate, the general reason is enough.
-  const long verified = SSL_is_server(ssl_) == 1 ? X509_V_OK : SSL_get_verify_result(ssl_);
+  const long verified = SSL_get_verify_result(ssl_);
   const char* reason = verified == X509_V_OK ? ERR_reason_error_string(ERR_peek_error())
                                              : X509_verify_cert_error_string(verified);
+  if (verified == X509_V_ERR_CRL_HAS_EXPIRED) reason = "the list in revoked_file has expired";
+  if (verified == X509_V_ERR_UNABLE_TO_GET_CRL)
+    reason = "revoked_file has no list of the certificate's authority";
   failure_ = reason == nullptr ? "TLS failed" : reason;
 }
 

@@ -14,7 +14,7 @@ Status CertificatesInForce::begin() {
   auto of_cluster = read_of_cluster(node_.options);
   if (!of_cluster) return of_cluster.error();
   of_cluster_ = std::move(*of_cluster);
-  note_expiries();
+  note_expiries(node_.options);
   // Warn of expiry right away. With an expired certificate, other nodes refuse this one, and
   // startup may never finish.
   look();
@@ -29,12 +29,12 @@ Status CertificatesInForce::renew(const config::Options& wanted) {
   node_.listeners.use(std::move(*of_listeners));
   of_cluster_ = std::move(*of_cluster);
   if (of_cluster_.context) node_.network->renew_tls(of_cluster_.context);
-  note_expiries();
+  note_expiries(wanted);
   return {};
 }
 
 void CertificatesInForce::look() {
-  node_.expiries.warn(static_cast<std::int64_t>(node_.clock.now_ms() / 1000));
+  node_.expiries.warn(static_cast<std::int64_t>(Clock::wall_ms() / 1000));
 }
 
 /// Loads the certificates for connections to other nodes. They must match the `node.name` and
@@ -47,9 +47,10 @@ Result<net::NodeCertificates> CertificatesInForce::read_of_cluster(
       gossip::common_name(running.cluster.env, running.node.name));
 }
 
-void CertificatesInForce::note_expiries() {
+void CertificatesInForce::note_expiries(const config::Options& wanted) {
   std::vector<net::Expiry> all = node_.listeners.expiries();
   all.insert(all.end(), of_cluster_.expiries.begin(), of_cluster_.expiries.end());
+  for (net::Expiry& one : net::outgoing_expiries(wanted)) all.push_back(std::move(one));
   node_.expiries.set(std::move(all));
 }
 

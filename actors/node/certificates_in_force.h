@@ -26,15 +26,14 @@ class CertificatesInForce {
   /// Reloads the certificates from their files, either all or none. Requires: in a cluster, the
   /// network is open.
   Status renew(const config::Options& wanted);
-  /// Warns of certificates that expire soon. Call it often; it logs only once a day and after a
-  /// reload.
+  /// Warns of certificates and revocation lists that expire soon. Call it often.
   void look();
   /// The TLS context for other nodes; null if nodes talk without TLS.
   const std::shared_ptr<SSL_CTX>& of_cluster() const { return of_cluster_.context; }
 
  private:
   Result<net::NodeCertificates> read_of_cluster(const config::Options& wanted) const;
-  void note_expiries();
+  void note_expiries(const config::Options& wanted);
 
   NodeState& node_;
   net::NodeCertificates of_cluster_;

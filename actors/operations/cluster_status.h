@@ -27,8 +27,11 @@ struct NodeInfo {
   bool reload_failed = false;  ///< its last reload has failed
   bool other_files = false;    ///< its configuration or user files differ from the asked node's
   bool denies = false;         ///< it has denied a publish or subscription within kDenialsShownS
+  /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
+  /// unknown.
+  std::string certificates{};
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files, denies)
+               other_files, denies, certificates)
 };
 
 /// A range, and this node's copy of it.
@@ -76,6 +79,9 @@ struct ClusterStatus {
   std::vector<std::string> balancers_off;
   /// The current problems of this node's bridges, such as "cloud: down: ...".
   std::vector<std::string> bridge_troubles;
+  /// This node's files with a certificate or revocation list that has expired, or soon will.
+  std::vector<std::string> expired{};
+  std::vector<std::string> expiring{};
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
   std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
@@ -87,7 +93,7 @@ struct ClusterStatus {
   std::vector<std::string> role_warnings{};  ///< probable mistakes in roles and default roles
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
-               denied_publishes, denied_subscriptions, role_warnings)
+               denied_publishes, denied_subscriptions, role_warnings, expired, expiring)
 };
 
 }  // namespace skald::admin

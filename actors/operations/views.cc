@@ -64,6 +64,19 @@ std::string level_text(const ClusterStatus& status) {
   return text + "; a raise to " + std::to_string(status.supported_level) + " waits (see `level`)";
 }
 
+std::vector<std::string> expiry_lines(const ClusterStatus& status) {
+  std::vector<std::string> lines;
+  for (const std::string& what : status.expired) lines.push_back(config::escaped(what));
+  for (const std::string& what : status.expiring) lines.push_back(config::escaped(what));
+  for (const NodeInfo& node : status.nodes) {
+    if (node.id == status.self) continue;
+    if (node.certificates != "expired" && node.certificates != "expiring") continue;
+    lines.push_back(name_of(status, node.id) + " has an " + node.certificates +
+                    " certificate or revocation list");
+  }
+  return lines;
+}
+
 }  // namespace
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : config::escaped(text); }
@@ -204,8 +217,10 @@ std::string status_text(const ClusterStatus& status) {
     line("may fail", may_fail_text(status, led == std::ssize(status.ranges)));
   }
   if (!status.ranges.empty()) line("level", level_text(status));
-  line("clients", status.waits.empty() ? "served" : "not served, or not fully:");
+  line("clients",
+       status.waits.empty() && status.expired.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : status.waits) line("", config::escaped(what));
+  for (const std::string& what : expiry_lines(status)) line("tls", what);
   if (const std::string denied = denials_text(status); !denied.empty()) line("denied", denied);
   for (const std::string& what : status.role_warnings) line("warning", config::escaped(what));
   for (const std::string& name : status.balancers_off) {

@@ -130,7 +130,11 @@ struct NodeState {
   std::atomic<std::uint64_t> denied_publishes{0};
   std::atomic<std::uint64_t> denied_subscriptions{0};
   admin::SocketCounters ctl;
-  net::Expiries expiries;  // expiry times of the listeners' and the cluster's certificates
+  net::Expiries expiries;  // of certificates and revocation lists
+  /// By the machine's clock, which OpenSSL uses, too.
+  node::ExpiryWarnings expiry_warnings() const {
+    return expiries.warnings(static_cast<std::int64_t>(Clock::wall_ms() / 1000));
+  }
   TenantUsage usage;
   Published<TenantRules> tenant_rules;  // published by the main thread
   // The users, bans and other records that operators have stored. Published by the dist store;

@@ -33,6 +33,8 @@ constexpr std::string_view kZoneKey = "zone";
 constexpr std::string_view kFilesKey = "files";
 constexpr std::string_view kReloadKey = "reload";
 constexpr std::string_view kDeniesKey = "denies";  // see set_denies()
+/// The gossip key under which a node says whether its certificates are valid, expiring or expired.
+constexpr std::string_view kCertificatesKey = "certificates";
 
 std::string title_of(const KnownNode& node) {
   return node.name + " (" + hex_id(node.node.value) + ")";
@@ -181,10 +183,12 @@ void Cluster::serve(bool serves) {
 
 void Cluster::leave() { gossip_.set(kStopsKey, "yes"); }
 
-void Cluster::set_files(const std::string& digest, bool reload_failed) {
+void Cluster::set_files(const std::string& digest, bool reload_failed,
+                        const std::string& certificates) {
   if (!status_.cluster) return;
   gossip_.set(kFilesKey, digest);
   gossip_.set(kReloadKey, reload_failed ? "failed" : "done");
+  gossip_.set(kCertificatesKey, certificates);
 }
 
 void Cluster::set_denies(bool denies) {
@@ -582,7 +586,8 @@ std::vector<NodeInfo> Cluster::nodes() const {
                      controls_.drain_rate(known.node).has_value(), entry_of(known.node, kZoneKey),
                      is_connected && entry_of(known.node, kReloadKey) == "failed",
                      !files.empty() && files != entry_of(self_.node, kFilesKey),
-                     is_connected && entry_of(known.node, kDeniesKey) == "yes"});
+                     is_connected && entry_of(known.node, kDeniesKey) == "yes",
+                     is_connected ? entry_of(known.node, kCertificatesKey) : ""});
   };
   const std::uint64_t now_us = environment_.now_us();
   add({self_.node, self_.endpoint, self_.name}, true, 0);

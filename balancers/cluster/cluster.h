@@ -41,6 +41,7 @@ struct NodeInfo {
   bool reload_failed = false;
   bool has_other_files = false;  ///< its configuration or user files differ from ours
   bool denies = false;           ///< see Cluster::set_denies()
+  std::string certificates{};    ///< see Cluster::set_files()
 };
 
 class Cluster {
@@ -67,8 +68,9 @@ class Cluster {
   /// margin().
   void leave();
   /// Gossips a digest of this node's settings and users, so that nodes can detect differing
-  /// configuration files. Also gossips whether the last reload failed.
-  void set_files(const std::string& digest, bool reload_failed);
+  /// configuration files. Also gossips whether the last reload failed, and whether `certificates`
+  /// are "valid", "expiring" or "expired".
+  void set_files(const std::string& digest, bool reload_failed, const std::string& certificates);
   /// Gossips whether this node has lately denied a publish or subscription, for every `status`.
   void set_denies(bool denies);
   Landscapes& landscapes() { return landscapes_; }

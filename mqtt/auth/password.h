@@ -64,8 +64,8 @@ class PasswordHash {
   static constexpr std::size_t kSaltBytes = 16;
 
   /// Parses a hash in one of the formats above. The error says what is wrong, but never shows the
-  /// hash. Costs beyond 1 GiB of memory, 64 passes, 64 lanes, 10,000,000 iterations or bcrypt's 16 are rejected,
-  /// because a typing error could stop the node.
+  /// hash. Costs beyond 1 GiB of memory, 64 passes, 64 lanes, 10,000,000 iterations or bcrypt's 16
+  /// are rejected, because a typing error could stop the node.
   static Result<PasswordHash> parse(std::string_view text);
   static Result<PasswordHash> argon2id(std::string_view password, std::string_view salt,
                                        const Argon2Cost& cost = {});

@@ -1,6 +1,7 @@
 """Certificates for tests, made by the openssl program."""
 import os
 import subprocess
+import time
 
 from tests.wire.harness import have
 
@@ -10,12 +11,12 @@ KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 class Authority:
     """Signs certificates; all files are in `place`."""
 
-    def __init__(self, place, name="authority", above=None):
+    def __init__(self, place, name="authority", above=None, days=3650):
         """`above`: the authority that signs this one; None: it is a root."""
         self.place, self.name, self.serial = place, name, 0
         signer = ("-CA", above.file, "-CAkey", above.path(f"{above.name}.key")) if above else ()
         # Python 3.13 refuses an authority that does not say what its key is for.
-        self.run("req", "-x509", *KEY, "-days", "3650", "-subj", f"/CN={name}", *signer,
+        self.run("req", "-x509", *KEY, "-days", str(days), "-subj", f"/CN={name}", *signer,
                  "-addext", "keyUsage=critical,keyCertSign,cRLSign",
                  "-keyout", self.path(f"{name}.key"), "-out", self.file)
 
@@ -44,16 +45,18 @@ class Authority:
                  "-extfile", extensions, "-out", certificate)
         return certificate, key
 
-    def revoke(self, *certificates):
-        """The file of a revocation list that holds them."""
+    def revoke(self, *certificates, valid=(0, 30 * 86400)):
+        """The file of a revocation list that holds them. `valid`: in seconds from now."""
         database, config = self.path("index.txt"), self.path("ca.conf")
         with open(database, "w", encoding="ascii"):
             pass
         with open(config, "w", encoding="utf-8") as text:
-            text.write(f"[ca]\ndefault_ca=it\n[it]\ndatabase={database}\ndefault_md=sha256\n"
-                       "default_crl_days=30\n")
+            text.write(f"[ca]\ndefault_ca=it\n[it]\ndatabase={database}\ndefault_md=sha256\n")
         key = ("-cert", self.file, "-keyfile", self.path(f"{self.name}.key"), "-config", config)
         for certificate in certificates:
             self.run("ca", *key, "-revoke", certificate)
-        self.run("ca", *key, "-gencrl", "-out", self.path("revoked.pem"))
+        start, end = (time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + one))
+                      for one in valid)
+        self.run("ca", *key, "-gencrl", "-crl_lastupdate", start, "-crl_nextupdate", end,
+                 "-out", self.path("revoked.pem"))
         return self.path("revoked.pem")

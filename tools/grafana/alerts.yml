@@ -93,12 +93,19 @@ groups:
           summary: "{{ $labels.instance }} refuses {{ $value | humanize }} logins a second"
           description: "A client has a wrong password, or somebody is guessing passwords."
       - alert: SkaldCertificateExpires
-        expr: skald_certificate_expires_seconds - time() < 14 * 86400
-        for: 1h
+        expr: (skald_certificate_expires_seconds - time() > 0) < 14 * 86400 unless skald_certificate_warns_seconds > time()
+        for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          summary: "The certificate or revocation list {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Renew it, and reload the node."
+      - alert: SkaldCertificateExpired
+        expr: skald_certificate_expires_seconds <= time()
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate or revocation list {{ $labels.file }} of {{ $labels.instance }} has expired"
+          description: "New connections that depend on it fail. Renew it, and reload the node."
       - alert: SkaldReloadFailed
         expr: skald_reload_failed == 1
         for: 5m

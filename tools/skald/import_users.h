@@ -11,8 +11,8 @@
 
 namespace skald::tools {
 
-/// Reads a file of users as lines for import_users(). A file of EMQX is translated so that each user
-/// keeps its number: its clear passwords are hashed, and notes go to standard error.
+/// Reads a file of users as lines for import_users(). A file of EMQX is translated so that each
+/// user keeps its number: its clear passwords are hashed, and notes go to standard error.
 Result<std::string> read_user_lines(const std::string& file, const admin::ImportUsers& model,
                                     const auth::EmqxOptions& emqx);
 

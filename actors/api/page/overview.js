@@ -45,6 +45,12 @@ function troubles(status, stats, waits, sinks) {
     const less = copies ? ` ${plural(copies, "range")} ${copies === 1 ? "has" : "have"} one copy less until it returns.` : "";
     found.push(["bad", `${name(node.id)} has not answered for ${duration(node.silent_ms / 1000)}.${less}`, to("ranges")]);
   }
+  for (const [state, kind] of [["expired", "bad"], ["expiring", "warn"]]) {
+    for (const what of status[state]) found.push([kind, `${name(status.self)}: ${what}.`]);
+    for (const node of status.nodes.filter((one) => one.id !== status.self && one.certificates === state)) {
+      found.push([kind, `${name(node.id)} has an ${state} certificate or revocation list. Its log names the file.`]);
+    }
+  }
   if (status.nodes.length > 1 && status.may_fail === 0) {
     found.push(["warn", "No further node may fail or restart: that would stop some or all service. " +
       "Add a node, or remove those that are gone for good.", to("ranges")]);

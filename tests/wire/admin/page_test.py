@@ -6,7 +6,8 @@ import os
 
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
-from tests.wire.harness import brokers, main
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main
 from tools.testbed import check, equal, free_ports, until
 from tools.testbed.packets import prop, publish, suback, subscribe
 
@@ -224,6 +225,16 @@ def test_users_bans_and_nodes():
         submit(page, "Disable")
         client.expect_end(0x87)
         equal(page.complaints(), [], "errors of the page")
+
+
+@OWN
+def test_an_expired_file_is_a_trouble():
+    with folder() as place:
+        old, _ = Authority(place).sign("old", days=0)
+        more = f'[auth]\nhttp_url = "https://localhost"\nhttp_ca_file = "{old}"\n'
+        with Served(more=more) as broker, Chromium() as page:
+            log_in(page, broker, broker.token)
+            page.until("document.querySelector('.troubles .bad')?.innerText.includes('expired')")
 
 
 @OWN

@@ -82,7 +82,7 @@ def test_35_client_certificate_that_has_expired():
                 equal(old.login("old"), "an end", "CONNACK for an expired certificate")
             except (WireError, OSError) as error:
                 check("CONNACK for" not in str(error), error)
-            broker.wait_for_log("certificate verify failed")
+            broker.wait_for_log("certificate has expired")
             equal(TlsClient(broker.ports[TLS], authority).login("none"), 0, "without a certificate")
 
 

@@ -152,8 +152,8 @@ def test_client_certificates():
                 client.expect(puback(7, reason))
             broker.wait_for_log("as any .*u'dev'")
             for own, why in ((None, "did not return a certificate"),
-                             (stranger.sign("dev"), "certificate verify failed"),
-                             (gone, "certificate verify failed")):
+                             (stranger.sign("dev"), "unable to get local issuer certificate"),
+                             (gone, "certificate revoked")):
                 try:
                     refused = TlsClient(broker.ports[TLS], authority, own=own)
                     refused.login("x")

@@ -1,0 +1,118 @@
+"""Operators learn of each certificate and revocation list before it expires, and when it has."""
+import pathlib
+import re
+import time
+import urllib.request
+
+from tests.wire.admin.ctl_test import ctl
+from tests.wire.auth.claims_test import configured
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main
+from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
+from tools.testbed import WireError, check, equal, free_ports, until
+
+OWN = brokers(None)
+DAY = 86400
+
+
+def days_left(cluster, metric="expires"):
+    """By the name of the file, on the first node."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.configs[0].admin_port}/metrics") as got:
+        found = re.findall(rf'skald_certificate_{metric}_seconds{{file=".*/(.*)\.pem"}} (\S+)',
+                           got.read().decode())
+    equal(len(found), len(dict(found)), "series for each file")
+    return {name: round((float(at) - time.time()) / DAY) for name, at in found}
+
+
+def joined(target, *files):
+    pathlib.Path(target).write_bytes(b"".join(pathlib.Path(one).read_bytes() for one in files))
+    return target
+
+
+def for_devices(authority, trusted, extra=""):
+    return "[[listener]]\nport = 0\n" + tls_listener(
+        authority, f'client_certificate = "required"\nclient_ca_file = "{trusted}"\n{extra}')
+
+
+def a_revocation_list_expires(count):
+    def admitted():
+        try:
+            return TlsClient(node.ports[TLS], authority, own=device).login() == 0
+        except (WireError, OSError):
+            return False
+
+    def shown(own, elsewhere):
+        for index in range(count):
+            until(lambda: (elsewhere if index else own) in ctl(cluster.data(index), "status"),
+                  f"node{index + 1} shows: {own}")
+
+    def replace(*files):
+        joined(lists, *files)
+        ctl(cluster.data(0), "reload")
+
+    with folder() as place:
+        authority = Authority(place)
+        device = authority.sign("device")
+        lists = joined(authority.path("lists.pem"), authority.revoke(valid=(-25 * DAY, 5 * DAY)))
+        config = for_devices(authority, authority.file, f'revoked_file = "{lists}"\n')
+        with configured(config, *[""] * (count - 1)) as cluster:
+            node = cluster.nodes[0]
+            node.wait_for_log("lists.pem: the revocation list expires in [45] days")
+            shown("lists.pem: the revocation list expires in", "node1 has an expiring")
+            equal([days_left(cluster, one)["lists"] for one in ("expires", "warns")], [5, -5])
+            check(admitted(), "before the expiry")
+
+            replace(authority.revoke(valid=(-DAY, 3)))
+            node.wait_for_log("error.*lists.pem: the revocation list has expired")
+            until(lambda: not admitted(), "the device is refused")
+            node.wait_for_log("the list in revoked_file has expired")
+            shown("not served, or not fully", "node1 has an expired")
+            check("has expired" in ctl(cluster.data(0), "health"), "health")
+
+            # A fresh list of a week is no reason to warn, even behind its predecessor.
+            replace(lists, authority.revoke(valid=(0, 7 * DAY)))
+            check(admitted(), "after the renewal")
+            until(lambda: days_left(cluster)["lists"] == 7, "the metric follows")
+            for index in range(count):
+                until(lambda: "revocation" not in ctl(cluster.data(index), "status"), "no warning")
+
+
+@OWN
+def test_a_revocation_list_on_one_node():
+    a_revocation_list_expires(1)
+
+
+@OWN
+def test_a_revocation_list_on_three_nodes():
+    a_revocation_list_expires(3)
+
+
+@OWN
+def test_authorities_chains_bridges_and_sinks():
+    with folder() as place:
+        root = Authority(place)
+        middle = Authority(place, "middle", root, days=9)
+        far = f"localhost:{free_ports(1)[0]}"
+
+        def files(name):
+            certificate, key = middle.sign(name, file=name)
+            return (f'name = "{name}"\nca_file = "{Authority(place, name + "-ca", days=8).file}"\n'
+                    f'certificate_file = "{joined(certificate, certificate, middle.file)}"\n'
+                    f'key_file = "{key}"\n')
+
+        bundle = joined(root.path("bundle.pem"),
+                        *(Authority(place, f"public{n}", days=1).file for n in range(11)))
+        bridge = f'[[bridge]]\naddresses = ["{far}"]\ntopics = ["a"]\ntls = true\n'
+        config = (for_devices(root, joined(root.path("clients.pem"), root.file, middle.file))
+                  + bridge + files("bridge") + bridge + f'name = "public"\nca_file = "{bundle}"\n'
+                  + f'[[sink]]\ntype = "http"\nfilter = "a"\nurl = "https://{far}"\n{files("sink")}'
+                  + f'[auth]\nhttp_url = "https://{far}"\nhttp_ca_file = "{middle.file}"\n')
+        with configured(config) as cluster:
+            soon = {"clients": 9, "bridge": 9, "sink": 9, "middle": 9, "bridge-ca": 8, "sink-ca": 8}
+            equal(days_left(cluster), {"localhost-1": 365, **soon})
+            warned = re.findall(r"([\w-]+)\.pem: .* expires in", ctl(cluster.data(0), "status"))
+            equal(sorted(warned), sorted(soon))
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
