@@ -74,6 +74,7 @@ class BridgeTranslator {
       });
     } else {
       state_topic();
+      note_client_id();
       rows_.push_back({Rule::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
                        "stop Mosquitto's bridge before this one starts"});
     }
@@ -160,6 +161,16 @@ class BridgeTranslator {
     const std::string fault = fault_of(tried);
     if (!fault.empty()) return row(*line, Rule::missing, "", fault);
     set(*line, quoted(line->rest));
+  }
+
+  /// Mosquitto's default id begins with the name of its host, which the file does not tell.
+  void note_client_id() {
+    if (find("remote_clientid") != nullptr || find("clientid") != nullptr) return;
+    rows_.push_back({Rule::other, old_.place, title(),
+                     "the client id changes from HOSTNAME." + old_.name + " to " + name(),
+                     "the remote broker's session, rules and state topic of the old id no longer "
+                     "apply, and bridges of this name on other hosts would share the new id; set "
+                     "`client_id` to keep the old one"});
   }
 
   static std::string number(std::string_view word, std::int64_t least, std::int64_t most) {

@@ -2,7 +2,7 @@
 //
 // The translation does no I/O. Each user gets its own roles, then those of its groups, in the order
 // in which Mosquitto checks them, and finally a role that holds the file's defaults.
-// docs/guides/users.md lists where Skald behaves differently from Mosquitto.
+// docs/guides/mosquitto.md lists where Skald behaves differently from Mosquitto.
 #pragma once
 
 #include <map>

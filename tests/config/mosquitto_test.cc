@@ -279,6 +279,17 @@ BOOST_AUTO_TEST_CASE(plugins_and_listeners_of_version_2_1) {
   for (const std::string& text : refused) BOOST_TEST(import_of(text).starts_with(kNone), text);
 }
 
+BOOST_AUTO_TEST_CASE(a_changed_client_id_of_a_bridge_is_reported) {
+  for (const std::string_view line : {"", "local_clientid a", "remote_clientid a", "clientid a"}) {
+    const auto made = import_text(kBridge + std::string(line), usual_request());
+    BOOST_REQUIRE(made.ok());
+    bool reported = false;
+    for (const auto& row : made->rows)
+      reported |= row.now == "the client id changes from HOSTNAME.b to b";
+    BOOST_TEST(reported == (line.empty() || line.starts_with("local")), line);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(bridges_keep_their_protection_and_their_meaning) {
   const std::string head = "[[listener]] | bind = \"localhost\" | port = 1883";
   const std::string name = head + " | [[bridge]] | name = \"b\" | ";
