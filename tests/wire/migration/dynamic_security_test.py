@@ -45,8 +45,8 @@ addGroupRole strangers home
 setAnonymousGroup strangers
 setClientId bound other"""
 SHARES = """
-addRoleACL home subscribePattern $share/g/home/# allow 0
-addRoleACL home subscribePattern $share/+/home/a deny 1
+addRoleACL home subscribePattern $share/+/home/# allow 0
+addRoleACL home subscribePattern $share/h/# deny 1
 addRoleACL home subscribeLiteral $share/h/home/+ allow
 addRoleACL home publishClientReceive $share/g/# deny
 createRole worker
@@ -55,7 +55,8 @@ addRoleACL worker subscribePattern +/h/# deny 2
 addClientRole joe worker"""
 TOPICS = ("home/a", "home/door/lock", "home/door/bell", "shop/a")
 FILTERS = (*TOPICS, "#", "home/#", "home/+", "home/door/+", "home/door/#", "+/a", "$SYS/none")
-SHARED = [f"$share/{group}/{one}" for group in "gh" for one in FILTERS]
+# Unlike Mosquitto, Skald refuses a member that could receive nothing.
+SHARED = [f"$share/{group}/{one}" for group in "gh" for one in FILTERS if one != "home/door/lock"]
 
 
 def rights(port, name, filters):
