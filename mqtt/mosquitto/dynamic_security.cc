@@ -55,7 +55,7 @@ std::string hash_of_client(const json_t* client) {
 /// `all` and `none` are Skald's built-in roles.
 std::string role_name_of(const json_t* role) {
   const std::string name = field_of(role, "rolename");
-  return name == "all" || name == "none" ? "mosquitto-" + name : name;
+  return name == auth::kRoleAll || name == auth::kRoleNone ? "mosquitto-" + name : name;
 }
 
 bool names_share(const json_t* acl) { return field_of(acl, "topic").starts_with("$share/"); }

@@ -157,7 +157,7 @@ def test_mistakes_and_level_1():
             complaint = take(data, text, *options, fails=True)
             check(why in complaint, complaint)
         equal(ask(data, "users")["users"], [])
-        ctl(data, "level", "2", "--yes")
+        ctl(data, "level", "2")
         take(data, good)
         equal(reason(node, "ann", PASSWORD), 0)
 
