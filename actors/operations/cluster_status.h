@@ -79,9 +79,6 @@ struct ClusterStatus {
   std::vector<std::string> balancers_off;
   /// The current problems of this node's bridges, such as "cloud: down: ...".
   std::vector<std::string> bridge_troubles;
-  /// This node's files with a certificate or revocation list that has expired, or soon will.
-  std::vector<std::string> expired{};
-  std::vector<std::string> expiring{};
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
   std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
@@ -91,6 +88,9 @@ struct ClusterStatus {
   std::uint64_t denied_publishes = 0;
   std::uint64_t denied_subscriptions = 0;
   std::vector<std::string> role_warnings{};  ///< probable mistakes in roles and default roles
+  /// This node's files with a certificate or revocation list that has expired, or soon will.
+  std::vector<std::string> expired{};
+  std::vector<std::string> expiring{};
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
                denied_publishes, denied_subscriptions, role_warnings, expired, expiring)

@@ -6,6 +6,7 @@ import urllib.request
 
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.claims_test import configured
+from tests.wire.auth.stored_users_test import ask
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
@@ -67,6 +68,7 @@ def a_revocation_list_expires(count):
             until(lambda: not admitted(), "the device is refused")
             node.wait_for_log("the list in revoked_file has expired")
             shown("not served, or not fully", "node1 has an expired")
+            equal(len(ask(cluster.data(0), "status")["expired"]), 1, "expired files")
             check("has expired" in ctl(cluster.data(0), "health"), "health")
 
             # A fresh list of a week is no reason to warn, even behind its predecessor.

@@ -55,8 +55,9 @@ addRoleACL worker subscribePattern +/h/# deny 2
 addClientRole joe worker"""
 TOPICS = ("home/a", "home/door/lock", "home/door/bell", "shop/a")
 FILTERS = (*TOPICS, "#", "home/#", "home/+", "home/door/+", "home/door/#", "+/a", "$SYS/none")
-# Unlike Mosquitto, Skald refuses a member that could receive nothing.
-SHARED = [f"$share/{group}/{one}" for group in "gh" for one in FILTERS if one != "home/door/lock"]
+# Unlike Mosquitto, Skald refuses a member that could receive nothing, and groups on $SYS.
+SHARED = [f"$share/{group}/{one}" for group in "gh" for one in FILTERS
+          if one not in ("home/door/lock", "$SYS/none")]
 
 
 def rights(port, name, filters):
