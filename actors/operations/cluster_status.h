@@ -27,8 +27,11 @@ struct NodeInfo {
   bool reload_failed = false;  ///< its last reload has failed
   bool other_files = false;    ///< its configuration or user files differ from the asked node's
   bool denies = false;         ///< it has denied a publish or subscription within kDenialsShownS
+  /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
+  /// unknown.
+  std::string certificates{};
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files, denies)
+               other_files, denies, certificates)
 };
 
 /// A range, and this node's copy of it.
@@ -85,9 +88,12 @@ struct ClusterStatus {
   std::uint64_t denied_publishes = 0;
   std::uint64_t denied_subscriptions = 0;
   std::vector<std::string> role_warnings{};  ///< probable mistakes in roles and default roles
+  /// This node's files with a certificate or revocation list that has expired, or soon will.
+  std::vector<std::string> expired{};
+  std::vector<std::string> expiring{};
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
-               denied_publishes, denied_subscriptions, role_warnings)
+               denied_publishes, denied_subscriptions, role_warnings, expired, expiring)
 };
 
 }  // namespace skald::admin

@@ -6,8 +6,9 @@ wire_tests = {
                'reconnect_test', 'takeover_test', 'offline_queue_test', 'burst_test',
                'stalled_client_test', 'fleet_test', 'presence_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
-  'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test'],
-  'auth': ['fail_closed_test',
+  'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
+                'expiry_test'],
+  'auth': ['fail_closed_test', 'claims_test',
            'auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
            'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test', 'stored_users_test'],
   'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test',
@@ -27,7 +28,7 @@ wire_tests = {
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
   'sinks': ['sinks_test', 'quoted_payloads_test'],
-  'migration': ['import_test', 'import_database_test', 'dynamic_security_test'],
+  'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
 waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test']
