@@ -270,7 +270,7 @@ constexpr Key kKeys[] = {
    "never", {}, kReload},
   {"auth", "foreign_session", in<kAuth, &A::foreign_session>, 0, 0, "",
    "when a client connects with a client id whose session belongs to another user of the tenant: "
-   "\"refuse\" it (0x87), or \"replace\" the session; a clean start always replaces an offline one",
+   "\"refuse\" it (0x87), even with a clean start, or \"replace\" the session and drop its queue",
    kForeign, kReload},
   {"auth", "token_file", in<kAuth, &A::token_file>, 0, kMaxPath, "",
    "keys for verifying JSON Web Tokens, which clients send as their password: public keys or "

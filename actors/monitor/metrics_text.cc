@@ -160,6 +160,7 @@ constexpr TenantMetric kDrops[] = {
    [](const T& t) { return t.stats.traffic.dropped_not_authorized; }},
   {"oldest", "", true,
    [](const T& t) { return t.queues.counters.dropped_oldest; }},
+  {"session_replaced", "", true, [](const T& t) { return t.inboxes.dropped_replaced; }},
   {"by_client", "", true, [](const T& t) { return t.stats.traffic.dropped_by_client; }},
 };
 // clang-format on

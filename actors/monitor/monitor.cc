@@ -138,7 +138,7 @@ void Monitor::complete() {
   }
   summary_ = std::move(now);
   note_disks();
-  note_expired();
+  note_lost_sessions();
   publish_sys();
   publish_stats();
 }
@@ -231,10 +231,25 @@ void Monitor::note_drops(const std::string& name, const TenantSummary& before,
        traffic.dropped_not_authorized);
 }
 
-void Monitor::note_expired() {
+void Monitor::note_lost_sessions() {
   for (StoreReport& store : stores_) {
-    for (const inbox::Expired& one : std::exchange(store.expired, {})) {
+    for (const inbox::LostSession& one : std::exchange(store.lost_sessions, {})) {
       const std::string client = escaped(one.name.client_id);
+      if (one.replaced_by) {
+        const std::string owner = escaped(one.user), user = escaped(*one.replaced_by);
+        const auto line = [&] {
+          return fmt::format("Session of client {} (u'{}') replaced by u'{}': {} messages dropped.",
+                             client, owner, user, one.messages);
+        };
+        events_.note(EventKind::session_replaced, LineLevel::warning, node_.clock.now_ms(),
+                     {{"tenant", escaped(one.name.tenant)},
+                      {"client_id", client},
+                      {"owner", owner},
+                      {"user", user},
+                      {"messages", std::to_string(one.messages)}},
+                     line);
+        continue;
+      }
       const auto line = [&] {
         return fmt::format("Expiring client {} due to timeout: not seen for {} s, {} messages.",
                            client, one.expiry_s, one.messages);

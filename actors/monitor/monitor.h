@@ -59,7 +59,7 @@ class Monitor final : public Pinned {
   std::string most_affected(std::string_view tenant) const;
   void note_drops(const std::string& name, const TenantSummary& before, const TenantSummary& now);
   void note_disks();
-  void note_expired();
+  void note_lost_sessions();
   void publish_sys();
   SysValues sys_values(const std::string& tenant, const TenantSummary& summary, Sys& sys,
                        std::uint64_t passed_ms) const;

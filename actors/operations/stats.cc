@@ -46,7 +46,7 @@ std::uint64_t TenantSummary::dropped() const {
   return traffic.dropped_queue_full + traffic.dropped_qos0_slow + traffic.dropped_too_large +
          traffic.dropped_expired + traffic.dropped_not_authorized + stats.dropped_inbox_full +
          stats.dropped_set_aside + stats.dropped_fan_out + inboxes.dropped_expired +
-         stats.dropped_group_full + queues.counters.dropped_oldest;
+         stats.dropped_group_full + queues.counters.dropped_oldest + inboxes.dropped_replaced;
 }
 
 TenantSummary whole_of(const NodeSummary& summary) {

@@ -68,7 +68,7 @@ struct StoreReport {
   bool failing = false;     // the store's disk or the log's disk is failing
   StoreLoad load;
   std::map<std::string, inbox::Usage, std::less<>> inboxes;
-  std::vector<inbox::Expired> expired;  // sessions that have expired since the last report
+  std::vector<inbox::LostSession> lost_sessions;  // since the last report
   std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
   /// Inbox usage in only those ranges that this node leads. Summing it over all nodes therefore
   /// counts each session once.

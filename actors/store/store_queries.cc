@@ -168,12 +168,12 @@ void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
     inbox::StateMachine& machine = stores::inbox_of(range);
     for (const auto& [tenant, usage] : machine.usages()) add(to.inboxes[tenant], usage);
     to.load.intents += machine.outbox_size() + machine.evictions().size();
-    std::vector<inbox::Expired> expired = machine.take_expired();
-    // Only the leader adds to `to.led` and `to.expired`, so that the cluster counts each session
-    // once.
+    std::vector<inbox::LostSession> lost = machine.take_lost();
+    // Only the leader adds to `to.led` and `to.lost_sessions`, so that the cluster counts each
+    // session once.
     if (!range.leads_up_to_date()) return;
     for (const auto& [tenant, usage] : machine.usages()) add(to.led, usage);
-    std::ranges::move(expired, std::back_inserter(to.expired));
+    std::ranges::move(lost, std::back_inserter(to.lost_sessions));
   }
 }
 

@@ -217,6 +217,7 @@ class Broker {
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.
   Attachments& requester(const AttachWait&) { return attachments_; }
+  Attachments& requester(const OwnerWait&) { return attachments_; }
   Departures& requester(const DetachWait&) { return departures_; }
   Subscriptions& requester(const SubscribeWait&) { return subscriptions_; }
   Subscriptions& requester(const UnsubscribeWait&) { return subscriptions_; }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/presence_guards.h"
 
@@ -36,9 +37,11 @@ void StateMachine::run(Work& work, const Attach& attach) {
       return;
     }
     const bool same_user = session->user() == attach.user;
-    // A clean start may replace another user's offline session, because a device may change its
-    // account.
-    const bool is_held = session->online() || (session->inbox != nullptr && !attach.clean_start);
+    // A session that has ended is held while its will is pending. Otherwise another user could
+    // trigger a will that the client would have cancelled by returning.
+    const bool is_held =
+        (work.context.level >= kOwnershipLevel && SKALD_GUARD(Guard::kOfflineHeld)) ||
+        session->online() || (session->inbox != nullptr && !attach.clean_start);
     const bool may_take = attach.take_from_others || attach.take_from == session->incarnation;
     if (!same_user && is_held && !may_take) return refuse_foreign(work, *session);
     // A session with expiry 0 ends with its current connection, so it cannot be resumed.
@@ -124,6 +127,13 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   }
   table_.set_owner(session, std::nullopt);
   table_.set_deadlines(session, 0, 0);
+  if (!is_client && !attach.take_from_others && session.inbox != nullptr) {
+    const std::size_t messages = session.inbox->traffic().messages.size();
+    session.inbox->usage.dropped_replaced += messages;
+    if (lost_.size() < kToldLost)
+      lost_.push_back(
+          {attach.name, session.expiry_s, messages, std::string(session.user()), attach.user});
+  }
   if (!resumes) {
     end_session(work, session);
     return;

@@ -106,6 +106,10 @@ RangeId Client::range_for(const Name& name) const {
   return where == nullptr ? RangeId{} : where->id;
 }
 
+std::uint32_t Client::level_for(const Name& name) const {
+  return router_.level_for(inbox_prefix(name));
+}
+
 RangeId Client::range_of(const std::string& key) {
   notice_boundaries();
   if (moved_ > 0) {

@@ -12,7 +12,6 @@ namespace skald::inbox {
 namespace {
 
 constexpr std::uint64_t kSecondUs = 1'000'000;
-constexpr std::size_t kToldExpired = 1000;
 
 }  // namespace
 
@@ -65,8 +64,8 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
     if (end_us != 0 && end_us <= now_us) {
       if (session.expiry_s > 0) {
         ++session.inbox->usage.expired;
-        if (expired_.size() < kToldExpired) {
-          expired_.push_back(
+        if (lost_.size() < kToldLost) {
+          lost_.push_back(
               {name_of(session.key()), session.expiry_s, session.inbox->traffic().messages.size()});
         }
       }

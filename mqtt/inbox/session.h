@@ -37,6 +37,7 @@ struct Usage {
   std::uint64_t dropped_full = 0;      // new messages dropped for lack of room
   std::uint64_t dropped_expired = 0;   // messages that expired before being sent
   std::uint64_t dropped_with_end = 0;  // messages dropped because their session ended
+  std::uint64_t dropped_replaced = 0;  // those of them whose session another user has replaced
   // Deduplication entries evicted from Traffic::publishers. Their messages may be delivered twice.
   std::uint64_t forgotten_repeats = 0;
   std::uint64_t wills = 0;
@@ -47,11 +48,13 @@ struct Usage {
   bool touched = false;  // changed since StateMachine::take_touched()
 };
 
-/// Describes an expired session for the log.
-struct Expired {
+/// Describes for the log a persistent session that has expired, or that another user has replaced.
+struct LostSession {
   Name name;
   std::uint32_t expiry_s = 0;
-  std::uint64_t messages = 0;  // dropped with the session
+  std::uint64_t messages = 0;                // dropped with the session
+  std::string user{};                        // the owner of a replaced session
+  std::optional<std::string> replaced_by{};  // the other user
 };
 
 /// The in-memory entry of a queued message. Its content is only in the store.

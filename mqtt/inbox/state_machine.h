@@ -116,8 +116,9 @@ class StateMachine {
   /// the last call, without duplicates.
   std::vector<std::string> take_touched();
   std::set<std::string> take_queue_tenants() { return queues_.take_changed(); }
-  /// Sessions that have expired since the last call, 1000 at most; Usage::expired counts all.
-  std::vector<Expired> take_expired() { return std::exchange(expired_, {}); }
+  /// Sessions that have expired or were replaced since the last call, kToldLost at most.
+  std::vector<LostSession> take_lost() { return std::exchange(lost_, {}); }
+  static constexpr std::size_t kToldLost = 1000;
   /// Returns the inbox_prefix() of each client that the range has forgotten since the previous
   /// call. A client is forgotten once its session has ended and all its intents are done. Call this
   /// after each apply().
@@ -310,7 +311,7 @@ class StateMachine {
   Session* rebuilt_ = nullptr;  // the persistent session whose records a rebuild is reading
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
   std::vector<std::string> touched_;                  // tenants with Usage::touched
-  std::vector<Expired> expired_;                      // see take_expired
+  std::vector<LostSession> lost_;                     // see take_lost
   std::vector<std::string> forgotten_;                // see take_forgotten
   // Ended liveness epochs whose sessions must still be detached. The key is the epoch and the hash
   // byte of the sessions. The value is the time (stamp_us) at which the epoch ended.

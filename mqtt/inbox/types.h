@@ -106,6 +106,9 @@ struct Presence {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2.11.2]
 
+/// Below this level, a range lets a clean start replace another user's offline session.
+inline constexpr std::uint32_t kOwnershipLevel = 2;
+
 /// Gives the session to a connection. On success, any previous connection is fenced and told to
 /// close. The session is persistent if it is resumed or `expiry_s` is not 0. A session resumed with
 /// expiry 0 stays persistent until its connection ends.
@@ -113,7 +116,7 @@ struct Attach {
   Name name;
   Owner owner;
   std::string user;               // the client's user; empty: anonymous
-  bool take_from_others = false;  // replace another user's session instead of refusing the Attach
+  bool take_from_others = false;  // an operator ends the session, whoever owns it
   bool clean_start = false;
   std::uint32_t expiry_s = 0;
   std::optional<Will> will;
@@ -126,7 +129,7 @@ struct Attach {
   /// connection report how it ended.
   bool yields = false;
   // Allows replacing another user's session if it has this incarnation. Set when that user no
-  // longer exists.
+  // longer exists, or if `auth.foreign_session` is "replace".
   Incarnation take_from = 0;
   /// The Attach is refused (Result::late) if the session's incarnation is greater than this. That
   /// keeps a delayed Attach from ending a session that the client has since resumed elsewhere. 0

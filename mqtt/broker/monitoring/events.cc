@@ -46,6 +46,7 @@ std::string_view event_name(EventKind kind) {
       "MESSAGE_STUCK",
       "CLIENT_STALLED",
       "SESSION_EXPIRED",
+      "SESSION_REPLACED",
       "DISK_FAILING",
       "DISK_RECOVERED",
   };

@@ -51,10 +51,11 @@ enum class EventKind : std::uint8_t {
   oversize_packet_dropped,
   no_sub_permission,
   expired,
-  // clients that need attention, and sessions that ended by themselves
+  // clients that need attention, and sessions that ended without their client
   message_stuck,
   client_stalled,
   session_expired,
+  session_replaced,
   // the state of the node's disk
   disk_failing,
   disk_recovered,

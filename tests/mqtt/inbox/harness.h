@@ -86,12 +86,13 @@ struct Range {
   StateMachine machine;
   Records records;
   std::uint64_t stamp_us = kStart;
+  std::uint32_t level = 1;
   StateMachine::Applied last;
 
   const StateMachine::Applied& apply(const Command& command) {
     const auto decoded = decode_command(encode_command(command, 1));
     BOOST_REQUIRE(decoded.ok());
-    last = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, *decoded);
+    last = machine.apply({.stamp_us = ++stamp_us, .channel = {}, .level = level}, *decoded);
     store(records, last.writes);
     return last;
   }

@@ -205,7 +205,25 @@ BOOST_AUTO_TEST_CASE(what_only_persistent_sessions_may_ask) {
 
 /// A device may switch to another account and connect with clean start. The old account's session
 /// must not lock it out. But that session is replaced only if it is offline.
-BOOST_AUTO_TEST_CASE(a_clean_start_replaces_an_offline_session_of_another_user) {
+BOOST_AUTO_TEST_CASE(an_offline_session_and_a_pending_will_belong_to_their_user) {
+  for (const std::uint32_t expiry_s : {0U, 60U}) {
+    Range range;
+    range.level = kOwnershipLevel;
+    Attach mine = with_will(attach(expiry_s), "w", 50);
+    mine.user = "me";
+    Detach drained = detach(range(mine).incarnation);
+    drained.why = Detach::Why::drain;
+    range(drained);
+    Attach other = attach(0, 2);
+    other.clean_start = mine.clean_start = true;
+    BOOST_TEST((range.result(other) == Result::foreign));
+    BOOST_TEST(range.last.writes.empty());
+    BOOST_TEST((range.result(mine) == Result::done));
+    BOOST_TEST(range.machine.take_lost().empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(at_level_1_a_clean_start_replaces_an_offline_session_of_another_user) {
   for (const bool online : {true, false}) {
     Range range;
     Attach mine = attach(60);

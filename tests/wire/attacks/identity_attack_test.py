@@ -211,7 +211,7 @@ def test_25_client_ids_of_others_in_the_tenant():
 @OWN
 def test_25_sessions_of_others_in_the_tenant():
     """A session whose client is away: with `foreign_session` refuse nobody else gets it; with
-    replace whoever takes the id gets nothing of it. (Who starts clean may always take the id.)"""
+    replace whoever takes the id gets nothing of it."""
     users = user("bob") + user("eve")
     for policy in ("refuse", "replace"):
         with Guarded(f'foreign_session = "{policy}"\nmax_failures_address = 0\n' +

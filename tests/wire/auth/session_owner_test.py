@@ -49,16 +49,15 @@ def test_the_names_of_own_clients_give_nothing():
 @OWN
 def test_a_session_is_of_who_made_it():
     """foreign_session = refuse: nobody else gets it, by no version, while it is online, offline,
-    and after kill -9; what waits in it stays its owner's. A clean start, which needs nothing of
-    it, replaces one that is away (below)."""
+    and after kill -9; what waits in it stays its owner's."""
     with Lasting(owned("refuse")) as broker:
         for version in VERSIONS:
             no = NOT_AUTHORIZED if version == 5 else 5
             client = f"device{version}"
 
-            def nobody_else(online=False):
+            def nobody_else():
                 for other in ("eve", None):
-                    for clean in (False, True) if online else (False,):
+                    for clean in (False, True):
                         broker.refused(no, other, client=client, version=version, clean=clean)
                 same = broker.resumes("acme/bob", client, 0, version)  # another tenant's
                 leave(same, 0 if version == 5 else None)
@@ -66,7 +65,7 @@ def test_a_session_is_of_who_made_it():
                     leave(broker.user("acme/bob", client, version))
             bob = broker.resumes("bob", client, 0, version)
             subscribe_all(bob, ("bobs/#", 1), codes=[1])
-            nobody_else(online=True)
+            nobody_else()
             quiet(bob)
             leave(bob)
             nobody_else()
@@ -86,8 +85,8 @@ def test_a_session_is_of_who_made_it():
 
 @OWN
 def test_a_device_that_changes_its_account():
-    """It starts clean with the id it has always had. The session that its old account has left is
-    no reason to lock it out, also after kill -9; the old account comes back to nothing of it."""
+    """It starts clean with the id it has always had. The id is free once its old account is
+    deleted, also after kill -9; if that is added again, it comes back to nothing."""
     with Lasting(owned("refuse")) as broker:
         for version in VERSIONS:
             client = f"device{version}"
@@ -95,8 +94,10 @@ def test_a_device_that_changes_its_account():
             subscribe_all(old, ("bobs/#", 1), codes=[1])
             leave(old)
             sends(broker.user("bob", "writer"), "bobs/1", 0, b"for bob")
+            broker.write(owned("refuse").replace(user("bob"), ""))
             broker.kill()
             new = broker.user("eve", client, version)
+            broker.reload(owned("refuse"))
             sends(broker.user("bob", "writer"), "bobs/2", 0x10, b"for nobody")
             quiet(new)
             leave(new)
