@@ -104,7 +104,7 @@ std::vector<std::string> away_members(const queue::Queue& state) {
     if (consumer.stage == queue::Stage::active) connected.insert(queue::rest_of(consumer.member));
   }
   std::vector<std::string> away;
-  for (const auto& [rest, incarnation] : state.members()) {
+  for (const auto& [rest, membership] : state.members()) {
     if (!connected.contains(rest)) away.push_back(rest.substr(1));
   }
   return away;
@@ -124,14 +124,11 @@ std::vector<admin::ConsumerInfo> consumers_of(const queue::Queue& state) {
 }
 
 std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_t most) {
-  const queue::Backlog& backlog = one.state->backlog();
-  std::vector<queue::Offset> offsets = backlog.segments().first_fresh(most);
-  offsets.insert(offsets.begin(), backlog.returned().begin(), backlog.returned().end());
   queue::BlockReader blocks = static_cast<stores::InboxReplica*>(one.replica)->blocks();
   std::vector<admin::QueuedMessage> rows;
   std::size_t bytes = 0;
-  for (const queue::Offset offset : offsets) {
-    if (rows.size() == most || bytes >= kPeekBytes) break;
+  for (const queue::Offset offset : one.state->backlog().first_waiting(most)) {
+    if (bytes >= kPeekBytes) break;
     Reader reader(blocks.message(*one.state, offset));
     const mqtt::PublicationRef message = mqtt::read_publication(reader);
     if (!message) break;

@@ -240,6 +240,7 @@ void Broker::review_clients() {
       continue;
     }
     connection->session().set_restricted(loop_.rights.restricts(*connection));
+    consumers_.review(*connection);
   }
 }
 

@@ -187,7 +187,10 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   find_receivers(entry, tenant, topic);
   merge_local(entry);
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {
-    entry.groups.push_back({group.id, group.group, group_hash(tenant, group.id)});
+    const auto& members = group.group->members;
+    entry.groups.push_back(
+        {group.id, group.group, group_hash(tenant, group.id),
+         members.size() > 1 && std::ranges::any_of(members, &dist::SessionMember::is_partial)});
   }
   limit_groups(entry);
 }

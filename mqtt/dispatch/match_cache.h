@@ -37,6 +37,8 @@ struct SharedTarget {
   std::string_view id;  // the id of the group's queue
   const dist::Group* group = nullptr;
   std::uint64_t hash = 0;  // identifies the group on all nodes (group_hash())
+  // The group has several connected members, and one of them may not read all of its topics.
+  bool has_unequal_rights = false;
 };
 
 struct MatchVersions {

@@ -1,6 +1,7 @@
 // The part of Dispatch that handles shared subscriptions [MQTT-4.8.2]. A message normally goes into
 // the group's queue. In a `$share` group, a QoS 0 message instead goes straight to one connected
-// member, with no retry. That shortcut is not used if an operator has declared the group's queue.
+// member, with no retry. That shortcut is not used if an operator has declared the group's queue,
+// or if it could choose a member that may not read the message instead of one that may.
 
 #include <algorithm>
 
@@ -14,7 +15,7 @@ namespace {
 
 bool goes_through_queue(const SharedTarget& target, codec::QoS qos) {
   return qos != codec::QoS::at_most_once ||
-         (target.group->queue && target.group->queue->declared) ||
+         (target.group->queue && (target.group->queue->declared || target.has_unequal_rights)) ||
          !target.id.starts_with(topic::kShare);
 }
 

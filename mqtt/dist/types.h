@@ -62,11 +62,14 @@ struct SessionMember {
   std::uint64_t incarnation = 0;
   std::uint16_t loop = 0;
   codec::QoS qos = codec::QoS::at_most_once;  // granted QoS, shown to operators
+  /// The member may read only some topics of the filter, and only its own loop knows which.
+  bool is_partial = false;
 
   auto operator<=>(const SessionMember&) const = default;
   void fields(auto& f) {
     f(incarnation, qos);
     f.fixed(loop);
+    if (f.since(2)) f(is_partial);
   }
 };
 

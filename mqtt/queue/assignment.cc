@@ -21,14 +21,30 @@ bool has_passed(const Returned& history, const ConsumerId& consumer) {
 /// One run of assign().
 class Assignment {
  public:
-  Assignment(Header& header, Backlog& backlog, Consumers& consumers)
-      : header_(header), settings_(header.settings), backlog_(backlog), consumers_(consumers) {}
+  Assignment(Header& header, Backlog& backlog, Consumers& consumers, bool parks)
+      : header_(header),
+        settings_(header.settings),
+        backlog_(backlog),
+        consumers_(consumers),
+        parks_(parks) {}
 
   void run() {
     find_takers();
     if (settings_.ordered && SKALD_GUARD(Guard::kOneHolder)) find_holders();
-    for_returned([this](Offset offset) { assign_returned(offset); });
+    for_returned([this](Offset offset) {
+      assign_parked(offset);
+      assign_again(offset);
+      // Otherwise the message would count towards kMaxReturned, and stop the consumer.
+      const auto has_passed_it = [offset](const Taker* one) {
+        return one->consumer->passed.contains(offset);
+      };
+      if (std::ranges::any_of(with_room_, has_passed_it) && backlog_.returned().contains(offset) &&
+          !is_used_up(*backlog_.history_of(offset)))
+        backlog_.park(offset);
+    });
     if (backlog_.returned().size() >= kMaxReturned) return;
+    assign_parked(kNoOffset);
+    if (backlog_.segments().parked() >= kMaxReturned && !SKALD_GUARD(Guard::kPassedParked)) return;
     for (Taker* taker : with_room_) line_.push({taker->rank(), taker});
     backlog_.segments().offer(
         [this](Offset offset, std::uint8_t hash) { return assign_fresh(offset, hash); },
@@ -43,8 +59,12 @@ class Assignment {
     ConsumerId id;
     Consumer* consumer = nullptr;
     std::size_t room = 0;
+    Offset next_parked = kNoOffset;  // the next parked message to offer it
 
     Rank rank() const { return {consumer->claims.size(), consumer->turn}; }
+    bool has_room_for(Offset offset) const {
+      return room > 0 && offset < consumer->passed.horizon();
+    }
   };
 
   /// Visits the requeued messages in order, and stops once kMaxReturned of them could not be
@@ -63,12 +83,53 @@ class Assignment {
     }
   }
 
+  /// The first parked message from `from` on that the consumer has not passed, or kNoOffset.
+  Offset next_parked(const Consumer& consumer, Offset from) const {
+    for (;;) {
+      const Offset offset = backlog_.segments().next_parked(from);
+      if (offset >= consumer.passed.horizon()) return kNoOffset;
+      from = consumer.passed.next_outside(offset);
+      if (from == offset || !SKALD_GUARD(Guard::kPassedStays)) return offset;
+    }
+  }
+
+  /// Offers the parked messages below `end` in order. Those that all takers have passed cost no
+  /// work. Once kMaxReturned could not be assigned, a taker gets nothing behind the next message
+  /// that it has to wait for.
+  void assign_parked(Offset end) {
+    while (backlog_.segments().parked() > 0) {
+      Offset offset = end;
+      for (const Taker* taker : with_room_) offset = std::min(offset, taker->next_parked);
+      if (offset == end) return;
+      assign_again(offset);
+      const bool ends = backlog_.segments().is_parked(offset) && ++parked_in_vain_ > kMaxReturned;
+      for (Taker* taker : with_room_) {
+        if (taker->next_parked != offset) continue;
+        taker->next_parked = next_parked(*taker->consumer, offset + 1);
+        if (ends) taker->room = 0;
+      }
+      if (ends) std::erase_if(with_room_, [](const Taker* one) { return one->room == 0; });
+    }
+  }
+
+  bool may_get(const Taker& taker, Offset offset, const Returned& history) const {
+    if (!parks_) return !has_passed(history, taker.id);
+    const Passed& passed = taker.consumer->passed;
+    return offset < passed.horizon() &&
+           !(passed.contains(offset) && SKALD_GUARD(Guard::kPassedStays));
+  }
+
+  /// The rule below kParkingLevel, which knows only the connected members.
   bool all_have_passed(const Returned& history) const {
     const auto passed = std::ranges::count_if(history.passed_by, [this](const ConsumerId& id) {
       const auto found = consumers_.find(id);
       return found != consumers_.end() && found->second.stage == Stage::active;
     });
     return passed > 0 && passed == active_ && SKALD_GUARD(Guard::kPassedStays);
+  }
+
+  bool is_used_up(const Returned& history) const {
+    return settings_.max_deliveries != 0 && history.tries >= settings_.max_deliveries;
   }
 
   bool goes_alone(const Returned* history) const {
@@ -104,6 +165,8 @@ class Assignment {
       if (takers_.back().room > 0) with_room_.push_back(&takers_.back());
       if (consumer.stage == Stage::active) ++active_;
     }
+    if (backlog_.segments().parked() == 0) return;
+    for (Taker* taker : with_room_) taker->next_parked = next_parked(*taker->consumer, 0);
   }
 
   /// For an ordered queue, finds the consumer that holds each topic hash. While a consumer has an
@@ -125,12 +188,13 @@ class Assignment {
     }
   }
 
-  void assign_returned(Offset offset) {
-    const Returned& history = *backlog_.history_of(offset);
-    if (settings_.max_deliveries != 0 && history.tries >= settings_.max_deliveries) {
-      return give_up(offset);
-    }
-    if (!header_.route.declared && all_have_passed(history)) {
+  /// Tries to assign a returned or parked message.
+  void assign_again(Offset offset) {
+    const Returned untried{};
+    const Returned* const known = backlog_.history_of(offset);
+    const Returned& history = known != nullptr ? *known : untried;
+    if (is_used_up(history)) return give_up(offset);
+    if (!parks_ && !header_.route.declared && all_have_passed(history)) {
       return backlog_.finish(offset, &Counters::dropped_passed);
     }
     const std::uint8_t hash = backlog_.segments().hash_of(offset);
@@ -138,7 +202,7 @@ class Assignment {
     Taker* best = nullptr;
     for (Taker* taker : with_room_) {
       if ((holders_[hash] == nullptr || holders_[hash] == taker) &&
-          (best == nullptr || taker->rank() < best->rank()) && !has_passed(history, taker->id)) {
+          (best == nullptr || taker->rank() < best->rank()) && may_get(*taker, offset, history)) {
         best = taker;
       }
     }
@@ -147,7 +211,7 @@ class Assignment {
         !may_overtake(offset, hash)) {
       backlog_.take(offset);
       give(*best, offset, hash);
-    } else if (holds_topics_) {
+    } else if (holds_topics_ && (best != nullptr || !parks_)) {
       blocked_.set(hash);
     }
     // This message is suspected of crashing consumers, so it must be the consumer's only one.
@@ -158,23 +222,24 @@ class Assignment {
   }
 
   Choice assign_fresh(Offset offset, std::uint8_t hash) {
-    Taker* const next = next_in_line();
+    Taker* const next = next_in_line(offset);
     if (next == nullptr) return Choice::stop;
     Taker& taker = holders_[hash] != nullptr ? *holders_[hash] : *next;
     if (may_overtake(offset, hash)) blocked_.set(hash);
-    if (blocked_[hash] || taker.room == 0) return Choice::skip;
+    if (blocked_[hash] || !taker.has_room_for(offset)) return Choice::skip;
     give(taker, offset, hash);
     return Choice::take;
   }
 
   /// Returns the lowest-ranked consumer that has room. Heap entries may have outdated ranks. Ranks
   /// only rise, so it is enough to correct an entry when it reaches the top.
-  Taker* next_in_line() {
+  Taker* next_in_line(Offset offset) {
     while (!line_.empty()) {
       const auto [rank, taker] = line_.top();
-      if (taker->room > 0 && (line_.size() == 1 || rank == taker->rank())) return taker;
+      const bool has_room = taker->has_room_for(offset);
+      if (has_room && (line_.size() == 1 || rank == taker->rank())) return taker;
       line_.pop();
-      if (taker->room > 0) line_.push({taker->rank(), taker});
+      if (has_room) line_.push({taker->rank(), taker});
     }
     return nullptr;
   }
@@ -217,14 +282,23 @@ class Assignment {
   }
 
   void move_back(const ConsumerId& id, Consumer& consumer) {
-    for_returned([&](Offset offset) {
+    const auto take = [&](Offset offset) {
+      const Returned* history = backlog_.history_of(offset);
       if (offset >= consumer.until || room_of(consumer) == 0 ||
-          has_passed(*backlog_.history_of(offset), id))
-        return;
+          (history != nullptr && has_passed(*history, id)))
+        return false;
       backlog_.take(offset);
       claim(consumer, offset);
-    });
-    if (backlog_.returned().size() >= kMaxReturned) return;
+      return true;
+    };
+    for_returned([&](Offset offset) { take(offset); });
+    std::size_t stayed = backlog_.returned().size();
+    for (Offset offset = backlog_.segments().next_parked(0);
+         offset < consumer.until && room_of(consumer) > 0 && stayed < kMaxReturned;
+         offset = backlog_.segments().next_parked(offset + 1)) {
+      if (!take(offset)) ++stayed;
+    }
+    if (stayed >= kMaxReturned) return;
     backlog_.segments().offer([&](Offset offset, std::uint8_t) {
       if (offset >= consumer.until || room_of(consumer) == 0) return Choice::stop;
       claim(consumer, offset);
@@ -236,10 +310,12 @@ class Assignment {
   const Settings& settings_;
   Backlog& backlog_;
   Consumers& consumers_;
+  const bool parks_;                // the range has kParkingLevel
+  std::size_t parked_in_vain_ = 0;  // parked messages that were offered, and stayed
   const std::size_t most_credit_ = credit_by_bytes();
   std::vector<Taker> takers_;
-  // The takers that can accept more claims. The list is no longer updated once the returned
-  // messages have been assigned.
+  // The takers that can accept more claims. The list is no longer updated once the returned and
+  // parked messages have been assigned.
   std::vector<Taker*> with_room_;
   std::ptrdiff_t active_ = 0;
   using Place = std::pair<Rank, Taker*>;
@@ -255,8 +331,8 @@ class Assignment {
 
 }  // namespace
 
-void assign(Header& header, Backlog& backlog, Consumers& consumers) {
-  if (backlog.waiting() > 0) Assignment(header, backlog, consumers).run();
+void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level) {
+  if (backlog.waiting() > 0) Assignment(header, backlog, consumers, level >= kParkingLevel).run();
 }
 
 Consumer& own_consumer(Header& header, Consumers& consumers, Stage stage) {

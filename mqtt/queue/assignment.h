@@ -1,11 +1,12 @@
 // Decides which consumer gets which message. It runs at the end of each command that touches a
 // queue, so claims need no commit of their own, and a new leader assigns nothing twice.
 //
-// Messages are assigned as long as any consumer has credit. Requeued messages come before new ones.
-// Each goes to the consumer with the fewest open claims, round-robin on a tie.
+// Messages are assigned as long as any consumer has credit. Returned and parked messages come
+// before new ones. Each goes to the consumer with the fewest open claims, round-robin on a tie.
 //
 // An ordered queue groups messages by a one-byte hash of their topic. Messages with the same hash
-// are assigned in offset order, and to only one consumer at a time.
+// are assigned in offset order, and to only one consumer at a time. A consumer does not wait
+// for a message that it has passed, because other topics have the same hash.
 #pragma once
 
 #include <map>
@@ -24,7 +25,8 @@ inline constexpr std::size_t kLookAhead = 16'384;
 /// messages sent along with it would use up their tries, too.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
-void assign(Header& header, Backlog& backlog, Consumers& consumers);
+/// `level` is Step::level.
+void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level);
 
 /// Finds or creates the queue's internal consumer for `stage`, which is Stage::dead_letters or
 /// Stage::moves_back. Such a consumer has no connection.

@@ -1,12 +1,35 @@
 #include "mqtt/queue/backlog.h"
 
+#include <algorithm>
+
 #include "mqtt/queue/codec.h"
 
 namespace skald::queue {
 
 std::optional<Offset> Backlog::oldest() const {
   if (waiting() == 0) return std::nullopt;
-  return returned_.empty() ? header_.head : std::min(*returned_.begin(), header_.head);
+  return std::min(
+      {returned_.empty() ? kNoOffset : *returned_.begin(), segments_.next_parked(0), header_.head});
+}
+
+std::vector<Offset> Backlog::first_waiting(std::size_t count) const {
+  std::vector<Offset> found = segments_.first_fresh(count);
+  std::copy_n(returned_.begin(), std::min<std::size_t>(count, returned_.size()),
+              std::back_inserter(found));
+  for (Offset from = 0, left = std::min<Offset>(count, segments_.parked()); left > 0; --left)
+    from = found.emplace_back(segments_.next_parked(from)) + 1;
+  std::ranges::sort(found);
+  found.resize(std::min(count, found.size()));
+  return found;
+}
+
+void Backlog::park(Offset offset) {
+  returned_.erase(offset);
+  segments_.set_parked(offset, true);
+  const Returned* history = history_of(offset);
+  if (history == nullptr || history->tries > 0 || !history->passed_by.empty()) return;
+  histories_.erase(offset);
+  changed_.insert(offset);
 }
 
 Returned& Backlog::give_back(Offset offset) {
@@ -20,6 +43,7 @@ void Backlog::finish(Offset offset, Counter reason) {
     returned_.erase(offset);
     changed_.insert(offset);
   }
+  segments_.set_parked(offset, false);
   segments_.release(offset);
   ++(header_.counters.*reason);
 }
@@ -34,6 +58,11 @@ void Backlog::drop_oldest() {
 
 void Backlog::drop_below(Offset end, Counter reason) {
   while (!returned_.empty() && *returned_.begin() < end) finish(*returned_.begin(), reason);
+  for (auto at = histories_.begin(); at != histories_.end() && at->first < end;) {
+    const Offset offset = (at++)->first;
+    if (segments_.is_parked(offset)) finish(offset, reason);
+  }
+  header_.counters.*reason += segments_.drop_parked(end);
   header_.counters.*reason += segments_.drop_fresh(end);
 }
 
@@ -51,6 +80,7 @@ void Backlog::write(std::string_view prefix, Writes& writes, std::size_t writes_
 
 bool Backlog::load(Offset offset, Returned history) {
   histories_.emplace(offset, std::move(history));
+  if (segments_.is_parked(offset)) return true;
   returned_.insert(offset);
   return segments_.keep(offset);
 }

@@ -1,8 +1,11 @@
-// The messages of a queue that are not settled: those never assigned yet, and those that consumers
-// have returned.
+// The messages of a queue that are not settled. A waiting message is *fresh* (never assigned yet),
+// *returned* by a consumer, or *parked*.
 //
-// Each Queue owns one Backlog, which also counts the final outcome of each message. All that the
-// backlog knows about consumers is which ones have declined a message (Outcome::passed).
+// A parked message is one that a member has passed (Outcome::passed), and that waits for another
+// member. It is only a flag in its segment, so it takes no more memory than a fresh one, and does
+// not count towards kMaxReturned. Each member remembers which messages it has passed (passed.h).
+//
+// Each Queue owns one Backlog, which also counts the final outcome of each message.
 #pragma once
 
 #include <absl/container/btree_set.h>
@@ -23,22 +26,30 @@ class Backlog {
   const Segments& segments() const { return segments_; }
   /// Returned messages that have not been claimed again.
   const absl::btree_set<Offset>& returned() const { return returned_; }
-  /// Returns the record of the message's earlier delivery attempts, or null if no consumer has ever
-  /// given the message back.
+  /// Returns the record of the message's earlier delivery attempts, or null if there is nothing
+  /// to remember. A returned message always has one.
   const Returned* history_of(Offset offset) const {
     const auto found = histories_.find(offset);
     return found == histories_.end() ? nullptr : &found->second;
   }
-  std::uint64_t waiting() const { return returned_.size() + segments_.fresh(); }
+  std::uint64_t waiting() const {
+    return returned_.size() + segments_.parked() + segments_.fresh();
+  }
   /// The offset of the oldest waiting message.
   std::optional<Offset> oldest() const;
+  /// The offsets of the `count` oldest waiting messages, ascending.
+  std::vector<Offset> first_waiting(std::size_t count) const;
 
   /// Puts a claimed message back into the backlog. Returns the message's history, which the caller
   /// may update.
   Returned& give_back(Offset offset);
-  /// Marks a returned message as claimed.
-  void take(Offset offset) { returned_.erase(offset); }
-  /// Removes a claimed or returned message, and counts it under `reason`.
+  /// Parks a claimed or returned message.
+  void park(Offset offset);
+  /// Marks a returned or parked message as claimed.
+  void take(Offset offset) {
+    if (returned_.erase(offset) == 0) segments_.set_parked(offset, false);
+  }
+  /// Removes a claimed, parked or returned message, and counts it under `reason`.
   void finish(Offset offset, Counter reason);
   /// Requires: waiting() > 0.
   void drop_oldest();

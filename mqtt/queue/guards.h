@@ -22,7 +22,13 @@ namespace skald::queue {
   X(333, ClaimsTold, "a consumer hears of claims whose delivery was lost", "I9")                \
   X(334, AppendAwaited, "a publish is acked when its queues have it", "I9")                     \
   X(335, Admitted, "publishers wait for a group that is behind", "P8")                          \
-  X(336, ClaimsLeased, "a node without a lease sends no claims", "I3")
+  X(336, ClaimsLeased, "a node without a lease sends no claims", "I3")                          \
+  X(337, AbsentCounts, "a passed message waits for an absent member", "I9")                     \
+  X(338, PassedParked, "passed messages stop no others", "liveness")                            \
+  X(339, PassedRemembered, "the passes of a member count while it is absent", "I1b")            \
+  X(340, ParkedAdmitted, "no publisher waits for the messages of an absent member", "P8")       \
+  X(341, RightsRejoin, "a member with new rights is offered passed messages again", "I9")       \
+  X(342, PartialQueued, "QoS 0 is not lost at a member that may not read it", "I9")
 
 SKALD_MAKE_GUARDS(SKALD_QUEUE_GUARDS)
 

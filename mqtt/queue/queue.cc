@@ -1,6 +1,7 @@
 #include "mqtt/queue/queue.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "mqtt/queue/codec.h"
@@ -22,6 +23,15 @@ bool is_valid(const Append& append) {
 }
 
 std::uint64_t above(std::uint64_t high, std::uint64_t low) { return high - std::min(high, low); }
+
+std::vector<Offset> claimed_offsets(const Consumers& consumers) {
+  std::vector<Offset> all;
+  for (const auto& [id, consumer] : consumers) {
+    for (const Claim& claim : consumer.claims) all.push_back(claim.offset);
+  }
+  std::ranges::sort(all);
+  return all;
+}
 
 }  // namespace
 
@@ -123,6 +133,7 @@ void Queue::store(Step& step, const Append& append, const std::vector<bool>& tak
 /// limit. They do not wait if the members are offline or have settled nothing for `timeout_ms`, so
 /// a backlog can build up. When members return, the mark starts at the size of that backlog and
 /// falls as it drains. Publishers are thus slowed to the members' pace instead of being stopped.
+/// Messages that wait for an absent member do not drain, so only the remaining room is halved.
 std::uint64_t Queue::admit(const Step& step, std::uint32_t timeout_ms) {
   if (header_.route.declared || !SKALD_GUARD(Guard::kAdmitted)) return kAll;
   const std::uint64_t limit = header_.settings.max_bytes;
@@ -132,7 +143,8 @@ std::uint64_t Queue::admit(const Step& step, std::uint32_t timeout_ms) {
     admission.mark = bytes;
     return limit / 2;
   }
-  admission.mark = std::max(limit / 2, std::min({admission.mark, limit, bytes + limit / 16}));
+  const std::uint64_t half = (limit + std::min(limit, bytes_for_absent())) / 2;
+  admission.mark = std::max(half, std::min({admission.mark, limit, bytes + limit / 16}));
   return above(admission.mark, bytes);
 }
 
@@ -170,9 +182,9 @@ Answer Queue::run(Step& step, const Join& join) {
     if (!is_alive()) return {.result = Answer::Result::invalid};
     header_.settings = group_settings();
   }
-  if (member.is_persistent() && members_[rest] < member.incarnation) {
-    members_[rest] = member.incarnation;
-    put(step.writes, key_of(prefix_, Tag::member, rest), encoded(member.incarnation, step.level));
+  if (member.is_persistent() && members_[rest].incarnation < member.incarnation) {
+    members_[rest] = {member.incarnation};
+    put(step.writes, key_of(prefix_, Tag::member, rest), encoded(members_[rest], step.level));
   }
   if (consumes) {
     if (!has_active()) header_.admission.progress_ms = step.now_ms;
@@ -189,16 +201,17 @@ Answer Queue::run(Step& step, const Resign& resign) {
   const Member& member = resign.member;
   recent_.add(tombstone_of(member), member.incarnation, member.incarnation, step.now_ms);
   const auto found = members_.find(rest_of(member));
-  if (found != members_.end() && found->second <= member.incarnation) {
+  if (found != members_.end() && found->second.incarnation <= member.incarnation) {
     erase(step.writes, key_of(prefix_, Tag::member, found->first));
     members_.erase(found);
   }
   return {};
 }
 
-Answer Queue::run(Step&, const Leave& leave) {
+Answer Queue::run(Step& step, const Leave& leave) {
   const auto found = consumers_.find(leave.consumer);
   if (found != consumers_.end() && found->second.stage < Stage::lost) {
+    if (found->second.stage == Stage::active) remember_passed(step, found->second);
     end_consumer(found->second, leave.sent_up_to, leave.keeps_sent);
   }
   return {};
@@ -247,7 +260,7 @@ Answer Queue::run(Step& step, const Settle& settle) {
     const auto first = std::ranges::lower_bound(consumer.claims, run.first, {}, &Claim::number);
     auto end = first;
     for (; end != consumer.claims.end() && end->number - run.first < run.count; ++end) {
-      settle_one(settle.consumer, consumer, end->offset, run.outcome);
+      settle_one(step, settle.consumer, consumer, end->offset, run.outcome);
       consumer.changed = true;
     }
     consumer.claims.erase(first, end);
@@ -266,7 +279,7 @@ Answer Queue::run(Step& step, const Settle& settle) {
   return {};
 }
 
-void Queue::settle_one(const ConsumerId& id, const Consumer& consumer, Offset offset,
+void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
                        Outcome outcome) {
   switch (outcome) {
     case Outcome::done:
@@ -286,6 +299,11 @@ void Queue::settle_one(const ConsumerId& id, const Consumer& consumer, Offset of
   }
   if (consumer.stage == Stage::dead_letters)
     return backlog_.finish(offset, &Counters::dropped_deliveries);
+  if (step.level >= kParkingLevel && !is_transfer(consumer.stage)) {
+    consumer.passed.add(offset);
+    consumer.has_passed_more = true;
+    return backlog_.park(offset);
+  }
   std::vector<ConsumerId>& passed_by = backlog_.give_back(offset).passed_by;
   std::erase_if(passed_by,
                 [&](const ConsumerId& one) { return one == id || !consumers_.contains(one); });
@@ -297,6 +315,92 @@ void Queue::try_again(Offset offset, bool is_suspect) {
   ++history.tries;
   history.is_suspect = is_suspect;
   ++header_.counters.returned;
+}
+
+// -- passed messages
+
+/// Moves the passes of a consumer that ends to its member, if that is persistent.
+void Queue::remember_passed(Step& step, Consumer& consumer) {
+  if (consumer.has_passed_more) compact_passed();
+  Passed passed = std::exchange(consumer.passed, {});
+  const auto found = members_.find(rest_of(consumer.member));
+  if (found == members_.end() || !SKALD_GUARD(Guard::kPassedRemembered)) return;
+  auto& [rest, membership] = *found;
+  if (membership.incarnation != consumer.member.incarnation ||
+      (passed.empty() && membership.passed.empty()))
+    return;
+  membership.passed = std::move(passed);
+  put(step.writes, key_of(prefix_, Tag::member, rest), encoded(membership, step.level));
+}
+
+void Queue::compact_passed() {
+  std::optional<std::vector<Offset>> claimed;  // sorted; gathered on first use
+  const auto has_message = [&](Offset from, Offset to) {
+    const auto returned = backlog_.returned().lower_bound(from);
+    if (returned != backlog_.returned().end() && *returned < to) return true;
+    if (backlog_.segments().has_waiting(from, to)) return true;
+    if (!claimed) claimed = claimed_offsets(consumers_);
+    const auto first = std::ranges::lower_bound(*claimed, from);
+    return first != claimed->end() && *first < to;
+  };
+  for (auto& [id, consumer] : consumers_) {
+    if (std::exchange(consumer.has_passed_more, false) || consumer.passed.is_full())
+      consumer.changed |= consumer.passed.compact(has_message);
+  }
+}
+
+/// Returns the passes of each member of a group, absent ones too. The result is empty if no message
+/// can be unreadable.
+std::vector<const Passed*> Queue::passed_by_each_member() const {
+  if (header_.route.declared || backlog_.segments().parked() == 0) return {};
+  std::vector<const Passed*> by_each;
+  std::set<std::pair<std::string, std::uint64_t>> connected;
+  for (const auto& [id, consumer] : consumers_) {
+    if (consumer.stage != Stage::active) continue;
+    if (consumer.passed.empty()) return {};
+    by_each.push_back(&consumer.passed);
+    connected.emplace(rest_of(consumer.member), consumer.member.incarnation);
+  }
+  for (const auto& [rest, membership] : members_) {
+    if (connected.contains({rest, membership.incarnation}) || !SKALD_GUARD(Guard::kAbsentCounts))
+      continue;
+    if (membership.passed.empty()) return {};
+    by_each.push_back(&membership.passed);
+  }
+  return by_each;
+}
+
+/// The first parked message from `from` on that each member has passed, or kNoOffset.
+Offset Queue::next_unreadable(const std::vector<const Passed*>& by_each, Offset from) const {
+  if (by_each.empty()) return kNoOffset;
+  for (;;) {
+    const Offset offset = from = backlog_.segments().next_parked(from);
+    for (const Passed* passed : by_each) from = passed->next_inside(from);
+    if (from == offset) return offset;
+  }
+}
+
+/// Drops a bounded number of the messages that each member has passed. Ticks drop the rest.
+void Queue::drop_unreadable() {
+  const std::vector<const Passed*> by_each = passed_by_each_member();
+  Offset offset = 0;
+  for (std::size_t left = Step::kWritesMax; left > 0; --left) {
+    offset = next_unreadable(by_each, offset);
+    if (offset == kNoOffset) return;
+    backlog_.finish(offset, &Counters::dropped_passed);
+  }
+}
+
+/// Estimates the size of the messages that only an absent member can take: all parked ones, if each
+/// connected member has passed the oldest.
+std::uint64_t Queue::bytes_for_absent() const {
+  const Segments& segments = backlog_.segments();
+  if (segments.parked() == 0 || !SKALD_GUARD(Guard::kParkedAdmitted)) return 0;
+  const Offset oldest = segments.next_parked(0);
+  for (const auto& [id, consumer] : consumers_) {
+    if (consumer.stage == Stage::active && !consumer.passed.contains(oldest)) return 0;
+  }
+  return (segments.bytes() / segments.present() + 1) * segments.parked();
 }
 
 // -- operators
@@ -371,6 +475,7 @@ void Queue::end_command(Step& step) {
   for (auto& [id, consumer] : consumers_) {
     if (consumer.stage != Stage::lost || work >= Step::kWritesMax) continue;
     work += consumer.claims.size();
+    remember_passed(step, consumer);
     end_consumer(consumer, kAll, false);
   }
   if (is_alive() && !is_wanted() && reroute(step, Reroute::Change::ended)) end();
@@ -378,7 +483,9 @@ void Queue::end_command(Step& step) {
     backlog_.drop_below(backlog_.segments().end_at(above(step.now_ms, age_ms)),
                         &Counters::dropped_expired);
   }
-  assign(header_, backlog_, consumers_);
+  drop_unreadable();
+  compact_passed();
+  assign(header_, backlog_, consumers_, step.level);
   backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
   write_consumers(step);
   std::string key = key_of(prefix_, Tag::header);
@@ -413,6 +520,7 @@ std::optional<std::uint64_t> Queue::next_due_ms() const {
   const bool has_lost = std::ranges::any_of(
       consumers_, [](const auto& one) { return one.second.stage == Stage::lost; });
   if (has_lost || backlog_.segments().has_garbage() || !is_wanted()) return 0;
+  if (next_unreadable(passed_by_each_member(), 0) != kNoOffset) return 0;
   const std::optional<Offset> oldest = backlog_.oldest();
   if (header_.settings.max_age_s == 0 || !oldest) return std::nullopt;
   return backlog_.segments().closed_ms(*oldest) + std::uint64_t{1000} * header_.settings.max_age_s;

@@ -63,8 +63,8 @@ class Queue {
   const Header& header() const { return header_; }
   const Backlog& backlog() const { return backlog_; }
   const Consumers& consumers() const { return consumers_; }
-  /// The subscription incarnation of each persistent member, keyed by rest_of(Member).
-  const std::map<std::string, std::uint64_t>& members() const { return members_; }
+  /// The persistent members, keyed by rest_of(Member).
+  const std::map<std::string, Membership>& members() const { return members_; }
 
  private:
   Answer run(Step& step, const Append& append);
@@ -85,9 +85,16 @@ class Queue {
   std::uint64_t room_for(const Append& append) const;
   void store(Step& step, const Append& append, const std::vector<bool>& taken);
   std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
-  void settle_one(const ConsumerId& id, const Consumer& consumer, Offset offset, Outcome outcome);
+  void settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
+                  Outcome outcome);
   void try_again(Offset offset, bool is_suspect);
   void end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keeps_sent);
+  void remember_passed(Step& step, Consumer& consumer);
+  void compact_passed();
+  std::vector<const Passed*> passed_by_each_member() const;
+  Offset next_unreadable(const std::vector<const Passed*>& by_each, Offset from) const;
+  void drop_unreadable();
+  std::uint64_t bytes_for_absent() const;
   void end_own_consumer(Stage stage);
   bool reroute(Step& step, Reroute::Change change);
   void end();
@@ -99,7 +106,7 @@ class Queue {
   Header header_;
   Backlog backlog_{header_};
   Consumers consumers_;
-  std::map<std::string, std::uint64_t> members_;
+  std::map<std::string, Membership> members_;
 };
 
 }  // namespace skald::queue

@@ -3,7 +3,7 @@
 //
 // Key: prefix | u8 tag | rest
 //   header    nothing
-//   member    u8 by_name | client id                  its incarnation
+//   member    u8 by_name | client id                  a Membership
 //   segment   be64 first offset
 //   returned  be64 offset
 //   consumer  be64 node | be64 epoch | be64 number
@@ -18,6 +18,7 @@
 
 #include "config/base/coding.h"
 #include "kv/range/state_machine.h"
+#include "mqtt/queue/passed.h"
 #include "mqtt/queue/types.h"
 
 namespace skald::queue {
@@ -78,8 +79,23 @@ struct Header {
   std::uint64_t turns = 0;  ///< counter from which Consumer::turn is taken
   Admission admission;
   Counters counters;
+  Offset swept = 0;  ///< the end of the furthest drop of parked messages; see segments.cc
 
-  void fields(auto& f) { f(birth, route, settings, head, next, turns, admission, counters); }
+  void fields(auto& f) {
+    f(birth, route, settings, head, next, turns, admission, counters);
+    if (f.since(kParkingLevel)) f(swept);
+  }
+};
+
+/// A member with a persistent session.
+struct Membership {
+  std::uint64_t incarnation = 0;  ///< of its subscription
+  Passed passed{};  ///< taken from its last consumer; counts only while it has no active one
+
+  void fields(auto& f) {
+    f(incarnation);
+    if (f.since(kParkingLevel)) f(passed);
+  }
 };
 
 struct Segment {
@@ -89,8 +105,9 @@ struct Segment {
   std::string marks;  ///< two bytes for each message: see segments.cc
 
   // The following fields exist only in memory.
-  std::uint16_t fresh = 0;    ///< messages that were never claimed or dropped
-  std::uint16_t present = 0;  ///< fresh, claimed and returned messages
+  std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
+  std::uint16_t parked = 0;
+  std::uint16_t present = 0;  ///< fresh, parked, claimed and returned messages
 
   void fields(auto& f) { f(bytes, first_ms, last_ms, marks); }
 };
@@ -100,6 +117,7 @@ struct Segment {
 struct Returned {
   std::uint32_t tries = 0;
   bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
+  /// From kParkingLevel on, only Stage::moves_back uses this; members have Consumer::passed.
   std::vector<ConsumerId> passed_by;
 
   void fields(auto& f) { f(tries, is_suspect, passed_by); }
@@ -124,9 +142,12 @@ struct Consumer {
   std::uint64_t turn = 0;
   Offset until = 0;             ///< Stage::moves_back takes only offsets below this
   std::vector<Claim> claims{};  ///< the open claims, sorted by number
+  /// Empty for a new consumer, because its rights or its packet size may have changed.
+  Passed passed{};
 
   // Not stored; valid only while a command is applied.
   bool changed = false;
+  bool has_passed_more = false;
   std::uint32_t new_claims = 0;
 
   void fields(auto& f) {
@@ -136,6 +157,7 @@ struct Consumer {
       f.delta(claim.number, before.number);
       f.delta(claim.offset, before.offset);
     });
+    if (f.since(kParkingLevel)) f(passed);
   }
 };
 

@@ -15,6 +15,11 @@ constexpr unsigned kQosBits = 3;
 // and does not clear this flag.
 constexpr unsigned kFresh = 4;
 constexpr unsigned kBeginsBlock = 8;
+// The message is parked. In a record, the first flag is ignored below Header::swept, so a purge
+// need not rewrite each segment. A message that was claimed during the purge gets the second one.
+constexpr unsigned kParkedAhead = 16;
+constexpr unsigned kParkedBehind = 32;
+constexpr unsigned kParked = kParkedAhead | kParkedBehind;
 
 /// A new segment is started when the current one would cover more than 1 / kPartsOfLimit of the
 /// queue's byte or age limit. Sizes and ages are only tracked per segment, so this determines how
@@ -25,6 +30,10 @@ std::size_t count_of(const Segment& segment) { return segment.marks.size() / 2; 
 
 unsigned flags_at(const Segment& segment, std::size_t i) {
   return static_cast<unsigned char>(segment.marks[2 * i]);
+}
+
+void change_flags(Segment& segment, std::size_t i, unsigned cleared, unsigned set = 0) {
+  segment.marks[2 * i] = static_cast<char>((flags_at(segment, i) & ~cleared) | set);
 }
 
 std::uint8_t hash_at(const Segment& segment, std::size_t i) {
@@ -89,7 +98,7 @@ void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
       const bool is_fresh = (flags_at(segment, i) & kFresh) != 0;
       if (is_fresh) choice = choose(first + i, hash_at(segment, i));
       if (is_fresh && choice == Choice::take) {
-        segment.marks[2 * i] = static_cast<char>(flags_at(segment, i) & ~kFresh);
+        change_flags(segment, i, kFresh);
         --segment.fresh;
       } else if ((is_fresh || passed > 0) && ++passed > look_ahead) {
         choice = Choice::stop;
@@ -130,7 +139,7 @@ void Segments::set_present(Map::iterator at, std::size_t present) {
 
 void Segments::release(Offset offset) {
   const auto at = find(offset);
-  SKALD_ASSERT(at->second.present > at->second.fresh);
+  SKALD_ASSERT(at->second.present > at->second.fresh + at->second.parked);
   set_present(at, at->second.present - 1U);
 }
 
@@ -144,6 +153,68 @@ std::uint64_t Segments::drop_fresh(Offset end) {
   }
   advance_head();
   return before - fresh_;
+}
+
+void Segments::count_parked(Map::iterator at, std::size_t parked) {
+  if (at->second.parked == 0 && parked != 0) parking_.insert(at->first);
+  if (parked == 0) parking_.erase(at->first);
+  parked_ += parked - at->second.parked;
+  at->second.parked = static_cast<std::uint16_t>(parked);
+}
+
+void Segments::set_parked(Offset offset, bool parks) {
+  if (is_parked(offset) == parks) return;
+  const auto at = find(offset);
+  const unsigned flag = offset < header_.swept ? kParkedBehind : kParkedAhead;
+  change_flags(at->second, offset - at->first, kParked, parks ? flag : 0);
+  count_parked(at, parks ? at->second.parked + 1U : at->second.parked - 1U);
+  changed_.insert(at->first);
+}
+
+bool Segments::is_parked(Offset offset) const {
+  if (parked_ == 0 || offset < *parking_.begin()) return false;
+  const auto& [first, segment] = *find(offset);
+  return offset - first < count_of(segment) && (flags_at(segment, offset - first) & kParked) != 0;
+}
+
+Offset Segments::next_parked(Offset from) const {
+  auto at = parking_.upper_bound(from);
+  if (at != parking_.begin()) --at;
+  for (; at != parking_.end(); ++at) {
+    const Segment& segment = segments_.at(*at);
+    for (Offset i = std::max(from, *at) - *at; i < count_of(segment); ++i) {
+      if ((flags_at(segment, i) & kParked) != 0) return *at + i;
+    }
+  }
+  return kNoOffset;
+}
+
+bool Segments::has_waiting(Offset from, Offset to) const {
+  auto at = segments_.upper_bound(from);
+  if (at != segments_.begin()) --at;
+  for (; at != segments_.end() && at->first < to; ++at) {
+    const auto& [first, segment] = *at;
+    if (segment.fresh == 0 && segment.parked == 0) continue;
+    for (Offset one = std::max(from, first); one < std::min(to, first + count_of(segment)); ++one) {
+      const unsigned waiting = one < header_.head ? kParked : kParked | kFresh;
+      if ((flags_at(segment, one - first) & waiting) != 0) return true;
+    }
+  }
+  return false;
+}
+
+std::uint64_t Segments::drop_parked(Offset end) {
+  const std::uint64_t before = parked_;
+  while (!parking_.empty() && *parking_.begin() < end) {
+    const auto at = segments_.find(*parking_.begin());
+    auto& [first, segment] = *at;
+    for (std::size_t i = 0; i < count_of(segment); ++i) change_flags(segment, i, kParked);
+    if (first < header_.swept) changed_.insert(first);
+    set_present(at, std::size_t{segment.present} - segment.parked);
+    count_parked(at, 0);
+  }
+  if (parked_ != before) header_.swept = std::max(header_.swept, end);
+  return before - parked_;
 }
 
 codec::QoS Segments::qos_of(Offset offset) const {
@@ -201,9 +272,17 @@ bool Segments::load(Offset first, Segment segment) {
   for (std::size_t i = std::max(header_.head, first) - first; i < count; ++i) {
     if ((flags_at(segment, i) & kFresh) != 0) ++segment.fresh;
   }
+  std::size_t parked = 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (first + i < header_.swept) change_flags(segment, i, kParkedAhead);
+    if ((flags_at(segment, i) & kParked) == 0) continue;
+    if ((flags_at(segment, i) & kFresh) != 0) return false;
+    ++parked;
+  }
   const auto at = segments_.emplace_hint(segments_.end(), first, std::move(segment));
   fresh_ += at->second.fresh;
-  set_present(at, at->second.fresh);
+  count_parked(at, parked);
+  set_present(at, at->second.fresh + parked);
   return fresh_ == 0 || segments_.begin()->first <= header_.head;
 }
 
@@ -211,7 +290,7 @@ bool Segments::keep(Offset offset) {
   if (segments_.empty() || offset < segments_.begin()->first) return false;
   const auto at = find(offset);
   const std::size_t count = count_of(at->second);
-  if (offset - at->first >= count || at->second.present == count) return false;
+  if (offset - at->first >= count || at->second.present == count || is_parked(offset)) return false;
   set_present(at, at->second.present + 1U);
   return true;
 }

@@ -3,7 +3,7 @@
 // The index groups consecutive messages into segments, and takes two bytes of memory per message.
 // It has no individual sizes, so it uses the mean size within the segment. A message is *fresh*
 // until it is first claimed, and *present* until it is settled or dropped. A segment without
-// present messages is erased together with its blocks.
+// present messages is erased together with its blocks. For *parked* messages, see backlog.h.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -36,10 +36,19 @@ class Segments {
   /// skipped message.
   void offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose, std::size_t look_ahead = 0);
   /// Call when a message is settled or dropped.
-  /// Requires: the message is present and not fresh.
+  /// Requires: the message is present, and neither fresh nor parked.
   void release(Offset offset);
   /// Drops the fresh messages of all segments that begin below `end`; returns how many.
   std::uint64_t drop_fresh(Offset end);
+  /// Like drop_fresh(), for the parked messages. Requires: `end` is the end of a segment.
+  std::uint64_t drop_parked(Offset end);
+  /// Requires: the message is present and not fresh.
+  void set_parked(Offset offset, bool parks);
+  bool is_parked(Offset offset) const;
+  /// The first parked message from `from` on, or kNoOffset.
+  Offset next_parked(Offset from) const;
+  /// True if a message in [from, to) is fresh or parked.
+  bool has_waiting(Offset from, Offset to) const;
 
   // Each of these requires a message that is present.
   codec::QoS qos_of(Offset offset) const;
@@ -56,6 +65,7 @@ class Segments {
   std::vector<Offset> first_fresh(std::size_t count) const;
 
   std::uint64_t fresh() const { return fresh_; }
+  std::uint64_t parked() const { return parked_; }
   std::uint64_t present() const { return present_; }
   std::uint64_t bytes() const { return bytes_; }  ///< estimated size of the present messages
   bool empty() const { return segments_.empty(); }
@@ -76,13 +86,16 @@ class Segments {
   Map::const_iterator find(Offset offset) const { return std::prev(segments_.upper_bound(offset)); }
   bool fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const;
   void set_present(Map::iterator at, std::size_t present);
+  void count_parked(Map::iterator at, std::size_t parked);
   void advance_head();
 
   Header& header_;
   Map segments_;                     // by first offset
   absl::btree_set<Offset> garbage_;  // segments without present messages
   absl::btree_set<Offset> changed_;  // segments changed since the last write()
+  absl::btree_set<Offset> parking_;  // segments with parked messages
   std::uint64_t fresh_ = 0;
+  std::uint64_t parked_ = 0;
   std::uint64_t present_ = 0;
   std::uint64_t bytes_ = 0;
 };

@@ -19,6 +19,8 @@
 namespace skald::queue {
 
 using Offset = std::uint64_t;
+/// Stands for "no message"; greater than every offset.
+inline constexpr Offset kNoOffset = UINT64_MAX;
 
 /// The version byte before each operation, answer, batch of claims and record.
 inline constexpr std::uint8_t kFormatVersion = 1;
@@ -30,7 +32,10 @@ inline constexpr std::size_t kMaxMembers = 10'000;
 /// Maximum number of messages in one Append.
 inline constexpr std::size_t kMaxBlockMessages = 256;
 /// While at least this many requeued messages are waiting, no new messages are assigned.
+/// Parked messages (backlog.h) do not count.
 inline constexpr std::size_t kMaxReturned = 4096;
+/// From this level on, passed messages are parked, and wait for absent members, too.
+inline constexpr std::uint32_t kParkingLevel = 2;
 
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
 constexpr WhenFull highest(WhenFull) { return WhenFull::drop_oldest; }
@@ -323,7 +328,7 @@ struct Counters {
   std::uint64_t dead_letters = 0;
   std::uint64_t dropped_oldest = 0;
   std::uint64_t dropped_expired = 0;  ///< exceeded their message expiry or the queue's max_age_s
-  std::uint64_t dropped_passed = 0;   ///< all connected members declined them (Outcome::passed)
+  std::uint64_t dropped_passed = 0;   ///< all members declined them (Outcome::passed)
   std::uint64_t dropped_in_doubt = 0;
   std::uint64_t dropped_deliveries = 0;  ///< reached max_deliveries, with no dead-letter queue
   std::uint64_t dropped_purged = 0;

@@ -18,6 +18,7 @@
 #include "kv/host/guards.h"
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/inbox/guards.h"
 #include "mqtt/node/guards.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/guards.h"
@@ -178,7 +179,8 @@ int run(const Arguments& arguments) {
   std::vector<GuardInfo> guards;
   for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
            raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, queue::kGuards,
-           host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards, presence::kGuards}) {
+           inbox::kGuards, host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards,
+           presence::kGuards}) {
     guards.insert(guards.end(), table.begin(), table.end());
   }
   std::string table = kTableHead;

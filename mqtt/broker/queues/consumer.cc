@@ -141,6 +141,7 @@ void Consumer::acknowledged(std::uint64_t claim, bool negatively) {
 
 void Consumer::finish(std::uint64_t claim, Outcome outcome) {
   settle_.add(claim, outcome);
+  has_passed_ |= outcome == Outcome::passed;
   ++finished_;
   stalled_ms_ = 0;
 }

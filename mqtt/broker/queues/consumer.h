@@ -68,11 +68,14 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   bool is_idle() const {
     return !has_work() && in_flight_ == 0 && finished_ == 0 && rejected_.empty();
   }
+  /// True if this consumer has ever passed a message (queue::Outcome::passed).
+  bool has_passed() const { return has_passed_; }
   bool blocks_order() const { return is_ordered_ && stalled_ms_ >= kOrderedTimeoutMs; }
 
   // These flags are maintained by the owner, Consumers.
   bool has_joined = false;
   bool is_touched = false;
+  bool is_partial = false;  // as its route says (dist::SessionMember)
 
  private:
   bool send_one(session::WireForms& forms, std::uint64_t claim, mqtt::PublicationView& publication);
@@ -111,6 +114,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   mqtt::TimeMs stalled_ms_ = 0;
   bool is_active_ = true;
   bool is_ordered_ = false;
+  bool has_passed_ = false;
 };
 
 }  // namespace skald::broker

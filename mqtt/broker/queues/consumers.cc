@@ -108,7 +108,7 @@ void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
   if (consumer == nullptr) return;
   const std::uint64_t session = consumer->session().number;
   const std::string& filter = consumer->subscription().filter;
-  const Consumer* const newest = find(session, filter);
+  Consumer* const newest = find(session, filter);
   consumer->has_joined = answer.result == Answer::Result::done;
   if (answer.result == Answer::Result::full) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, consumer->session().tenant(),
@@ -130,9 +130,30 @@ void Consumers::resume(Connection& connection) {
   }
 }
 
+void Consumers::review(Connection& connection) {
+  if (!connection.consumes || connection.session().state() != Session::State::connected ||
+      !SKALD_GUARD(queue::Guard::kRightsRejoin))
+    return;
+  const inbox::Name name{connection.identity()->tenant, connection.session().client_id()};
+  for (const auto& [filter, number] : clients_.at(connection.session_id).by_filter) {
+    const Consumer& consumer = *find(number);
+    if (consumer.has_passed() ||
+        (consumer.has_joined && consumer.is_partial != is_partial(consumer)))
+      join(connection.session_id, name, consumer.subscription(), 0, [](SubscribeOutcome) {});
+  }
+}
+
+/// True if the consumer has a route for QoS 0, but may not read every topic of its group.
+bool Consumers::is_partial(const Consumer& consumer) const {
+  const std::string& filter = consumer.subscription().filter;
+  Connection& client = Connection::of(consumer.session());
+  return filter.starts_with(topic::kShare) && SKALD_GUARD(queue::Guard::kPartialQueued) &&
+         !loop_.rights.receives_all(client.access(), client.session().client_id(),
+                                    topic::parse_filter(filter).filter);
+}
+
 /// Adds or removes the QoS 0 route to a member of an unordered group.
-void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
-                             QueueCalls::Done done) {
+void Consumers::route_member(Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done) {
   const Consumer::Subscription& subscription = consumer.subscription();
   if (!subscription.filter.starts_with(topic::kShare)) return done ? done() : void();
   Session& session = consumer.session();
@@ -140,12 +161,17 @@ void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
   const std::string group(parsed.group);
   const std::uint64_t hash = dispatch::group_hash(session.tenant(), subscription.filter);
   if (kind == RouteRequest::Kind::add) {
+    consumer.is_partial = is_partial(consumer);
     loop_.dispatch.add_member(hash, {&session, subscription.granted, group});
   } else {
     loop_.dispatch.remove_member(hash, session);
   }
-  const dist::SessionMember member{loop_.node.epoch, session.number, consumer.number(), loop_.index,
-                                   subscription.granted.options.qos};
+  const dist::SessionMember member{loop_.node.epoch,
+                                   session.number,
+                                   consumer.number(),
+                                   loop_.index,
+                                   subscription.granted.options.qos,
+                                   consumer.is_partial};
   calls_.change_route({.kind = kind,
                        .tenant = session.tenant(),
                        .filter = std::string(parsed.filter),

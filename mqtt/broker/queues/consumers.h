@@ -42,6 +42,9 @@ class Consumers {
             const Consumer::Subscription& subscription, std::uint32_t max_members, Joined joined);
   /// Rejoins the queues of a persistent session that has reconnected.
   void resume(Connection& connection);
+  /// Call this when the client's rights may have changed. It replaces the consumers that have acted
+  /// on the old rights, so that their queues offer passed messages again.
+  void review(Connection& connection);
   /// Handles an UNSUBSCRIBE. Returns false, without calling `done`, if the connection has no such
   /// consumer.
   bool leave(std::uint64_t session, const std::string& filter, QueueCalls::Done done);
@@ -80,7 +83,8 @@ class Consumers {
   Consumer* find(std::uint64_t session, std::string_view filter) const;
   QueueCalls::Founding founding(queue::Join join, std::uint64_t session, const std::string& filter);
   void on_joined(std::uint64_t number, const queue::Answer& answer);
-  void route_member(const Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done = {});
+  bool is_partial(const Consumer& consumer) const;
+  void route_member(Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done = {});
   void share_window(Client& client, const session::Session& session);
   void serve(session::Session& session, std::size_t tries_in_vain);
   void take_acks();

@@ -63,7 +63,8 @@ Model::Result Model::run(const Join& join, const Answer& answer) {
     members_[member.client_id] = std::max(members_[member.client_id], member.incarnation);
   }
   found(answer);
-  takers_[join.consumer] = {Stage::active, member.is_persistent(), join.qos, join.credit};
+  takers_[join.consumer] = {Stage::active, member.is_persistent(), join.qos, join.credit, 0, {},
+                            member};
   return Result::done;
 }
 
@@ -98,6 +99,7 @@ Model::Result Model::run(const Settle& settle, const Answer&) {
 
 Model::Result Model::run(const Leave& leave, const Answer&) {
   const auto at = takers_.find(leave.consumer);
+  if (at != takers_.end() && at->second.stage == Stage::active) remember(at->first, at->second);
   if (at != takers_.end() && at->second.stage <= Stage::retired)
     end_taker(at->second, leave.sent_up_to, leave.keeps_sent);
   return Result::done;
@@ -168,8 +170,19 @@ void Model::end_taker(Taker& taker, std::uint64_t sent_up_to, bool keeps_sent) {
 
 void Model::end_takers(Stage stage) {
   for (auto& [id, taker] : takers_) {
+    if (taker.stage == stage && stage == Stage::lost) remember(id, taker);
     if (taker.stage == stage) end_taker(taker, stage == Stage::lost ? UINT64_MAX : 0, false);
   }
+}
+
+void Model::remember(const ConsumerId& id, const Taker& taker) {
+  last_of_[{taker.member.client_id, taker.member.incarnation}] = id;
+}
+
+void Model::forget_passes() {
+  for (auto& [offset, message] : messages_)
+    std::erase_if(message.passed_by,
+                  [](const ConsumerId& id) { return id.epoch.node != NodeId{}; });
 }
 
 // -- checks of the choices that the state machine makes
@@ -201,9 +214,24 @@ std::set<ConsumerId> Model::holders_of(std::uint8_t hash) const {
   return all;
 }
 
-bool Model::is_first_of_topic(Offset offset) const {
+bool Model::all_have_passed(const Message& message) const {
+  const std::set<ConsumerId> connected = active();
+  if (!std::ranges::includes(message.passed_by, connected)) return false;
+  if (!parks()) return !connected.empty();
+  return std::ranges::all_of(members_, [&](const auto& one) {
+    const auto is_its = [&](const ConsumerId& id) {
+      const Member& member = takers_.at(id).member;
+      return member.client_id == one.first && member.incarnation == one.second;
+    };
+    return std::ranges::any_of(connected, is_its) ||
+           (last_of_.contains(one) && message.passed_by.contains(last_of_.at(one)));
+  });
+}
+
+bool Model::is_first_of_topic(Offset offset, const ConsumerId& id) const {
   return std::none_of(waiting_.begin(), waiting_.find(offset), [&](Offset earlier) {
-    return messages_.at(earlier).head.hash == messages_.at(offset).head.hash;
+    return messages_.at(earlier).head.hash == messages_.at(offset).head.hash &&
+           !(parks() && messages_.at(earlier).passed_by.contains(id));
   });
 }
 
@@ -244,8 +272,7 @@ void Model::follow_drops() {
   }
   BOOST_REQUIRE(max_age_ms == 0 || waiting_.empty() || age_ms() <= max_age_ms + Segments::kSpanMs);
   const Backlog& backlog = real()->backlog();
-  std::vector<Offset> present = backlog.segments().first_fresh(SIZE_MAX);
-  present.insert(present.end(), backlog.returned().begin(), backlog.returned().end());
+  std::vector<Offset> present = backlog.first_waiting(SIZE_MAX);
   for (const auto& [id, consumer] : real()->consumers()) {
     for (const Claim& claim : consumer.claims) present.push_back(claim.offset);
   }
@@ -253,9 +280,8 @@ void Model::follow_drops() {
   for (const Offset offset : std::vector(waiting_.begin(), waiting_.end())) {
     if (std::binary_search(present.begin(), present.end(), offset)) continue;
     const Message& message = messages_.at(offset);
-    BOOST_REQUIRE(declared_
-                      ? is_used_up(message) && declared_->dead_letters.empty()
-                      : !active().empty() && std::ranges::includes(message.passed_by, active()));
+    BOOST_REQUIRE(declared_ ? is_used_up(message) && declared_->dead_letters.empty()
+                            : all_have_passed(message));
     finish(offset, declared_ ? &Counters::dropped_deliveries : &Counters::dropped_passed);
   }
   BOOST_REQUIRE(
@@ -300,7 +326,7 @@ void Model::judge_claim(const ConsumerId& id, Offset offset) const {
   if (!is_ordered()) return;
   // Several consumers may hold messages of one topic if the queue became ordered only later.
   const std::set<ConsumerId> holders = holders_of(message.head.hash);
-  BOOST_REQUIRE(is_first_of_topic(offset) && (holders.empty() || holders.contains(id)));
+  BOOST_REQUIRE(is_first_of_topic(offset, id) && (holders.empty() || holders.contains(id)));
 }
 
 /// Checks that no message waits while a consumer has room for it. The exception: while some message
@@ -314,7 +340,8 @@ void Model::require_nobody_idles() const {
       continue;
     for (const Offset offset : waiting_) {
       const Message& message = messages_.at(offset);
-      if (message.passed_by.contains(id) || (is_ordered() && !is_first_of_topic(offset))) continue;
+      if (message.passed_by.contains(id) || (is_ordered() && !is_first_of_topic(offset, id)))
+        continue;
       BOOST_REQUIRE(is_ordered() && !holders_of(message.head.hash).empty());
     }
   }

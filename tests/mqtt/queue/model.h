@@ -20,6 +20,7 @@ class Model {
     std::size_t credit = kMaxBlockMessages;
     std::uint64_t last = 0;
     std::map<std::uint64_t, Offset> claims{};
+    Member member{};
   };
 
   Model(const Replica& replica, std::string id) : replica_(replica), id_(std::move(id)) {}
@@ -28,6 +29,8 @@ class Model {
   void apply(const Operation& operation, const Answer& answer);
   void end_epoch(LivenessEpoch epoch);
   void end_command(bool is_busy);
+  /// Call this at the raise to kParkingLevel, after which members are offered each message again.
+  void forget_passes();
 
   const std::string& id() const { return id_; }
   std::uint64_t birth() const { return birth_; }
@@ -60,7 +63,10 @@ class Model {
   bool goes_alone(const Message& message) const;
   std::set<ConsumerId> active() const;
   std::set<ConsumerId> holders_of(std::uint8_t hash) const;
-  bool is_first_of_topic(Offset offset) const;
+  bool is_first_of_topic(Offset offset, const ConsumerId& id) const;
+  bool parks() const { return replica_.level >= kParkingLevel; }
+  bool all_have_passed(const Message& message) const;
+  void remember(const ConsumerId& id, const Taker& taker);
   void found(const Answer& answer);
   void finish(Offset offset, Counter reason);
   void try_again(Offset offset, bool is_suspect);
@@ -83,6 +89,8 @@ class Model {
   std::map<ConsumerId, Taker> takers_;
   // For each client id, the highest incarnation that has joined, and the highest that has resigned.
   std::map<std::string, std::uint64_t> members_, resigned_;
+  // The consumer of each subscription (client id, incarnation) that has ended last.
+  std::map<std::pair<std::string, std::uint64_t>, ConsumerId> last_of_;
   // The (publisher session, sequence number) pairs appended so far, for detecting duplicates.
   std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;
   Counters counters_;

@@ -13,9 +13,18 @@ namespace {
 
 class Script {
  public:
-  explicit Script(std::uint64_t seed) : random_(seed) {
+  explicit Script(std::uint64_t seed) : random_(seed), passes_often_(seed % 3 == 0) {
+    leader_.level = follower_.level = 1;
     for (const char* id : {"$oshare/g/a", "$share/g/a", "$share/h/a"})
       models_.emplace_back(leader_, id);
+  }
+
+  void raise_level() {
+    leader_.level = follower_.level = kParkingLevel;
+    for (Model& model : models_) model.forget_passes();
+    command([this](Step& leader, Step& follower) {
+      for (Model& model : models_) apply(leader, follower, model, Settle{});
+    });
   }
 
   void step() {
@@ -126,9 +135,9 @@ class Script {
     const auto& [id, taker] = pick(model.takers());
     if (kind < 56) return Leave{id, taker.last - below(3), random_.one_in(4)};
     Settle settle{.consumer = id, .credit = id.epoch.node && random_.one_in(5) ? below(8) : 0};
+    const Outcome usual = passes_often_ && id.number % 4 != 0 ? Outcome::passed : Outcome::done;
     for (const auto& [number, offset] : taker.claims) {
-      if (!random_.one_in(4))
-        settle.add(number, random_.one_in(3) ? below<Outcome>(6) : Outcome::done);
+      if (!random_.one_in(4)) settle.add(number, random_.one_in(3) ? below<Outcome>(6) : usual);
     }
     // Also settle random claim numbers, most of which are not open.
     settle.runs.push_back({below(taker.last + 2), below(3)});
@@ -148,6 +157,7 @@ class Script {
   }
 
   Random random_;
+  const bool passes_often_;
   Replica leader_, follower_;
   std::list<Model> models_;
   std::uint64_t last_ = 100;  // last number given to a consumer, incarnation or payload
@@ -159,7 +169,10 @@ BOOST_AUTO_TEST_CASE(random_scripts_against_the_model_and_a_rebuilt_replica) {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     BOOST_TEST_CONTEXT("seed " << seed) {
       Script script(seed);
-      for (int i = 0; i < 400; ++i) script.step();
+      for (int i = 0; i < 400; ++i) {
+        if (i == 50 && seed % 4 != 0) script.raise_level();
+        script.step();
+      }
       script.split();
       for (int i = 0; i < 100; ++i) script.step();
       script.end(sum);

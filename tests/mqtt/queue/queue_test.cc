@@ -132,6 +132,67 @@ BOOST_AUTO_TEST_CASE(only_a_group_drops_what_all_have_passed) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(passed_messages_take_no_records_and_end_with_the_absent_member) {
+  constexpr std::size_t kCount = 3 * kMaxReturned;
+  run(Join{{}, {"away", false, 1}});
+  for (const std::uint64_t number : {1U, 2U}) join(number, 100);
+  append(kCount);
+  const std::size_t before = records.size();
+  while (held(1) + held(2) != "") {
+    for (const std::uint64_t number : {1U, 2U}) settle_all(consumer(number), Outcome::passed);
+  }
+  BOOST_REQUIRE(rebuild());
+  BOOST_TEST(state().backlog().segments().parked() == kCount);
+  BOOST_TEST(records.size() == before);
+  for (const auto& [who, one] : state().consumers()) {
+    BOOST_TEST(one.last == kCount);
+    BOOST_TEST(encoded(one.passed, level).size() < 10U);
+  }
+  run(Resign{{"away", false, 1}});
+  BOOST_TEST(counters().dropped_passed == Step::kWritesMax);
+  wait(0);
+  BOOST_TEST(counters().dropped_passed == kCount);
+}
+
+BOOST_AUTO_TEST_CASE(passed_messages_that_return_from_others_stop_nobody) {
+  constexpr std::size_t kCount = 2 * kMaxReturned;
+  run(Declare{});
+  join(1, kMaxCredit);
+  append(kCount);
+  while (held(1) != "") settle_all(consumer(1), Outcome::passed);
+  for (std::uint64_t number = 1; number <= kCount / kMaxCredit; ++number)
+    run(Join{consumer(number, 2), {"worker"}, QoS::at_least_once, kMaxCredit});
+  command([this](Step&) { machine.end_epoch(consumer(1, 2).epoch); });
+  wait(0);
+  append(1);
+  BOOST_TEST(counters().returned == kCount);
+  BOOST_TEST(held(1) == std::to_string(kCount));
+}
+
+BOOST_AUTO_TEST_CASE(a_member_waits_while_its_passes_have_too_many_gaps) {
+  run(Declare{});
+  join(1, kMaxCredit);
+  // The member keeps no claim, and every second message ends up with a worker that hangs.
+  for (std::uint64_t worker = 2; worker < 6; ++worker) {
+    append(kMaxCredit);
+    Settle half{consumer(1)};
+    for (const Claim& claim : state().consumers().at(consumer(1)).claims) {
+      if (claim.offset % 2 == 0) half.add(claim.number, Outcome::unsent);
+    }
+    command([&](Step& step) {
+      apply(step, id, half);
+      apply(step, id, Join{consumer(worker), {"worker"}, QoS::at_least_once, kMaxCredit / 2});
+    });
+    settle_all(consumer(1), Outcome::passed);
+    join(10 + worker, kMaxCredit / 2);  // takes the passed ones
+  }
+  append(1);
+  BOOST_TEST(state().consumers().at(consumer(1)).passed.is_full());
+  BOOST_TEST(held(1) == "");
+  run(Settle{consumer(2), {{1, 10}}, 1});
+  BOOST_TEST(held(1) == std::to_string(4 * kMaxCredit));
+}
+
 BOOST_AUTO_TEST_CASE(many_returned_messages_leave_in_their_order_and_before_fresh_ones) {
   constexpr std::uint64_t kWorkers = 2 * kMaxReturned / kMaxCredit;
   run(Declare{});

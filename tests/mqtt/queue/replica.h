@@ -46,7 +46,7 @@ struct Replica {
   void command(absl::FunctionRef<void(Step&)> operations, bool is_busy = false) {
     writes.assign(is_busy ? Step::kWritesMax : 0, {});
     const auto number = [this] { return ++last_number; };
-    Step step{now_ms, writes, number, 1};
+    Step step{now_ms, writes, number, level};
     operations(step);
     machine.tick(now_ms);
     machine.end_command(step);
@@ -64,7 +64,7 @@ struct Replica {
   /// Applies the operation after encoding and decoding it.
   Answer apply(Step& step, const std::string& id, const Operation& operation) {
     Operation decoded;
-    SKALD_ASSERT(decode(encoded(operation, 1), decoded));
+    SKALD_ASSERT(decode(encoded(operation, level), decoded));
     return machine.apply(step, {prefix_of(id), id, inbox_of(id)}, decoded);
   }
   /// Advances the time, and applies Ticks until no work is due.
@@ -93,6 +93,7 @@ struct Replica {
   }
 
   Machine machine;
+  std::uint32_t level = kParkingLevel;
   std::map<std::string, std::string> records;
   std::uint64_t now_ms = 1'000'000;
   std::uint64_t last_number = 0;

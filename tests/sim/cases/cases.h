@@ -175,6 +175,12 @@ Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group();
 Violation a_join_after_its_resign_founds_no_queue();
 Violation an_ack_waits_for_the_queue();
 Violation a_slow_group_holds_its_publisher();
+Violation passed_messages_wait_for_an_absent_member();
+Violation a_message_is_unreadable_when_the_last_member_passes_it();
+Violation no_publisher_waits_for_an_absent_member();
+Violation a_member_with_new_rights_gets_the_messages_that_it_passed();
+Violation qos_0_goes_to_a_member_that_may_read_it();
+Violation a_clean_start_spares_the_session_of_another_user();
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
 Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again();
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/queue/names.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
@@ -24,6 +25,7 @@ struct Worker {
   std::uint32_t expiry_s = 0;
   std::uint16_t window = 100;
   bool hangs = false;
+  bool reads_all = false;  // is exempt from Shop::allow_only()
 };
 
 /// The test cluster for these cases. Its methods select a node by `distance`: 0 is the initial
@@ -47,6 +49,7 @@ class Shop : public broker::World {
   }
   MqttConnection& join(std::size_t distance, MqttSession& session, const Worker& worker) {
     session.receive_maximum = worker.window;
+    if (worker.reads_all) session.listener = config::Anonymous::unrestricted;
     MqttConnection& connection = begin_to_connect(number(distance), session);
     connection.set_hanging(worker.hangs);
     await([&] { return connection.is_open(); });
@@ -60,6 +63,25 @@ class Shop : public broker::World {
                    [](const queue::Answer&) {});
     });
     pass(200 * kMillisecond);
+  }
+  /// Lets anonymous clients read only `filter`. Clients of the unrestricted listener are another
+  /// user.
+  void allow_only(const std::string& filter) {
+    auth::DirectorySource source;
+    source.access_list = *auth::parse_acl_file("acl", "topic write #\ntopic read " + filter);
+    source.unrestricted_listeners = true;
+    source.version = ++reloads_ << 32;
+    const auth::DirectoryRef users = *auth::Directory::make(std::move(source));
+    for (const auto& one : cluster.nodes) one->set_users(users);
+    pass(100 * kMillisecond);
+  }
+  /// Calls allow_only("a/own/#"), and returns an offline subscriber that may read everything.
+  MqttSession& absent_worker(const std::string& filter = kGroup) {
+    allow_only("a/own/#");
+    MqttSession& session = new_session(kHour);
+    join(2, session, {.filter = filter, .reads_all = true}).disconnect();
+    pass(100 * kMillisecond);
+    return session;
   }
   /// Returns the queue as node 0 has it. Requires: there is exactly one queue.
   const queue::Queue& only_queue() { return *queues_of(at(0)).at(0); }
@@ -88,6 +110,7 @@ class Shop : public broker::World {
  private:
   const NodeId leader_ = node.leader_of(queue::inbox_of(kGroup));
   std::size_t clients_ = 0;
+  std::uint64_t reloads_ = 0;
   Violation first_;
 };
 
@@ -359,6 +382,111 @@ Violation a_message_that_all_members_pass_does_not_go_round() {
     shop.expect_got(able, is_declared ? 1 : 0);
     shop.expect(shop.only_queue().header().counters.dropped_passed == (is_declared ? 0U : 1U),
                 "I1b", "the drop is miscounted");
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+/// Guards 337, 338: a device passes thousands of messages while the worker is away. It must still
+/// get its own, and the worker must get the others from the next leader.
+Violation passed_messages_wait_for_an_absent_member() {
+  constexpr std::size_t kJobs = queue::kMaxReturned + 300;
+  for (const char* group : {kGroup, "$oshare/g/a/#"}) {
+    Shop shop(kThree);
+    MqttSession& away = shop.absent_worker(group);
+    const MqttConnection& device = shop.join(1, {.filter = group});
+    MqttConnection& writer = shop.client(2);
+    shop.publish_all(writer, "a/other", kJobs);
+    shop.publish_all(writer, "a/own", 1);
+    shop.pass(2 * kSecond);
+    shop.expect_got(device, 1, "liveness");
+    shop.at(0).crash();
+    shop.at(0).start();
+    shop.pass(5 * kSecond);
+    const MqttConnection& worker = shop.connect_to(shop.number(2), away);
+    shop.pass(3 * kSecond);
+    shop.expect_got(worker, kJobs);
+    shop.expect(std::ranges::is_sorted(shop.messages(worker)), "I3", "out of order");
+    if (Violation found = shop.verdict(); !found.none()) return found;
+  }
+  return {};
+}
+
+/// Guard 339: two members that are never connected together both pass a message.
+Violation a_message_is_unreadable_when_the_last_member_passes_it() {
+  Shop shop;
+  shop.allow_only("a/own");
+  MqttSession& second = shop.new_session(kHour);
+  shop.join(0, second, {}).disconnect();
+  MqttConnection& first = shop.join(0, {.expiry_s = kHour});
+  shop.publish_all(shop.client(0), "a/other", 1);
+  shop.pass(kSecond);
+  first.disconnect();
+  shop.pass(kSecond);
+  const queue::Counters& counters = shop.only_queue().header().counters;
+  shop.expect(counters.dropped_passed == 0, "I9", "dropped too early");
+  shop.connect_to(1, second);
+  shop.expect(counters.dropped_passed == 1, "I1b", "not dropped");
+  return shop.verdict();
+}
+
+/// Guard 340: messages for an absent member fill more than half of the group, while a device is
+/// connected.
+Violation no_publisher_waits_for_an_absent_member() {
+  MqttNodeOptions options;
+  options.config.mqtt.max_group_bytes = 16'384;
+  Shop shop(options);
+  MqttSession& away = shop.absent_worker();
+  shop.join(0);
+  MqttConnection& writer = shop.client(0);
+  for (int i = 0; i < 1000 && shop.only_queue().backlog().segments().bytes() < 12'000; ++i) {
+    const Micros began = shop.scheduler.now();
+    shop.publish_all(writer, "a/other", 1);
+    shop.expect(shop.scheduler.now() < began + kSecond, "P8", "the publisher has waited");
+  }
+  shop.expect_got(shop.connect_to(1, away), shop.stage.history.acked);
+  return shop.verdict();
+}
+
+/// Guard 341: the only consumer of a declared queue loses its right, and gets it back.
+Violation a_member_with_new_rights_gets_the_messages_that_it_passed() {
+  Shop shop(kThree);
+  shop.declare(kGroup, {});
+  const MqttConnection& member = shop.join(1, {.filter = "$queue/g"});
+  shop.allow_only("a/own");
+  shop.publish_all(shop.client(2), "a/other", 10);
+  shop.pass(kSecond);
+  shop.expect_got(member, 0);
+  shop.allow_only("a/#");
+  shop.pass(kSecond);
+  shop.expect_got(member, 10);
+  return shop.verdict();
+}
+
+/// Guard 342: a member loses a part of its rights, which the publisher's node does not know.
+Violation qos_0_goes_to_a_member_that_may_read_it() {
+  Shop shop(kThree);
+  shop.join(1);
+  shop.allow_only("a/own");
+  const MqttConnection& worker = shop.join(2, {.reads_all = true});
+  MqttConnection& writer = shop.client(0);
+  for (int i = 0; i < 10; ++i) writer.publish("a/other", QoS::at_most_once);
+  shop.pass(kSecond);
+  shop.expect_got(worker, 10);
+  return shop.verdict();
+}
+
+/// Guards 350, 351: another user connects with a clean start and the id of an absent worker.
+Violation a_clean_start_spares_the_session_of_another_user() {
+  for (const std::uint32_t level : {1U, kLevelNow}) {
+    Shop shop({.nodes = 3, .voters = 3, .level = level});
+    MqttSession& away = shop.absent_worker("a/#");
+    shop.publish_all(shop.client(0), "a/other", 20);
+    const MqttConnection& other =
+        shop.begin_to_connect(shop.number(1), shop.stage.session(away.client, 0));
+    shop.pass(kSecond);
+    if (other.is_open()) return {"I1", "the session was replaced"};
+    shop.expect_got(shop.connect_to(shop.number(2), away), 20, "I1");
     if (Violation found = shop.verdict(); !found.none()) return found;
   }
   return {};

@@ -68,6 +68,7 @@ struct MqttSession {
   std::uint32_t expiry_s = 0;
   std::uint16_t receive_maximum = 100;
   std::optional<std::uint32_t> maximum_packet_size{};
+  config::Anonymous listener = config::Anonymous::standard;
   std::string dies_of{};                 // a message of this topic makes the client crash
   std::deque<Outgoing> outgoing{};       // unfinished publishes, in the order of sending
   std::set<std::uint16_t> unreleased{};  // ids of received QoS 2 messages that await PUBREL
@@ -137,6 +138,7 @@ class MqttConnection final : public MqttClientEnd {
  private:
   void on_bytes(std::string_view bytes) override;
   void on_closed() override;
+  config::Anonymous listener() const override { return session_.listener; }
 
   void on_message(const session::testing::Message& message);
   void on_presence(const session::testing::Message& message);

@@ -55,6 +55,12 @@ void MqttNode::call_queues(std::function<void(broker::QueueCalls&)> what) {
   tell(0, [what = std::move(what)](broker::Broker& broker) { what(broker.queues()); });
 }
 
+void MqttNode::set_users(const auth::DirectoryRef& users) {
+  for (const auto& loop : loops_)
+    tell(loop->index,
+         [users](broker::Broker& broker) { broker.on_rules(users, broker.options()); });
+}
+
 void MqttNode::stop_loops() {
   for (const auto& loop : loops_) {
     tell(loop->index, [&loop = *loop](broker::Broker& broker) {

@@ -59,6 +59,7 @@ struct MqttNodeOptions {
   /// If set, a single node behaves as if its configuration had no `[cluster]` section (see
   /// broker::Node::in_memory_sessions). Ignored if there are several nodes.
   bool has_in_memory_sessions = true;
+  std::uint32_t level = kLevelNow;  ///< the first value of MqttNode::supported_level
   config::Options config{};
   DiskOptions disk{};
   Micros message_delay = 200;       // maximum delay of a message between two actors
@@ -86,6 +87,8 @@ class MqttClientEnd {
   virtual void on_bytes(std::string_view bytes) = 0;
   /// Called when the broker has closed the connection, or has died. No more bytes follow.
   virtual void on_closed() = 0;
+  /// The rule of the client's listener, which decides the user that it is.
+  virtual config::Anonymous listener() const { return config::Anonymous::standard; }
 };
 
 class MqttNode;
@@ -184,6 +187,8 @@ class MqttNode final : private broker::Shared {
   std::vector<std::string> keys(StoreKind kind, const range::Range& range) const;
   /// Runs `what` in the first loop, like an operator's request. Requires: the node serves.
   void call_queues(std::function<void(broker::QueueCalls&)> what);
+  /// Like a reload, but lasts only until the node restarts. Requires: the node serves.
+  void set_users(const auth::DirectoryRef& users);
   /// Describes work that is still pending in the brokers or stores; empty if they are idle.
   std::string unrest();
   /// Updates `newest` with the latest liveness epoch of each node that the local replicas know to

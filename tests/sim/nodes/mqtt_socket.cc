@@ -15,6 +15,7 @@ MqttSocket::MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& cli
                    .port = 1,
                    .local_port = 1883,
                    .loopback = true,
+                   .anonymous = client.listener(),
                    .number = around_.number}) {
   around_.input([this](broker::Broker& of) { of.add(connection_); });
 }

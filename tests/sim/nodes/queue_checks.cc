@@ -20,7 +20,8 @@ std::string miscount_of(const queue::Queue& queue) {
   std::set<queue::Offset> claimed;
   for (const auto& [id, consumer] : queue.consumers()) {
     for (const queue::Claim& claim : consumer.claims) {
-      if (claimed.insert(claim.offset).second && !backlog.returned().contains(claim.offset))
+      if (claimed.insert(claim.offset).second && !backlog.returned().contains(claim.offset) &&
+          !backlog.segments().is_parked(claim.offset))
         continue;
       return "offset " + std::to_string(claim.offset) + " is in two places";
     }
@@ -61,8 +62,8 @@ std::string left_in(const queue::Queue& queue, const MqttCluster& cluster,
     const auto is_its = [&](const auto& one) { return one->is_open() && one->client() == client; };
     if (std::ranges::none_of(connections, is_its)) return client + " has left its consumer";
   }
-  for (const auto& [rest, incarnation] : queue.members()) {
-    const queue::Member member{rest.substr(1), rest.front() != 0, incarnation};
+  for (const auto& [rest, membership] : queue.members()) {
+    const queue::Member member{rest.substr(1), rest.front() != 0, membership.incarnation};
     if (!is_subscribed(cluster, queue.id(), member)) {
       return member.client_id + " is a member without a subscription";
     }
