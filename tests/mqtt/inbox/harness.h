@@ -92,7 +92,7 @@ struct Range {
   const StateMachine::Applied& apply(const Command& command) {
     const auto decoded = decode_command(encode_command(command, 1));
     BOOST_REQUIRE(decoded.ok());
-    last = machine.apply({.stamp_us = ++stamp_us, .channel = {}, .level = level}, *decoded);
+    last = machine.apply({.stamp_us = ++stamp_us, .level = level, .channel = {}}, *decoded);
     store(records, last.writes);
     return last;
   }

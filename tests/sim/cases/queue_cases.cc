@@ -479,7 +479,9 @@ Violation qos_0_goes_to_a_member_that_may_read_it() {
 /// Guards 350, 351: another user connects with a clean start and the id of an absent worker.
 Violation a_clean_start_spares_the_session_of_another_user() {
   for (const std::uint32_t level : {1U, kLevelNow}) {
-    Shop shop({.nodes = 3, .voters = 3, .level = level});
+    MqttNodeOptions options = kThree;
+    options.config.node.founding_level = level;
+    Shop shop(options);
     MqttSession& away = shop.absent_worker("a/#");
     shop.publish_all(shop.client(0), "a/other", 20);
     const MqttConnection& other =

@@ -68,7 +68,6 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       disk_(scheduler, random_.fork(), options.disk),
       wall_base_(kWallStartUs +
                  mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
-  supported_level = options.level;
   if (options.voters != 0) directory_.cluster = ClusterId{1};
   for (const StoreKind kind : kStoreKinds) {
     stores_.push_back(std::make_unique<StoreShell>(*this, kind));

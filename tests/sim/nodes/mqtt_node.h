@@ -59,7 +59,6 @@ struct MqttNodeOptions {
   /// If set, a single node behaves as if its configuration had no `[cluster]` section (see
   /// broker::Node::in_memory_sessions). Ignored if there are several nodes.
   bool has_in_memory_sessions = true;
-  std::uint32_t level = kLevelNow;  ///< the first value of MqttNode::supported_level
   config::Options config{};
   DiskOptions disk{};
   Micros message_delay = 200;       // maximum delay of a message between two actors

@@ -59,7 +59,8 @@ std::vector<range::Descriptor> MqttNode::StoreShell::first_ranges() {
                         node <= options.voters ? Role::kVoter : Role::kLearner});
   }
   return stores::first_ranges(kind_, node_.first_inbox_ranges(), replicas,
-                              Random(static_cast<std::uint64_t>(kind_)));
+                              Random(static_cast<std::uint64_t>(kind_)),
+                              options.config.node.founding_level);
 }
 
 void MqttNode::StoreShell::crash() {
