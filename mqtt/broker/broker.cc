@@ -241,7 +241,7 @@ void Broker::review_clients() {
       continue;
     }
     connection->session().set_restricted(loop_.rights.restricts(*connection));
-    if (connection->consumes) consumers_.review(*connection);
+    consumers_.review(*connection);
   }
 }
 

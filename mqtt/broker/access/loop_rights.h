@@ -58,6 +58,10 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     }
     return authorizer_.decide(access, action, client_id, topic, now_ms_);
   }
+  /// True if the client may receive every topic that matches `filter`; see auth::Authorizer.
+  bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
+    return authorizer_.receives_all(access, client_id, filter);
+  }
   struct QueueVerdict {
     codec::ReasonCode reason = codec::ReasonCode::success;
     const char* why = nullptr;  ///< set for a refusal that operators should see

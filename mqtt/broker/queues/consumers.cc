@@ -109,7 +109,7 @@ void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
   if (consumer == nullptr) return;
   const std::uint64_t session = consumer->session().number;
   const std::string& filter = consumer->subscription().filter;
-  const Consumer* const newest = find(session, filter);
+  Consumer* const newest = find(session, filter);
   consumer->has_joined = answer.result == Answer::Result::done;
   if (answer.result == Answer::Result::full) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, consumer->session().tenant(),
@@ -147,20 +147,36 @@ bool Consumers::leave_if_denied(Connection& connection, Consumer::Subscription s
 }
 
 void Consumers::review(Connection& connection) {
+  if (!connection.consumes || connection.session().state() != Session::State::connected) return;
   const Client& client = clients_.at(connection.session_id);
-  // Both loops walk over copies, because joining and leaving change the maps.
-  for (const auto& [filter, subscription] : std::map(client.denied)) {
-    if (!loop_.rights.may_consume(connection, filter)) continue;
+  const auto rejoin = [&](const Consumer::Subscription& subscription) {
     join(connection.session_id, {connection.identity()->tenant, connection.client_id()},
          subscription, 0, [](SubscribeOutcome) {});
+  };
+  // Both loops walk over copies, because joining and leaving change the maps.
+  for (const auto& [filter, number] : std::map(client.by_filter)) {
+    const Consumer& consumer = *find(number);
+    if (leave_if_denied(connection, consumer.subscription())) continue;
+    const bool is_stale = consumer.has_passed() ||
+                          (consumer.has_joined && consumer.is_partial != is_partial(consumer));
+    if (is_stale && SKALD_GUARD(queue::Guard::kRightsRejoin)) rejoin(consumer.subscription());
   }
-  for (const auto& [filter, number] : std::map(client.by_filter))
-    leave_if_denied(connection, find(number)->subscription());
+  for (const auto& [filter, subscription] : std::map(client.denied)) {
+    if (loop_.rights.may_consume(connection, filter)) rejoin(subscription);
+  }
+}
+
+/// True if the consumer has a route for QoS 0, but may not read every topic of its group.
+bool Consumers::is_partial(const Consumer& consumer) const {
+  const std::string& filter = consumer.subscription().filter;
+  Connection& client = Connection::of(consumer.session());
+  return filter.starts_with(topic::kShare) && SKALD_GUARD(queue::Guard::kPartialQueued) &&
+         !loop_.rights.receives_all(client.access(), client.session().client_id(),
+                                    topic::parse_filter(filter).filter);
 }
 
 /// Adds or removes the QoS 0 route to a member of an unordered group.
-void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
-                             QueueCalls::Done done) {
+void Consumers::route_member(Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done) {
   const Consumer::Subscription& subscription = consumer.subscription();
   if (!subscription.filter.starts_with(topic::kShare)) return done ? done() : void();
   Session& session = consumer.session();
@@ -168,12 +184,17 @@ void Consumers::route_member(const Consumer& consumer, RouteRequest::Kind kind,
   const std::string group(parsed.group);
   const std::uint64_t hash = dispatch::group_hash(session.tenant(), subscription.filter);
   if (kind == RouteRequest::Kind::add) {
+    consumer.is_partial = is_partial(consumer);
     loop_.dispatch.add_member(hash, {&session, subscription.granted, group});
   } else {
     loop_.dispatch.remove_member(hash, session);
   }
-  const dist::SessionMember member{loop_.node.epoch, session.number, consumer.number(), loop_.index,
-                                   subscription.granted.options.qos};
+  const dist::SessionMember member{loop_.node.epoch,
+                                   session.number,
+                                   consumer.number(),
+                                   loop_.index,
+                                   subscription.granted.options.qos,
+                                   consumer.is_partial};
   calls_.change_route({.kind = kind,
                        .tenant = session.tenant(),
                        .filter = std::string(parsed.filter),
