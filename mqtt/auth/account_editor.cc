@@ -83,6 +83,24 @@ Status AccountEditor::needs_level_2(std::string_view feature) const {
                " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
 }
 
+/// A tenant's token may add users or bans while its tenant holds less than four times what is still
+/// free (dynamic thresholds: Choudhury and Hahne, 1998). So it leaves room to others.
+Status AccountEditor::check_share(Kind kind) {
+  const records::KindInfo& info = records::kKinds[static_cast<std::size_t>(kind)];
+  const std::size_t threshold = 4 * (info.most - std::min(info.most, table_.count(kind)));
+  if (only_tenant_.empty() || table_.count(kind) < threshold) return {};
+  if (!held_) {
+    held_ = 0;
+    table_.scan(kind == Kind::user ? stored_user_key(only_tenant_, "") : records::key_of(kind), {},
+                [&](auto, std::string_view value) {
+                  *held_ += kind == Kind::user || Ban::decode(value).tenant == only_tenant_;
+                  return true;
+                });
+  }
+  if (*held_ < threshold) return {};
+  return about("tenant", only_tenant_, std::string("has its share of the cluster's ") + info.name);
+}
+
 // -- users and roles
 
 Result<std::string> AccountEditor::login_of(std::string login) const {
@@ -130,6 +148,9 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
     const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
     if (!parsed) return wrong("is refused: " + parsed.error().message);
     if (parsed->level() > level_) return needs_level_2("this kind of password hash");
+    // All tenants share the threads that verify passwords.
+    if (!only_tenant_.empty() && parsed->is_costly())
+      return wrong("has a hash that is too slow for a tenant's token to set");
     hash = parsed->text();
   }
   const std::string digest = edit.secret ? digest_of(*edit.secret) : "";
@@ -144,6 +165,8 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (std::max(user.roles.size(), user.client_id.size()) > kTextMax) {
     return wrong("has more than 1024 bytes of roles or of a client id");
   }
+  if (Status room = table_.find(key).empty() ? check_share(Kind::user) : Status(); !room)
+    return room;
   replace(key, user.encode(level_));
   return {};
 }
@@ -409,6 +432,9 @@ Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
     if (!Ban::decode(value).holds(now_ms)) replace(records::key_of(Kind::ban, name), "");
     return changes_.size() < kEndedBansAtOnce;
   });
+  // A ban that replaces one, or erases expired ones, takes no room.
+  const bool grows = changes_.empty() && table_.find(*key).empty();
+  if (Status room = grows ? check_share(Kind::ban) : Status(); !room) return room;
   changes_.push_back({*key, ban.encode(level_)});
   return {};
 }

@@ -89,6 +89,7 @@ class AccountEditor {
 
  private:
   Result<Identity> identity_of(const std::string& name) const;
+  Status check_share(records::Kind kind);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;
   /// Fails at level 1, and names the command that raises it. `feature` begins the sentence.
@@ -106,6 +107,7 @@ class AccountEditor {
   const std::uint32_t level_;
   std::string only_tenant_;
   records::Changes changes_;
+  std::optional<std::size_t> held_;  // only_tenant_'s records, once check_share() has counted them
   bool has_disabled_ = false;
   std::set<std::string> users_set_;  // keys of the users set so far, to detect duplicates
 };

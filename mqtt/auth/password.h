@@ -81,6 +81,13 @@ class PasswordHash {
   Kind kind() const { return kind_; }
   /// The lowest level at which all nodes can read this kind of hash.
   std::uint32_t level() const { return kind_ >= Kind::bcrypt ? 2 : 1; }
+  /// True if a check costs more than the usual strong settings: Argon2 with 64 MiB and 4 passes,
+  /// a million iterations for a result of 64 bytes, or bcrypt's 12.
+  bool is_costly() const {
+    if (kind_ == Kind::bcrypt) return salt_.compare(4, 2, "12") > 0;
+    return std::uint64_t{cost_.memory_kib} * cost_.passes > 4 * 64 * 1024 ||
+           iterations_ > 1'000'000 || hash_.size() > 64;
+  }
   /// Requires: kind scram_sha256.
   ScramKeys scram() const { return {iterations_, salt_, hash_, server_key_}; }
 

@@ -79,9 +79,10 @@ const kLists = {
 };
 
 export function show(page, {list: wanted, prefix = "", after}, signal) {
-  const list = Object.hasOwn(kLists, wanted) && !ownTenant() ? wanted : "users";
+  const lists = ownTenant() ? ["users", "denials"] : Object.keys(kLists);
+  const list = lists.includes(wanted) ? wanted : "users";
   const title = (name) => name[0].toUpperCase() + name.slice(1);
-  page.append(el("h1", title(list)), el("div.tabs", {hidden: Boolean(ownTenant())}, Object.keys(kLists).map((name) =>
+  page.append(el("h1", title(list)), el("div.tabs", lists.map((name) =>
     el("a", {href: to("users", {list: name}), "aria-current": name === list && "page"}, title(name)))));
   const field = el("input", {type: "search", value: prefix, "aria-label": "Name", placeholder: "Name begins with …"});
   const search = !["tokens", "denials"].includes(list) && el("form", {role: "search", onsubmit: (event) => {

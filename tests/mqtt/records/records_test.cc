@@ -97,6 +97,21 @@ BOOST_FIXTURE_TEST_CASE(a_full_kind_takes_changes_but_no_more_records, Fixture) 
   BOOST_CHECK(apply({{key_of(Kind::token, "0"), "b"}}) == Verdict::done);
 }
 
+BOOST_FIXTURE_TEST_CASE(the_token_of_a_tenant_leaves_room_and_time_to_others, Fixture) {
+  apply(set_bob({"bob"}));
+  Changes bans;
+  for (int i = 0; i < 80'000; ++i) bans.push_back(ban_of({0, "client", "shop", std::to_string(i)}));
+  apply(bans);
+  const auth::DirectoryRef now = users();
+  for (const std::string tenant : {"shop", "default", ""}) {
+    Editor editor(*now, options, 2);
+    editor.confine_to(tenant);
+    BOOST_TEST(editor.ban({0, "client", "", "more"}, 0).ok() == (tenant != "shop"));
+    const auth::UserEdit slow{"eve", "$2b$13$" + std::string(53, '.')};
+    BOOST_TEST(editor.set_user(slow, Editor::Exists::no).ok() == tenant.empty());
+  }
+}
+
 BOOST_FIXTURE_TEST_CASE(the_deletion_of_the_last_user_opens_nothing, Fixture) {
   BOOST_TEST(users()->admits_anonymous(true));
   apply(set_bob({"bob"}));
