@@ -63,7 +63,7 @@ SHARED = [f"$share/{group}/{one}" for group in "gh" for one in FILTERS
 def rights(port, name, filters):
     """The topics that the user may publish, subscribe to and receive; None: it is kept out."""
     client, writer = Client(port), Client(port)
-    if client.ask(connect("c", user_name=name, password=name and "sesame")).reason != 0:
+    if client.ask(connect(name or "guest", user_name=name, password=name and "sesame")).reason != 0:
         return None
     writer.ask(connect("w", user_name="writer", password="sesame"))
     sends = [one for one in TOPICS if (client.ask(publish(one, "x", 1, 1)).reason or 0) < 0x80]
@@ -77,6 +77,8 @@ def rights(port, name, filters):
         for topic in (*TOPICS, "home/end"):
             writer.ask(publish(topic, topic, 1, 1))
         got = set(iter(lambda: client.next().payload, b"home/end"))
+        if filters is SHARED:  # otherwise this member could take the next user's messages
+            equal(client.ask(unsubscribe(1, "$share/g/home/#")).data[-1], 0, "UNSUBACK")
     return sends, granted, got
 
 
