@@ -60,7 +60,7 @@ ALWAYS = {
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
-           "--here --roles --role --client-id --reason --live",
+           "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "
              "--quiet",
