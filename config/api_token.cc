@@ -46,6 +46,7 @@ Status read_restrictions(std::string_view rest, ApiToken& to) {
     return Error{"only tenant=TENANT and topics=FILTERS may follow the hash, in this order"};
   if (to.role != Role::publish) return Error{"only the role publish can have topics"};
   rest.remove_prefix(kTopicsAre.size());
+  if (rest.find("${") != rest.npos) return Error{"the topics of a token have no placeholders"};
   if (rest.size() > kTopicsBytesMax) return Error{"the topics have more than 1024 bytes"};
   for (std::size_t begin = 0, end = 0; begin <= rest.size(); begin = end + 1) {
     end = std::min(rest.find(',', begin), rest.size());

@@ -145,8 +145,10 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
   const codec::Connect* refused = session.refused();
   const std::string& requested = refused != nullptr ? refused->client_id : session.client_id();
   const std::string id = requested.empty() ? "<unknown>" : escaped(requested);
-  const std::string user =
-      refused != nullptr && refused->user_name ? escaped(*refused->user_name) : "";
+  const std::string user = refused == nullptr
+                               ? ""
+                               : escaped(refused->user_name.value_or(
+                                     connection.identity() ? connection.identity()->user : ""));
   const auto line = [&] {
     return fmt::format(
         "Client {} [{}:{}] disconnected{}{}{}", id, from.address, from.port, words(session.end()),

@@ -354,7 +354,8 @@ admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
       question.client_id.empty() ? auth::supposed_client_id(users, **who) : question.client_id;
   const auto [decision, rule] = broker_.explain(*who, question.kind(), id, question.topic);
   return admin::Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
-                           (*who)->tenant + "/" + (*who)->user, id};
+                           (*who)->tenant + "/" + (*who)->user, id,
+                           auth::login_words(users, **who)};
 }
 
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {

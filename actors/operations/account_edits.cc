@@ -8,6 +8,7 @@
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "mqtt/auth/account_editor.h"
+#include "mqtt/auth/explain.h"
 
 namespace skald::admin {
 
@@ -90,10 +91,18 @@ struct Edits {
       // When generating secrets, require that the user is new. Otherwise a repeated import would
       // replace secrets that devices already use.
       const Exists exists = q.generate ? Exists::no : Exists::maybe;
+      // A repeated import must not bring a deleted user back with its old password.
+      if (edit && !q.generate && editor.is_deleted(edit->login)) {
+        saved.left_out.push_back(edit->login);
+        continue;
+      }
       const Status set = edit ? set_user(*edit, q.generate, exists, saved) : Status(edit.error());
       if (!set) return Refused{"line " + std::to_string(number) + ": " + set.error().message};
     }
-    saved.text = "users imported: " + std::to_string(count);
+    saved.text = "users imported: " + std::to_string(count - saved.left_out.size());
+    if (!saved.left_out.empty())
+      saved.text +=
+          "; left out, because they were deleted: " + std::to_string(saved.left_out.size());
     return saved;
   }
 
@@ -108,10 +117,17 @@ struct Edits {
                 "is enabled");
   }
   Answer operator()(const DeleteUser& q) {
-    return done(editor.delete_user(q.name, q.forget), q.name, words_for(q));
+    return done(
+        editor.delete_user(q.name, q.forget), q.name,
+        words_for(q) +
+            "; its sessions stay, and their groups keep messages for them, until you `end` them");
   }
   Answer operator()(const SetRole& q) {
-    return done(editor.set_role(q.name, q.rules), q.name, "is saved");
+    const Status set = editor.set_role(q.name, q.rules);
+    std::string text = "is saved";
+    for (const std::string& one : auth::rule_warnings(set ? q.rules : ""))
+      text += "; warning: " + config::escaped(one);
+    return done(set, q.name, text);
   }
   Answer operator()(const DeleteRole& q) {
     return done(editor.delete_role(q.name), q.name, "is deleted");

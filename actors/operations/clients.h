@@ -299,7 +299,10 @@ struct EndSession {
   ClientName name;
 
   Parameters parameters() { return {tenant_parameter(name.tenant), id_parameter(name.id)}; }
-  Status check() const { return name.id.empty() ? Error{"a client id is missing"} : Status(); }
+  Status check() const {
+    if (name.id.size() > UINT16_MAX) return Error{"a client id has at most 65535 bytes"};
+    return name.id.empty() ? Error{"a client id is missing"} : Status();
+  }
 };
 
 struct Kicked {

@@ -56,7 +56,8 @@ struct ListDenials {
                       or_dash(one.client_id), or_dash(one.user), one.action, or_dash(one.topic),
                       or_dash(one.rule)});
     }
-    return table(rows) + below(answer.scope, status, answer.more);
+    return table(rows) + below(answer.scope, status, false) +
+           (answer.more ? "There are more: see --limit and --tenant.\n" : "");
   }
 };
 
@@ -65,7 +66,8 @@ struct Permission {
   std::string rule;
   std::string user;  ///< "tenant/user"
   std::string client_id;
-  SKALD_RECORD(decision, rule, user, client_id)
+  std::string login;  ///< how the user is supposed to log in, in words
+  SKALD_RECORD(decision, rule, user, client_id, login)
 };
 
 struct ExplainPermission {
@@ -108,8 +110,9 @@ struct ExplainPermission {
     return Error{std::string("topic: ") + topic::to_string(refusal)};
   }
   static std::string view(const Permission& answer, const ClusterStatus&) {
-    return answer.decision + ": " + config::escaped(answer.rule) + "\n(user " +
-           config::escaped(answer.user) + ", client id " + or_dash(answer.client_id) + ")\n";
+    return answer.decision + ": " + config::escaped(answer.rule) + "\n(supposing the user " +
+           config::escaped(answer.user) + " logs in " + answer.login + ", with the client id " +
+           or_dash(answer.client_id) + ")\n";
   }
 };
 

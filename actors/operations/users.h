@@ -30,7 +30,8 @@ struct SecretMade {
 struct Saved {
   std::string text;
   std::vector<SecretMade> secrets{};
-  SKALD_RECORD(text, secrets)
+  std::vector<std::string> left_out{};  ///< deleted users, which an import does not bring back
+  SKALD_RECORD(text, secrets, left_out)
 };
 
 inline std::string saved_text(const Saved& answer, const ClusterStatus&) {

@@ -129,6 +129,20 @@ Result<Identity> AccountEditor::identity_of(const std::string& name) const {
   return identity;
 }
 
+bool AccountEditor::is_deleted(const std::string& login) const {
+  const Result<Identity> who = identity_of(login);
+  return who && find_user(table_, who->tenant, who->user).value_or(StoredUser{}).is_deleted();
+}
+
+Error AccountEditor::no_such_user(const std::string& login) const {
+  const bool may_log_in = users_.admits_unlisted() && !is_deleted(login);
+  return about(
+      "user", login,
+      may_log_in
+          ? "does not exist; `ban user` keeps out a name that has only a certificate or token"
+          : "does not exist");
+}
+
 Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const Result<Identity> who = identity_of(edit.login);
   if (!who) return who.error();
@@ -140,7 +154,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (!users_set_.insert(key).second) return wrong("is named twice");
   const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
   if (before && exists == Exists::no) return wrong("exists already");
-  if (!before && exists == Exists::yes) return wrong("does not exist");
+  if (!before && exists == Exists::yes) return no_such_user(edit.login);
   if (edit.hash && edit.secret) return wrong("cannot have both a password and a generated secret");
 
   std::string hash;
@@ -200,8 +214,7 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets) {
   if (forgets) return erase(key, "user", login);
   // A user that has left the files is refused without a record so far.
   const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
-  if (!was_of_files && !users_.stored_user(who->tenant, who->user))
-    return about("user", login, "does not exist");
+  if (!was_of_files && !users_.stored_user(who->tenant, who->user)) return no_such_user(login);
   changes_.push_back({key, StoredUser::deleted().encode(level_)});
   return {};
 }

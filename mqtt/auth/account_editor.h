@@ -79,6 +79,8 @@ class AccountEditor {
   Status ban(Ban ban, std::uint64_t now_ms);
   Status unban(Ban ban);
 
+  /// True if the user has left the record of its deletion.
+  bool is_deleted(const std::string& login) const;
   bool is_tenant_of_files(const std::string& name) const;
   /// True if a user was disabled, because it has lost the last roles, and they bound its client
   /// ids.
@@ -89,6 +91,7 @@ class AccountEditor {
 
  private:
   Result<Identity> identity_of(const std::string& name) const;
+  Error no_such_user(const std::string& login) const;
   Status check_share(records::Kind kind);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;

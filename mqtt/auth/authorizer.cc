@@ -83,9 +83,13 @@ Decision Authorizer::decide(const Identity& identity, Action action, std::string
                             std::string_view topic) {
   if (!directory_) return Decision::denied;
   if (directory_->has_vouchers() || directory_->has_rights_service()) {
-    const bool is_deleted =
-        !identity.is_own() && directory_->is_deleted(identity.tenant, identity.user);
-    return is_deleted ? Decision::denied : Decision::unknown;
+    if (identity.is_own()) return Decision::unknown;
+    const auto user = action == Action::publish
+                          ? directory_->stored_user(identity.tenant, identity.user)
+                          : std::nullopt;
+    const bool is_out =
+        (user && user->disabled) || directory_->is_deleted(identity.tenant, identity.user);
+    return is_out ? Decision::denied : Decision::unknown;
   }
   const Policy policy = directory_->policy_of(identity);
   if (policy.by_default && directory_->default_roles().depend_on_listener())

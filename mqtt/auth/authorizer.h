@@ -73,6 +73,11 @@ class Authorizer {
     return access.service ? rights.denies_group(subscription) == nullptr
                           : rights.allows(Action::subscribe, subscription);
   }
+  /// Changes when the client's rules do. If an HTTP service decides, it also changes at a reload.
+  std::uint64_t digest(Access& access, std::string_view client_id) {
+    return rights_of(access, client_id).digest() +
+           (access.service ? directory_->files_version() : 0);
+  }
   /// True if the client has any restrictions. If it has none, the caller can skip decide().
   bool restricts(Access& access, std::string_view client_id) {
     return access.service || !rights_of(access, client_id).everything();

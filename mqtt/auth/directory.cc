@@ -88,7 +88,9 @@ void Directory::inherit(const Directory& before) {
   for (const Account& account : before.accounts()) {
     const Identity& was = *account.identity;
     const bool is_moved = was.tenant != kDefaultTenant && account.login == was.user;
-    if ((account.rules || is_moved) && by_user(was.tenant, was.user) == nullptr)
+    const bool loses_lines = before.files_->access.contains(&account) &&
+                             (!has_access_list() || listed_rules(was, nullptr) == nullptr);
+    if ((account.rules || loses_lines || is_moved) && by_user(was.tenant, was.user) == nullptr)
       refuse(was.tenant + "/" + was.user);
     // Without its account, the bare name would lead into the default tenant.
     if (is_moved && by_login(was.user) == nullptr) refuse(spelled_out(was.user));

@@ -178,6 +178,7 @@ class Directory {
   Policy policy_of_roles(std::string_view roles) const;
   const DefaultRoles& default_roles() const { return files_->source.default_roles; }
   bool has_access_list() const { return files_->source.access_list.has_value(); }
+  std::uint64_t files_version() const { return files_->source.version; }
   std::uint64_t version() const { return files_->source.version + records_version_; }
   /// Warnings about probable mistakes, one line each, for the log.
   const std::vector<std::string>& warnings() const { return files_->warnings; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "mqtt/auth/filters.h"
 #include "mqtt/auth/role.h"
 
 namespace skald::auth {
@@ -14,7 +15,8 @@ std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
   const std::string action(name_of(verdict.action));
   if (const Rule* rule = verdict.rule) {
     return (rule->origin.empty() ? "the acl of its login" : rule->origin) +
-           (rule->deny ? ": deny " : ": allow ") + action + " " + rule->filter;
+           (rule->deny ? ": deny " : ": allow ") +
+           (rule->action.empty() ? action : std::string(rule->action)) + " " + rule->filter;
   }
   const std::string role = policy.by_default ? "the default role " : "the role ";
   if (verdict.allowed) return role + "all allows everything";
@@ -91,6 +93,44 @@ std::string supposed_client_id(const Directory& users, const Identity& identity)
     return id.substr(0, id.size() - 1);
   }
   return identity.user.empty() ? "anonymous" : identity.user;
+}
+
+std::string login_words(const Directory& users, const Identity& identity) {
+  if (identity.user.empty()) return "as an anonymous client";
+  const bool is_listed = users.by_user(identity.tenant, identity.user) != nullptr ||
+                         find_user(*users.records(), identity.tenant, identity.user);
+  const std::string by = identity.credential == kByCertificate ? "by certificate"
+                         : identity.credential == kByToken     ? "by token"
+                         : identity.credential == kByService   ? "by service"
+                                                               : "by password";
+  return by + (is_listed ? "" : ", as a name that is not among the users");
+}
+
+std::vector<std::string> rule_warnings(std::string_view text) {
+  constexpr std::size_t kSetsMax = 50;  // the work grows with their square
+  const std::vector<RuleSet> sets = read_role("", text);
+  std::set<std::string> lines;
+  for (std::size_t i = 0; i < std::min(sets.size(), kSetsMax); ++i) {
+    for (const auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
+      for (const Rule& rule : sets[i].*list) {
+        const auto hides = [&](const RuleSet& earlier) {
+          return std::ranges::any_of(earlier.*list, [&](const Rule& one) {
+            return !one.deny && !one.literal && covers(one.filter, rule.filter);
+          });
+        };
+        // `deny all` after an exception for one action is meant so.
+        const bool is_own =
+            rule.action != "all" && (list != &RuleSet::receive || rule.action == "receive");
+        if (rule.deny && is_own && std::ranges::any_of(std::span(sets).first(i), hides))
+          lines.insert("an earlier rule allows " + rule.filter + ", and the first match decides");
+      }
+    }
+  }
+  for (const std::string typo :
+       {"$username", "$clientid", "/{username}", "/{clientid}", "%U", "%C"}) {
+    if (text.find(typo) != text.npos) lines.insert(typo + " is no placeholder; write %u or %c");
+  }
+  return {lines.begin(), lines.end()};
 }
 
 std::vector<std::string> role_warnings(const Directory& users) {

@@ -33,6 +33,11 @@ Result<IdentityRef> supposed_identity(const Directory& users,
 /// A client id that the identity may use: the one that it is bound to, or else its user name.
 std::string supposed_client_id(const Directory& users, const Identity& identity);
 
+/// How the identity has logged in, such as "by token".
+std::string login_words(const Directory& users, const Identity& identity);
+
+/// Probable mistakes in the valid text of one role.
+std::vector<std::string> rule_warnings(std::string_view text);
 /// Probable mistakes in roles and default roles, one sentence each.
 std::vector<std::string> role_warnings(const Directory& users);
 

@@ -1,5 +1,7 @@
 #include "mqtt/auth/rights.h"
 
+#include <absl/hash/hash.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -226,6 +228,7 @@ void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_v
   } else {
     entry.filter = widened(rule.filter, dialect, bad_at);
   }
+  digest_ = absl::HashOf(digest_, action, entry.deny, entry.exact, entry.filter);
   entries_[static_cast<std::size_t>(action)].push_back(std::move(entry));
 }
 

@@ -38,6 +38,7 @@ struct Rule {
   /// characters.
   bool literal = false;
   std::string origin{};  // for operators: "role device", "acl:7"; empty: it came with the login
+  std::string_view action{};  // as a role has written it; a string literal
 
   bool operator==(const Rule&) const = default;
 };
@@ -99,6 +100,8 @@ class Rights {
   bool everything() const { return everything_; }
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
+  /// A hash of the compiled rules. Unlike version(), it stays when only the rules of others change.
+  std::uint64_t digest() const { return digest_ + allows_rest_; }
 
   struct Verdict {
     bool allowed = false;
@@ -137,6 +140,7 @@ class Rights {
   bool allows_rest_ = false;  // the verdict if no entry matches
   std::uint64_t version_;
   std::uint64_t serial_;
+  std::uint64_t digest_ = 0;
   std::array<std::vector<Entry>, 3> entries_;  // by Action; the first match decides
 };
 using RightsRef = std::shared_ptr<const Rights>;

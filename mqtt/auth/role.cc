@@ -55,7 +55,7 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
           "the actions are publish, subscribe, all, receive, subscribe-pattern, "
           "subscribe-literal and client-id");
     }
-    const Rule rule{filter, words[0] == "deny", action->literal, origin};
+    const Rule rule{filter, words[0] == "deny", action->literal, origin, action->name};
     std::string_view problem = rule_problem(filter, action->subscribe);
     if (problem.empty() && is_new) problem = placeholder_problem(filter, !action->literal);
     if (!problem.empty()) return wrong(problem);

@@ -66,6 +66,10 @@ Status import_users(std::string_view lines, admin::ImportUsers model, const AskF
       return Error{answer.error().message + "\nThe first " + std::to_string(model.first_line - 1) +
                    " lines are imported."};
     }
+    for (const std::string& name : answer->left_out) {
+      std::fprintf(stderr, "note: %s was deleted, and is left out; `user add` brings it back\n",
+                   config::escaped(name).c_str());
+    }
     saved(*answer);
     lines.remove_prefix(size);
     model.first_line += count;

@@ -391,6 +391,7 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
     for (const admin::SecretMade& one : saved.secrets) {
       call.json ? all.secrets.push_back(one) : void(print(one.name + ":" + one.secret + "\n"));
     }
+    all.left_out.insert(all.left_out.end(), saved.left_out.begin(), saved.left_out.end());
     std::fflush(stdout);
   });
   if (!done) all.text = command.file + ": " + done.error().message;

@@ -72,9 +72,9 @@ const kLists = {
       remove("token", {name}, "The token will no longer work for the API or this page.", then)]),
   ]],
   denials: (then) => [[el("button", {onclick: then}, "Refresh")], [
-    ["Last", (one) => `${duration(one.ago_ms / 1000)} ago`], ["Times", (one) => count(one.count), "number"],
+    ["Last", (one) => `${duration(one.ago_ms / 1000)} ago`, "time"], ["Times", (one) => count(one.count), "number"],
     ["Client", (one) => one.client_id], ["User", (one) => short(`${one.tenant}/${one.user}`) || "–"],
-    ["Action", (one) => one.action], ["Topic", (one) => one.topic], ["Rule", (one) => one.rule],
+    ["Action", (one) => one.action, "time"], ["Topic", (one) => one.topic], ["Rule", (one) => one.rule],
   ]],
 };
 

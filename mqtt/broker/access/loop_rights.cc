@@ -111,6 +111,10 @@ bool LoopRights::may_consume(Connection& client, std::string_view subscription) 
   return authorizer_.may_consume(client.access(), client.client_id(), subscription);
 }
 
+std::uint64_t LoopRights::digest(Connection& client) {
+  return authorizer_.digest(client.access(), client.client_id());
+}
+
 auth::Explanation LoopRights::explain(const auth::Identity& identity, Action action,
                                       std::string_view client_id, std::string_view topic) {
   if (action == Action::publish && !bridge::StateGuard::ignores(topic) &&
@@ -119,13 +123,13 @@ auth::Explanation LoopRights::explain(const auth::Identity& identity, Action act
   return auth::explain(*authorizer_.directory(), identity, action, client_id, topic);
 }
 
-void LoopRights::report_denial(const Connection& client, Action action, std::string_view topic,
+void LoopRights::report_denial(Connection& client, Action action, std::string_view topic,
                                const char* why) {
   const auth::Identity& identity = *client.identity();
   ++loop_.stats.of(identity.tenant).refused_by_rights;
   std::string_view rule;
-  if (Denial* entry = denials_.add(identity, client.client_id(), action, topic,
-                                   authorizer_.directory()->version(), now_ms_)) {
+  if (Denial* entry =
+          denials_.add(identity, client.client_id(), action, topic, digest(client), now_ms_)) {
     const std::string words =
         why != nullptr ? why : explain(identity, action, client.client_id(), topic).rule;
     rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);

@@ -71,11 +71,13 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   QueueVerdict check_queue(auth::Access& access, std::string_view client_id, std::string& filter);
   /// See auth::Authorizer::may_consume().
   bool may_consume(Connection& client, std::string_view subscription);
+  /// See auth::Authorizer::digest().
+  std::uint64_t digest(Connection& client);
   /// Tells why decide() comes to its result. Slow.
   auth::Explanation explain(const auth::Identity& identity, auth::Action action,
                             std::string_view client_id, std::string_view topic);
   /// Counts, samples, logs and traces a denial. `why` is null if decide() has denied it.
-  void report_denial(const Connection& client, auth::Action action, std::string_view topic,
+  void report_denial(Connection& client, auth::Action action, std::string_view topic,
                      const char* why = nullptr);
   const Denials& denials() const { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result

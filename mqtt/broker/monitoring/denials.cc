@@ -5,7 +5,7 @@
 namespace skald::broker {
 
 Denial* Denials::add(const auth::Identity& identity, std::string_view client_id,
-                     auth::Action action, std::string_view topic, std::uint64_t version,
+                     auth::Action action, std::string_view topic, std::uint64_t digest,
                      mqtt::TimeMs now_ms) {
   const std::string_view user = whole_characters(identity.user, kTextMax);
   client_id = whole_characters(client_id, kTextMax);
@@ -16,13 +16,13 @@ Denial* Denials::add(const auth::Identity& identity, std::string_view client_id,
   Denial* oldest_own = nullptr;
   for (Denial& one : entries) {
     const bool is_own = one.client_id == client_id && one.user == user;
-    const bool is_due = now_ms >= one.logged_ms + kPeriodMs || one.version != version;
+    const bool is_due = now_ms >= one.logged_ms + kPeriodMs || (is_own && one.digest != digest);
     if (is_own && one.action == action && one.topic == topic) {
       ++one.count;
       one.last_ms = now_ms;
       if (!is_due) return nullptr;
       one.logged_ms = now_ms;
-      one.version = version;
+      one.digest = digest;
       return &one;
     }
     own += is_own;
@@ -36,7 +36,7 @@ Denial* Denials::add(const auth::Identity& identity, std::string_view client_id,
   if (entry == nullptr) return nullptr;
   *entry = {
       action, std::string(client_id), std::string(user), std::string(topic), {}, 1, now_ms, now_ms,
-      version};
+      digest};
   return entry;
 }
 

@@ -25,7 +25,7 @@ struct Denial {
   std::uint64_t count = 0;
   mqtt::TimeMs last_ms = 0;
   mqtt::TimeMs logged_ms = 0;
-  std::uint64_t version = 0;  ///< of the rules at logged_ms
+  std::uint64_t digest = 0;  ///< of the client's rules at logged_ms
 };
 
 class Denials {
@@ -37,9 +37,9 @@ class Denials {
   using ByTenant = std::map<std::string, std::vector<Denial>, std::less<>>;
 
   /// Counts a denial. If it returns the entry, the caller sets its `rule` and logs it. That is also
-  /// the case when `version`, that of the rules, has changed.
+  /// the case when `digest`, that of the client's rules, has changed.
   Denial* add(const auth::Identity& identity, std::string_view client_id, auth::Action action,
-              std::string_view topic, std::uint64_t version, mqtt::TimeMs now_ms);
+              std::string_view topic, std::uint64_t digest, mqtt::TimeMs now_ms);
   const ByTenant& all() const { return tenants_; }
 
  private:

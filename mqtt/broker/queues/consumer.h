@@ -75,7 +75,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   // These flags are maintained by the owner, Consumers.
   bool has_joined = false;
   bool is_touched = false;
-  bool is_partial = false;  // as its route says (dist::SessionMember)
+  std::uint64_t rights = 0;  // LoopRights::digest() at the last review
+  bool is_partial = false;   // as its route says (dist::SessionMember)
 
  private:
   bool send_one(session::WireForms& forms, std::uint64_t claim, mqtt::PublicationView& publication);

@@ -62,6 +62,7 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
     auto& consumer = consumers_[number] = std::make_shared<Consumer>(
         loop_, calls_, *session, number, subscription, client.buffered_bytes);
     consumer->set_credit(join.credit, true);
+    consumer->rights = loop_.rights.digest(Connection::of(*session));
     if (replaced == nullptr) share_window(client, *session);
   }
   calls_.call_to_found(name.tenant, id, founding(join, session_number, subscription.filter),
@@ -149,13 +150,16 @@ bool Consumers::leave_if_denied(Connection& connection, Consumer::Subscription s
 void Consumers::review(Connection& connection) {
   if (!connection.consumes || connection.session().state() != Session::State::connected) return;
   const Client& client = clients_.at(connection.session_id);
+  const std::uint64_t rights = loop_.rights.digest(connection);
   const auto rejoin = [&](const Consumer::Subscription& subscription) {
     join(connection.session_id, {connection.identity()->tenant, connection.client_id()},
          subscription, 0, [](SubscribeOutcome) {});
   };
   // Both loops walk over copies, because joining and leaving change the maps.
   for (const auto& [filter, number] : std::map(client.by_filter)) {
-    const Consumer& consumer = *find(number);
+    Consumer& consumer = *find(number);
+    // A new consumer is offered all parked messages again, so no change for others may cause that.
+    if (std::exchange(consumer.rights, rights) == rights) continue;
     if (leave_if_denied(connection, consumer.subscription())) continue;
     const bool is_stale = consumer.has_passed() ||
                           (consumer.has_joined && consumer.is_partial != is_partial(consumer));

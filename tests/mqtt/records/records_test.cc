@@ -112,6 +112,22 @@ BOOST_FIXTURE_TEST_CASE(the_token_of_a_tenant_leaves_room_and_time_to_others, Fi
   }
 }
 
+BOOST_FIXTURE_TEST_CASE(the_digest_of_rights_ignores_changes_for_others, Fixture) {
+  const auto digest = [&] {
+    auth::Authorizer authorizer;
+    authorizer.set_directory(users());
+    auth::Access access{users()->identify({.credential = auth::kByCertificate, .user = "bob"}), {}};
+    return authorizer.digest(access, "id");
+  };
+  apply({{key_of(Kind::role, "own"), "allow all a"}});
+  apply(set_bob({.login = "bob", .roles = "own"}));
+  const std::uint64_t before = digest();
+  apply({{key_of(Kind::role, "other"), "allow all b"}});
+  BOOST_TEST(digest() == before);
+  apply({{key_of(Kind::role, "own"), "deny all a"}});
+  BOOST_TEST(digest() != before);
+}
+
 BOOST_FIXTURE_TEST_CASE(the_deletion_of_the_last_user_opens_nothing, Fixture) {
   BOOST_TEST(users()->admits_anonymous(true));
   apply(set_bob({"bob"}));

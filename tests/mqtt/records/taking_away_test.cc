@@ -66,7 +66,10 @@ class World {
   /// Returns false if there was nothing to take.
   bool take_away(const std::string& what) {
     if (what == "user of a file") {
-      if (std::exchange(source_.accounts, {}).empty()) return false;
+      if (source_.accounts.empty()) return false;
+      if (source_.access_list && random_.one_in(2))
+        source_.access_list->users.erase(source_.accounts[0].login);
+      source_.accounts.clear();
       files_ = *Directory::make(source_, files_.get());
       return true;
     }

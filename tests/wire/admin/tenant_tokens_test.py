@@ -107,6 +107,7 @@ def walk(site, token):
                     absent = {**own, key: value.replace("rival", "ghost")}
                     equal(attempt(site, methods[name], name, token, absent)[1],
                           text.replace("rival", "ghost"), "the refusal for an absent tenant")
+    check("65535" in attempt(site, "POST", "end", token, {"id": "x" * 70_000})[1], "a long id")
     for name, kind, whom in (("kick", "tenant", "rival"), ("ban", "address", "192.0.2.2"),
                              ("unban", "address", "192.0.2.1")):
         text = attempt(site, "POST", name, token, {"kind": kind, "name": whom})[1]

@@ -82,6 +82,10 @@ def test_a_deleted_user_stays_out(count):
         for words in ("enable bob", "delete bob", "change bob --roles bob"):
             check("does not exist" in fleet.ctl("user " + words, fails=True), words)
         check("bob" not in fleet.ctl("users") and "bob" in fleet.ctl("users --deleted"), "lists")
+        path = pathlib.Path(fleet.folder.name, "users")
+        path.write_text('{"name": "bob"}', "ascii")
+        equal(ask(fleet.data(0), "user", "import", str(path))["left_out"], ["bob"])
+        equal(fleet.reason("bob"), NOT_AUTHORIZED)
         quiet(watcher)  # no will
         fleet.ctl("user add bob --roles bob")
         equal(may_publish(fleet.certified("bob"), "own/a", "a"), [True, False])
@@ -190,6 +194,8 @@ def test_placeholders(count):
         equal(may_publish(fleet.certified("bob", "c"), "sensors/bob/1", "sensors/${username}/1",
                           "a/c", "a/d"), [True, False, False, True])
         check("${user}" in fleet.ctl("role set bob", "deny all ${user}", fails=True), "the rule")
+        for rules in (("deny all a/$username",), ("allow all #", "deny publish a")):
+            check("warning" in fleet.ctl("role set bob", *rules), rules)
 
 
 @on_one_and_three
@@ -213,7 +219,7 @@ def test_denials_show(count):
                                         ("subscribe", "other", "denied"),
                                         ("publish", "own/a", "allowed")):
             answer = ask(fleet.data(0), "may", "bob", action, topic)
-            rule = rows[topic]["rule"] if topic in rows else "role bob: allow publish own/#"
+            rule = rows[topic]["rule"] if topic in rows else "role bob: allow all own/#"
             equal((answer["decision"], answer["rule"]), (decision, rule))
 
 
