@@ -22,6 +22,9 @@ constexpr std::size_t kModestShare = 8;
 constexpr std::uint64_t kCompactAfterErased = 200'000;
 constexpr std::uint64_t kCompactQuietErased = 100;
 constexpr std::uint64_t kCompactRewrites = 4;
+/// Expiry frees much and logs little. So a compaction is also due, even under load, if this many
+/// bytes have expired and it would rewrite at most kCompactRewrites times as much.
+constexpr std::uint64_t kCompactExpiredBytes = 4 << 20;
 /// Intervals are compacted together up to this size on disk.
 constexpr std::uint64_t kCompactPieceBytes = 48 << 20;
 /// Under load, compactions take at most 1/kCompactShare of the time.
@@ -160,12 +163,14 @@ void Maintenance::maybe_trim(std::uint64_t now_ms) {
 bool Maintenance::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
   if (erased_ >= kCompactAfterErased) return true;
   if (disk_is_full) return erased_ > 0;
-  if (!is_quiet(now_ms) || erased_ < kCompactQuietErased) return false;
+  std::uint64_t gain = expired_bytes_ >= kCompactExpiredBytes ? expired_bytes_ : 0;
+  if (is_quiet(now_ms) && erased_ >= kCompactQuietErased) gain = expired_bytes_ + logged_bytes_;
+  if (gain == 0) return false;
   std::uint64_t bytes = 0;
   for (const store::ReplicaRecord& record : data_.replicas()) {
     bytes += data_.approximate_bytes(record.extents);
   }
-  return bytes <= kCompactRewrites * logged_bytes_;
+  return bytes <= kCompactRewrites * gain;
 }
 
 /// Joins neighbouring intervals into one piece, because LevelDB rewrites whole tables. Compacting
@@ -192,7 +197,7 @@ void Maintenance::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
   if (is_tidying_) return;
   if (to_compact_.empty() && now_ms >= compact_not_before_ms_ &&
       is_worth_compacting(now_ms, disk_is_full)) {
-    erased_ = logged_bytes_ = compact_ms_ = 0;
+    erased_ = expired_bytes_ = logged_bytes_ = compact_ms_ = 0;
     compact_not_before_ms_ = now_ms + timing::kQuietMs;
     plan_compaction();
   }

@@ -35,6 +35,8 @@ class Maintenance {
   /// Records that `write` has erased a large record. `prefix` is the result of
   /// Replica::bulk_prefix() for its key.
   void erased_bulk(const store::DataWrite& write, std::string_view prefix);
+  /// Records that records of about this size were erased because they had expired.
+  void expired(std::uint64_t bytes) { expired_bytes_ += bytes; }
   void tick(std::uint64_t now_ms, bool disk_is_full);
   /// Call this instead of tick() for an in-memory store. Returns true if the caller should flush
   /// now; in memory, a flush costs nothing.
@@ -84,6 +86,7 @@ class Maintenance {
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
   // much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;
+  std::uint64_t expired_bytes_ = 0;  // since the last compaction
   std::vector<Tidy> to_compact_;
   std::uint64_t compact_ms_ = 0;  // time spent on the current compaction
   std::uint64_t compact_not_before_ms_ = 0;

@@ -132,6 +132,8 @@ class Store {
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
   const Maintenance& maintenance() const { return maintenance_; }
+  /// See Maintenance::expired().
+  void expired(std::uint64_t bytes) { maintenance_.expired(bytes); }
   /// Environment::now_us() and wall_us() in milliseconds, as read at the last tick or when wake()
   /// last ended idle mode.
   std::uint64_t now_ms() const { return now_ms_; }

@@ -451,6 +451,9 @@ void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const queue::Transfer& one : inbox_batch.transfers) intents_.transfer(one);
   for (const auto& [range, one] : inbox_batch.reroutes) intents_.reroute(range, one);
   for (const auto& [range, one] : inbox_batch.resignations) intents_.resign(range, one);
+  for (const inbox::Name& name : inbox_batch.swept)
+    loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
+                      "queued messages have expired");
   for (const auto& [range, will] : inbox_batch.wills) {
     if (!lease_.hold(range, will)) held_.publish_will(range, will);
   }

@@ -80,11 +80,12 @@ struct InboxBatch {
   std::vector<queue::Transfer> transfers;
   std::vector<std::pair<RangeId, queue::Reroute>> reroutes;
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> resignations;
+  std::vector<inbox::Name> swept{};  // for traces: sessions whose expired messages were dropped
 
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
            wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
-           reroutes.empty() && resignations.empty() && events.empty();
+           reroutes.empty() && resignations.empty() && events.empty() && swept.empty();
   }
 };
 /// Broker or route keeper -> inbox store: reports finished intents, so that they are not repeated.

@@ -140,11 +140,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   }
   // Assume that all queued messages were sent, because the earlier connection can no longer report
   // which ones were.
-  if (was_online && session.inbox->sent_up_to != session.inbox->last) {
-    session.inbox->sent_up_to = session.inbox->last;
-    work.put(queue_key(session.key()),
-             queue_value(session.inbox->last, session.inbox->last, work.context.level));
-  }
+  if (was_online) count_as_sent(work, session, session.inbox->last);
 }
 
 void StateMachine::take(Work& work, Session& session, const Attach& attach, bool resumes,
@@ -157,6 +153,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
   if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
   table_.set_owner(session, attach.owner);
+  if (resumes) hide_expired(work, session);
   ++usage_of(attach.name.tenant).online;
   tell_connected(work, session, attach);
   put_session(work, session, /*is_new=*/!resumes);

@@ -29,7 +29,7 @@ std::size_t weight_of(const queue::Operation& operation) {
         if constexpr (requires { one.settings; }) bytes += one.settings.dead_letters.size();
         if constexpr (requires { one.runs; }) bytes += 2 * kNumberBytes * one.runs.size();
         if constexpr (requires { one.block; }) {
-          bytes += one.block.size() + kNumberBytes * one.heads.size() +
+          bytes += one.block.size() + 2 * kNumberBytes * one.heads.size() +
                    kOperationBytes * one.once.size();
         }
         return bytes;

@@ -29,13 +29,10 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
   session.reason = leaving.reason;
   tell_disconnected(work, session, session.expiry_s > 0, leaving.details);
   if (inbox != nullptr) {
+    count_as_sent(
+        work, session,
+        std::clamp(leaving.sent_up_to.value_or(inbox->last), inbox->sent_up_to, inbox->last));
     inbox->shrink();
-    const Seq sent =
-        std::clamp(leaving.sent_up_to.value_or(inbox->last), inbox->sent_up_to, inbox->last);
-    if (sent != inbox->sent_up_to) {
-      inbox->sent_up_to = sent;
-      work.put(queue_key(session.key()), queue_value(inbox->last, sent, work.context.level));
-    }
   }
   const std::uint64_t stamp_us = leaving.stamp_us;
   const std::uint64_t end_us = stamp_us + session.expiry_s * kSecondUs;
@@ -110,6 +107,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
   inbox.usage.dropped_with_end += inbox.traffic().messages.size();
   uncount_inbox(session);
   table_.set_deadlines(session, session.will_due_us, 0);
+  if (inbox.traffic().expiring) table_.set_sweep(session, 0);
   session.inbox.reset();
   return cost;
 }
@@ -130,6 +128,8 @@ std::size_t StateMachine::end_session(Work& work, Session& session) {
 void StateMachine::run(Work& work, const Tick& tick) {
   queues_.tick(work.context.stamp_us / 1000);
   std::size_t left = std::clamp<std::size_t>(tick.limit, 1, kMaxTick);
+  // Small steps, because all ranges of a store may sweep at once, and do so without a pause.
+  sweep_messages(work, (left + 3) / 4);
   left -= std::min(left, sweep_ended_epochs(work, left));
   while (left > 0 && has_numbers(work) && outbox_.size() < kMaxOutbox) {
     Session* session = table_.first_due(work.context.stamp_us);

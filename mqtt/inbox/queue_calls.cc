@@ -10,6 +10,7 @@ void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)>
   const auto number = [&work] { return has_numbers(work) ? next_number(work) : 0; };
   queue::Step step{work.context.stamp_us / 1000, work.applied.writes, number, work.context.level};
   take(step);
+  swept_.bytes += step.expired_bytes;
   for (queue::Claimed& claimed : step.claimed) {
     work.applied.effects.emplace_back(range::EffectScope::leader_only, std::move(claimed));
   }

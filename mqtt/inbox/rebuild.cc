@@ -141,6 +141,7 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
       }
       ++inbox.usage.messages;
       inbox.usage.bytes += queued->bytes;
+      if (queued->expiry_ms != 0) index_expiry(*rebuilt_, seq, queued->expiry_ms);
       return inbox.edit_traffic().messages.emplace(seq, *queued).second;
     }
     case Tag::accepted: {

@@ -100,6 +100,12 @@ inline constexpr std::size_t kMaxPublishers = 256;
 // Maximum number of sequence numbers remembered for one publisher.
 inline constexpr std::size_t kMaxSeenSequences = 1024;
 
+/// The queued messages above Inbox::sent_up_to that have an expiry; see message_expiry.cc.
+struct Expiring {
+  absl::btree_set<std::pair<mqtt::TimeMs, Seq>> messages;  // earliest first
+  std::uint64_t sweep_us = 0;  // maintained by SessionTable; 0: no sweep is planned
+};
+
 /// The unfinished messages from and to a persistent session.
 struct Traffic {
   absl::btree_map<Seq, Queued> messages;
@@ -108,6 +114,7 @@ struct Traffic {
   absl::btree_map<PublisherId, Seen> publishers;
   std::uint64_t counted_messages = 0;
   std::uint64_t counted_bytes = 0;
+  std::unique_ptr<Expiring> expiring;  // null if there are none
 };
 
 /// The part of a session that outlives its connection. Most sessions are offline and have no
@@ -158,7 +165,10 @@ struct SessionBase {
   // The client was disconnected because its node stopped. Its will is not published if it comes
   // back.
   bool drained : 1 = false;
-  bool has_state : 1 = false;             // the client has a retained presence state
+  bool has_state : 1 = false;  // the client has a retained presence state
+  // The connection does not see the unsent messages that had expired when it attached. Only from
+  // queue::kSweepLevel on.
+  bool hides_expired : 1 = false;
   EndReason reason = EndReason::unknown;  // the reason for the last (or pending) disconnect
 };
 
@@ -174,8 +184,9 @@ struct SessionRecord : SessionBase {
 
   void fields(auto& f) {
     bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
-    bool drained_bit = drained, state_bit = has_state;
-    f.bits(owner, quota, has_will, drained_bit, has_reason, origin, state_bit);
+    bool drained_bit = drained, state_bit = has_state, hides_bit = hides_expired;
+    f.bits(owner, quota, has_will, drained_bit, has_reason, origin, state_bit, hides_bit);
+    if (f.reads()) hides_expired = hides_bit;
     if (f.reads()) drained = drained_bit;
     if (f.reads()) has_state = state_bit;
     f(incarnation, birth, expiry_s, user);

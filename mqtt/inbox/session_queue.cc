@@ -2,11 +2,12 @@
 //
 // Only messages that were certainly not sent may be dropped. While a session is online, its inbox
 // does not know which were sent, so a full queue drops the new message. For an offline session,
-// expired messages above `sent_up_to` can be dropped to make room.
+// expired messages above `sent_up_to` can be dropped to make room (message_expiry.cc).
 #include <algorithm>
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/guards.h"
@@ -118,6 +119,10 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
   if (!present || present->incarnation != hand_over.route) {
     return refuse(work, Result::absent);
   }
+  if (is_hidden(*session, inbox.last + 1, publication.info().expiry_ms)) {
+    ++inbox.usage.dropped_expired;
+    return remember(work, *session, consumer, hand_over.claim, hand_over.done_below);
+  }
   const Subscription& subscription = *present;
   const topic::Filter parsed = topic::parse_filter(hand_over.filter);
   Insert::Target target{
@@ -178,6 +183,7 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
                       content.shares ? share_payload(work, hash_byte(session.hash), content) : 0};
   const Seq seq = ++inbox.last;
   traffic.messages.emplace_hint(traffic.messages.end(), seq, queued);
+  if (queued.expiry_ms != 0) index_expiry(session, seq, queued.expiry_ms);
   if (counts) {
     ++traffic.counted_messages;
     traffic.counted_bytes += bytes;
@@ -213,9 +219,8 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
   return is_half_full(*session.inbox) ? Result::pressed : Result::done;
 }
 
-/// True if a message of `bytes` fits into the queue. If the client is offline, first drops expired
-/// unsent messages to make room [MQTT-3.3.2-5]. Retained messages queued for a new subscription are
-/// kept, because dropping them would free no quota.
+/// True if a message of `bytes` fits into the queue. First drops expired unsent messages to make
+/// room [MQTT-3.3.2-5].
 bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) {
   Inbox& inbox = *session.inbox;
   const Quota& quota = *inbox.quota;
@@ -224,7 +229,14 @@ bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) 
            inbox.traffic().counted_bytes + bytes <= quota.max_bytes;
   };
   if (has_room()) return true;
-  if (session.online() || bytes > quota.max_bytes || quota.max_messages == 0) return false;
+  if (bytes > quota.max_bytes || quota.max_messages == 0) return false;
+  if (work.context.level >= queue::kSweepLevel && SKALD_GUARD(Guard::kExpiredMakesRoom)) {
+    sweep_session(work, session, has_room);
+    return has_room();
+  }
+  // Below that level, the first live message ends the search. Retained messages queued for a new
+  // subscription are kept, because dropping them would free no quota.
+  if (session.online()) return false;
   Seq from = inbox.sent_up_to + 1;
   while (!has_room()) {
     const auto oldest = inbox.traffic().messages.lower_bound(from);
@@ -233,8 +245,7 @@ bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) 
     from = seq + 1;
     if (!queued.counts) continue;
     if (!is_expired(queued.expiry_ms, work.context)) return false;
-    ++inbox.usage.dropped_expired;
-    drop_message(work, session, seq);
+    drop_expired(work, session, seq);
   }
   return true;
 }
@@ -246,6 +257,7 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
   SKALD_ASSERT(found != inbox.traffic().messages.end());
   const Queued queued = found->second;
   inbox.edit_traffic().messages.erase(found);
+  if (queued.expiry_ms != 0) unindex_expiry(session, seq, queued.expiry_ms);
   if (queued.counts) {
     --inbox.edit_traffic().counted_messages;
     inbox.edit_traffic().counted_bytes -= queued.bytes;

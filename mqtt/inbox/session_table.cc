@@ -51,6 +51,7 @@ void SessionTable::remove(Session& session) {
 
 void SessionTable::clear() {
   deadlines_.clear();
+  sweeps_.clear();
   epochs_.clear();
   for (const SessionEntry& entry : sessions_) destroy(entry.session);
   sessions_.clear();
@@ -64,6 +65,7 @@ void SessionTable::set_aside(absl::FunctionRef<bool(std::uint64_t)> leaves) {
   }
   absl::erase_if(sessions_, is_leaving);
   absl::erase_if(deadlines_, [&](const Deadline& one) { return is_leaving(one.entry); });
+  absl::erase_if(sweeps_, [&](const Deadline& one) { return is_leaving(one.entry); });
   for (auto& [epoch, online] : epochs_) absl::erase_if(online.sessions, is_leaving);
   std::erase_if(epochs_, [](const auto& one) { return one.second.sessions.empty(); });
 }
@@ -123,6 +125,25 @@ std::optional<std::uint64_t> SessionTable::next_due_us() const {
 Session* SessionTable::first_due(std::uint64_t now_us) const {
   if (deadlines_.empty() || deadlines_.begin()->due_us > now_us) return nullptr;
   return deadlines_.begin()->entry.session;
+}
+
+void SessionTable::set_sweep(Session& session, std::uint64_t sweep_us) {
+  const SessionEntry entry{session.hash, &session};
+  std::uint64_t& planned_us = session.inbox->edit_traffic().expiring->sweep_us;
+  if (planned_us == sweep_us) return;
+  if (planned_us != 0) sweeps_.erase(Deadline{planned_us, entry});
+  if (sweep_us != 0) sweeps_.insert(Deadline{sweep_us, entry});
+  planned_us = sweep_us;
+}
+
+std::optional<std::uint64_t> SessionTable::next_sweep_us() const {
+  if (sweeps_.empty()) return std::nullopt;
+  return sweeps_.begin()->due_us;
+}
+
+Session* SessionTable::first_to_sweep(std::uint64_t now_us) const {
+  if (sweeps_.empty() || sweeps_.begin()->due_us > now_us) return nullptr;
+  return sweeps_.begin()->entry.session;
 }
 
 Session* SessionTable::first_of(LivenessEpoch epoch, std::uint8_t byte) const {

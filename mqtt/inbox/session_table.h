@@ -79,6 +79,12 @@ class SessionTable {
   /// The session with the earliest deadline, if that is due by `now_us`; otherwise null.
   Session* first_due(std::uint64_t now_us) const;
 
+  /// Plans the removal of expired messages; 0: none. Requires: the session has Traffic::expiring.
+  void set_sweep(Session& session, std::uint64_t sweep_us);
+  // Like next_due_us() and first_due(), for these plans.
+  std::optional<std::uint64_t> next_sweep_us() const;
+  Session* first_to_sweep(std::uint64_t now_us) const;
+
   const SessionSet& sessions() const { return sessions_; }
   /// Epochs that have sessions online.
   const std::map<LivenessEpoch, EpochSessions>& epochs() const { return epochs_; }
@@ -101,6 +107,7 @@ class SessionTable {
   SessionSet sessions_;
   std::map<LivenessEpoch, EpochSessions> epochs_;  // sessions point into it
   absl::btree_set<Deadline, DeadlineOrder> deadlines_;
+  absl::btree_set<Deadline, DeadlineOrder> sweeps_;
   std::vector<Session*> aside_;
 };
 

@@ -175,8 +175,10 @@ std::optional<StateMachine::Page> StateMachine::page(const Name& name, Seq from,
   const Inbox& inbox = *found.session->inbox;
   const auto& messages = inbox.traffic().messages;
   Page page{.seqs = {}, .last = inbox.last};
-  for (auto at = messages.lower_bound(from); at != messages.end() && page.seqs.size() < count; ++at)
-    page.seqs.push_back(at->first);
+  for (auto at = messages.lower_bound(from); at != messages.end() && page.seqs.size() < count;
+       ++at) {
+    if (!is_hidden(*found.session, at->first, at->second.expiry_ms)) page.seqs.push_back(at->first);
+  }
   return page;
 }
 

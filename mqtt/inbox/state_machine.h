@@ -6,6 +6,7 @@
 // * attach.cc: which connection has a session, and when the others are fenced
 // * subscriptions.cc, queue.cc: the contents of a persistent session
 // * deadlines.cc: when wills are published and sessions end
+// * message_expiry.cc: when expired messages leave a session
 // * outbox.cc: work to be carried out in other ranges
 // * presence.cc: events about connections
 // * rebuild.cc: restoring all of that from the records
@@ -80,6 +81,8 @@ class StateMachine {
   /// The time at which the leader must propose a Tick; 0 means at once. It may change with each
   /// apply().
   std::optional<std::uint64_t> next_due_us() const;
+  /// Like next_due_us(), for the expired messages of sessions. `level` is that of the range.
+  std::optional<std::uint64_t> next_sweep_us(std::uint32_t level) const;
   /// Returns nullopt unless a persistent session with this name exists.
   std::optional<SessionState> session_state(const Name& name) const;
   /// The sequence numbers of some queued messages of a persistent session.
@@ -119,6 +122,13 @@ class StateMachine {
   /// Sessions that have expired or were replaced since the last call, kToldLost at most.
   std::vector<LostSession> take_lost() { return std::exchange(lost_, {}); }
   static constexpr std::size_t kToldLost = 1000;
+  /// The messages that the range has dropped because they had expired.
+  struct Swept {
+    std::uint64_t bytes = 0;       ///< their approximate size in the store, for queues too
+    std::vector<Name> sessions{};  ///< kToldLost at most
+  };
+  /// Returns those since the last call.
+  Swept take_swept() { return std::exchange(swept_, {}); }
   /// Returns the inbox_prefix() of each client that the range has forgotten since the previous
   /// call. A client is forgotten once its session has ended and all its intents are done. Call this
   /// after each apply().
@@ -258,6 +268,17 @@ class StateMachine {
   void catch_up(Work& work, Found& found);
   std::size_t sweep_ended_epochs(Work& work, std::size_t limit);
 
+  // message_expiry.cc
+  static bool is_hidden(const Session& session, Seq seq, mqtt::TimeMs expiry_ms);
+  void index_expiry(Session& session, Seq seq, mqtt::TimeMs expiry_ms);
+  void unindex_expiry(Session& session, Seq seq, mqtt::TimeMs expiry_ms);
+  void plan_sweep(Session& session);
+  void hide_expired(const Work& work, Session& session);
+  void count_as_sent(Work& work, Session& session, Seq up_to);
+  void drop_expired(Work& work, Session& session, Seq seq);
+  void sweep_session(Work& work, Session& session, absl::FunctionRef<bool()> is_enough);
+  void sweep_messages(Work& work, std::size_t limit);
+
   // outbox.cc
   void publish_will(Work& work, Session& session);
   void add_intent(Work& work, std::string_view prefix, std::uint64_t id, Effect effect);
@@ -312,7 +333,8 @@ class StateMachine {
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
   std::vector<std::string> touched_;                  // tenants with Usage::touched
   std::vector<LostSession> lost_;                     // see take_lost
-  std::vector<std::string> forgotten_;                // see take_forgotten
+  Swept swept_;
+  std::vector<std::string> forgotten_;  // see take_forgotten
   // Ended liveness epochs whose sessions must still be detached. The key is the epoch and the hash
   // byte of the sessions. The value is the time (stamp_us) at which the epoch ended.
   std::map<std::pair<LivenessEpoch, std::uint8_t>, std::uint64_t> ended_;

@@ -304,7 +304,8 @@ struct Received {
 
 /// Proposed by the range itself. Handles the sessions and wills that are due by the command's
 /// stamp, and the sessions of ended epochs. Stops after about `limit` writes, but handles at least
-/// one session. Repeat it until next_due_us() is in the future.
+/// one session. A quarter as many more may drop expired messages. Repeat it until next_due_us() and
+/// next_sweep_us() are in the future.
 struct Tick {
   std::uint32_t limit = 1000;
 
@@ -356,9 +357,9 @@ struct QueueCall {
 /// Moves a QoS 2 message from a shared group's queue into the inbox of the persistent member it was
 /// assigned to. The operation is idempotent and ignores the quota.
 ///
-/// The result's `incarnation` field holds the message's Seq, or 0 for a duplicate. Result::absent
-/// means that the subscription has ended or was replaced. It guarantees that the message has not
-/// been moved and never will be.
+/// The result's `incarnation` field holds the message's Seq, or 0 for a duplicate and for a message
+/// that was dropped as expired. Result::absent means that the subscription has ended or was
+/// replaced. It guarantees that the message has not been moved and never will be.
 struct HandOver {
   Name name;
   std::string filter;     // the subscription's full filter, including the group prefix

@@ -26,6 +26,7 @@ std::vector<Offset> Backlog::first_waiting(std::size_t count) const {
 void Backlog::park(Offset offset) {
   returned_.erase(offset);
   segments_.set_parked(offset, true);
+  segments_.unclaimed(offset);
   const Returned* history = history_of(offset);
   if (history == nullptr || history->tries > 0 || !history->passed_by.empty()) return;
   histories_.erase(offset);
@@ -33,6 +34,7 @@ void Backlog::park(Offset offset) {
 }
 
 Returned& Backlog::give_back(Offset offset) {
+  segments_.unclaimed(offset);
   returned_.insert(offset);
   changed_.insert(offset);
   return histories_[offset];
@@ -64,6 +66,16 @@ void Backlog::drop_below(Offset end, Counter reason) {
   }
   header_.counters.*reason += segments_.drop_parked(end);
   header_.counters.*reason += segments_.drop_fresh(end);
+}
+
+void Backlog::sweep(std::uint64_t now_ms, std::string_view prefix, Writes& writes) {
+  const auto drop = [this](Offset offset) {
+    const bool waits = returned_.contains(offset) || segments_.is_parked(offset);
+    if (waits) finish(offset, &Counters::dropped_expired);
+    return waits;
+  };
+  const std::uint64_t fresh = segments_.sweep(now_ms, drop, prefix, writes);
+  header_.counters.dropped_expired += fresh;
 }
 
 void Backlog::write(std::string_view prefix, Writes& writes, std::size_t writes_max,

@@ -55,6 +55,8 @@ class Backlog {
   void drop_oldest();
   /// Drops the waiting messages below `end`, which is the end of a segment.
   void drop_below(Offset end, Counter reason);
+  /// Drops the expired waiting messages of one segment; see Segments::sweep().
+  void sweep(std::uint64_t now_ms, std::string_view prefix, Writes& writes);
 
   // See Segments::write() and Segments::load().
   void write(std::string_view prefix, Writes& writes, std::size_t writes_max, std::uint32_t level);

@@ -19,7 +19,8 @@ void add_message(Append& append, const mqtt::PublicationView& publication) {
   if (mqtt::is_presence(publisher) && SKALD_GUARD(presence::Guard::kOrderedByClient))
     hash = publisher.session << 56;
   append.heads.push_back({static_cast<std::uint32_t>(append.block.size() - before),
-                          publication.info.qos, static_cast<std::uint8_t>(hash >> 56)});
+                          publication.info.qos, static_cast<std::uint8_t>(hash >> 56),
+                          publication.info.expiry_ms});
 }
 
 std::string_view BlockReader::message(const Queue& queue, Offset offset) {

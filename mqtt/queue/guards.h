@@ -28,7 +28,9 @@ namespace skald::queue {
   X(339, PassedRemembered, "the passes of a member count while it is absent", "I1b")            \
   X(340, ParkedAdmitted, "no publisher waits for the messages of an absent member", "P8")       \
   X(341, RightsRejoin, "a member with new rights is offered passed messages again", "I9")       \
-  X(342, PartialQueued, "QoS 0 is not lost at a member that may not read it", "I9")
+  X(342, PartialQueued, "QoS 0 is not lost at a member that may not read it", "I9")             \
+  X(348, ExpiredLeave, "expired messages leave a queue without consumers", "P9")                \
+  X(349, OverdueLeave, "a message that expired while claimed leaves when it returns", "P9")
 
 SKALD_MAKE_GUARDS(SKALD_QUEUE_GUARDS)
 

@@ -470,6 +470,22 @@ void Queue::end() {
   header_.birth = 0;
 }
 
+/// Drops the waiting messages that exceed max_age_s, and a bounded number of those whose own expiry
+/// has passed [MQTT-3.3.2-5]. Ticks drop the rest.
+void Queue::drop_expired(Step& step) {
+  const std::uint64_t bytes_before = backlog_.segments().bytes();
+  if (const std::uint64_t age_ms = std::uint64_t{1000} * header_.settings.max_age_s; age_ms != 0) {
+    backlog_.drop_below(backlog_.segments().end_at(above(step.now_ms, age_ms)),
+                        &Counters::dropped_expired);
+  }
+  while (backlog_.segments().next_sweep_ms() <= step.now_ms && step.sweeps_left > 0 &&
+         step.writes.size() < Step::kWritesMax) {
+    --step.sweeps_left;
+    backlog_.sweep(step.now_ms, prefix_, step.writes);
+  }
+  step.expired_bytes += bytes_before - backlog_.segments().bytes();
+}
+
 void Queue::end_command(Step& step) {
   std::size_t work = step.writes.size();
   for (auto& [id, consumer] : consumers_) {
@@ -479,10 +495,7 @@ void Queue::end_command(Step& step) {
     end_consumer(consumer, kAll, false);
   }
   if (is_alive() && !is_wanted() && reroute(step, Reroute::Change::ended)) end();
-  if (const std::uint64_t age_ms = std::uint64_t{1000} * header_.settings.max_age_s; age_ms != 0) {
-    backlog_.drop_below(backlog_.segments().end_at(above(step.now_ms, age_ms)),
-                        &Counters::dropped_expired);
-  }
+  drop_expired(step);
   drop_unreadable();
   compact_passed();
   assign(header_, backlog_, consumers_, step.level);
@@ -522,8 +535,12 @@ std::optional<std::uint64_t> Queue::next_due_ms() const {
   if (has_lost || backlog_.segments().has_garbage() || !is_wanted()) return 0;
   if (next_unreadable(passed_by_each_member(), 0) != kNoOffset) return 0;
   const std::optional<Offset> oldest = backlog_.oldest();
-  if (header_.settings.max_age_s == 0 || !oldest) return std::nullopt;
-  return backlog_.segments().closed_ms(*oldest) + std::uint64_t{1000} * header_.settings.max_age_s;
+  if (!oldest) return std::nullopt;
+  std::uint64_t due_ms = backlog_.segments().next_sweep_ms();
+  if (const std::uint64_t age_ms = std::uint64_t{1000} * header_.settings.max_age_s; age_ms != 0)
+    due_ms = std::min(due_ms, backlog_.segments().closed_ms(*oldest) + age_ms);
+  if (due_ms == UINT64_MAX) return std::nullopt;
+  return due_ms;
 }
 
 bool Queue::load(Tag tag, std::string_view rest, std::string_view value) {

@@ -31,6 +31,9 @@ struct Step {
   std::uint32_t level;  ///< range::ApplyContext::level
   std::vector<Claimed> claimed{};
   std::vector<Reroute> reroutes{};
+  std::size_t sweeps_left =
+      256;  ///< segments that the command may still search for expired messages
+  std::uint64_t expired_bytes = 0;  ///< size of the messages that it has dropped as expired
 };
 
 class Queue {
@@ -97,6 +100,7 @@ class Queue {
   std::uint64_t bytes_for_absent() const;
   void end_own_consumer(Stage stage);
   bool reroute(Step& step, Reroute::Change change);
+  void drop_expired(Step& step);
   void end();
   void write_consumers(Step& step);
 

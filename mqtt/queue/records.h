@@ -103,13 +103,19 @@ struct Segment {
   std::uint64_t first_ms = 0;
   std::uint64_t last_ms = 0;
   std::string marks;  ///< two bytes for each message: see segments.cc
+  /// One for each message up to the last that has an expiry: see segments.cc.
+  std::vector<std::uint32_t> expiries{};
 
   // The following fields exist only in memory.
   std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
   std::uint16_t parked = 0;
-  std::uint16_t present = 0;  ///< fresh, parked, claimed and returned messages
+  std::uint16_t present = 0;   ///< fresh, parked, claimed and returned messages
+  std::uint32_t earliest = 0;  ///< the lowest time in `expiries`; 0: none
 
-  void fields(auto& f) { f(bytes, first_ms, last_ms, marks); }
+  void fields(auto& f) {
+    f(bytes, first_ms, last_ms, marks);
+    if (f.since(kSweepLevel)) f(expiries);
+  }
 };
 
 /// The delivery history of a message that a consumer has given back. It is kept until the message

@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "mqtt/queue/codec.h"
+#include "mqtt/queue/guards.h"
 
 namespace skald::queue {
 namespace {
@@ -25,6 +26,32 @@ constexpr unsigned kParked = kParkedAhead | kParkedBehind;
 /// queue's byte or age limit. Sizes and ages are only tracked per segment, so this determines how
 /// precisely the limits are enforced.
 constexpr std::uint64_t kPartsOfLimit = 16;
+
+// The values of Segment::expiries.
+constexpr std::uint32_t kNoExpiry = 0;
+constexpr std::uint32_t kSwept = 1;   // a sweep has dropped the message
+constexpr std::uint32_t kSpared = 2;  // it was claimed or gone when it expired
+// The whole second of Segment::first_ms. Higher values are the seconds after it.
+constexpr std::uint32_t kFirstSecond = 3;
+
+std::uint32_t expiry_value(const Segment& segment, std::uint64_t expiry_ms) {
+  if (expiry_ms <= segment.first_ms) return kFirstSecond;
+  const std::uint64_t seconds = (expiry_ms - 1) / 1000 + 1 - segment.first_ms / 1000;
+  return seconds > UINT32_MAX - kFirstSecond ? kNoExpiry
+                                             : static_cast<std::uint32_t>(seconds + kFirstSecond);
+}
+
+std::uint64_t expiry_time_ms(const Segment& segment, std::uint32_t value) {
+  return (segment.first_ms / 1000 + (value - kFirstSecond)) * 1000;
+}
+
+std::uint32_t earliest_of(const Segment& segment) {
+  std::uint32_t earliest = kNoExpiry;
+  for (const std::uint32_t value : segment.expiries) {
+    if (value >= kFirstSecond && (earliest == kNoExpiry || value < earliest)) earliest = value;
+  }
+  return earliest;
+}
 
 std::size_t count_of(const Segment& segment) { return segment.marks.size() / 2; }
 
@@ -75,7 +102,11 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
     flags = kFresh;
     ++segment.fresh;
     ++segment.present;
+    if (head.expiry_ms == 0) continue;
+    segment.expiries.resize(count_of(segment), kNoExpiry);
+    segment.expiries.back() = expiry_value(segment, head.expiry_ms);
   }
+  if (!segment.expiries.empty()) set_earliest(at, earliest_of(segment));
   segment.bytes += bytes;
   segment.last_ms = now_ms;
   bytes_ += present_bytes(segment);
@@ -217,6 +248,61 @@ std::uint64_t Segments::drop_parked(Offset end) {
   return before - parked_;
 }
 
+void Segments::set_earliest(Map::iterator at, std::uint32_t earliest) {
+  auto& [first, segment] = *at;
+  const std::uint32_t before = std::exchange(segment.earliest, earliest);
+  if (before == earliest || !SKALD_GUARD(Guard::kExpiredLeave)) return;
+  if (before != kNoExpiry) sweeps_.erase({expiry_time_ms(segment, before), first});
+  if (earliest != kNoExpiry) sweeps_.insert({expiry_time_ms(segment, earliest), first});
+}
+
+std::uint64_t Segments::sweep(std::uint64_t now_ms, absl::FunctionRef<bool(Offset)> drop,
+                              std::string_view prefix, Writes& writes) {
+  const auto at = segments_.find(sweeps_.begin()->second);
+  auto& [first, segment] = *at;
+  const std::uint64_t fresh_before = fresh_;
+  std::vector<Offset> emptied;       // blocks
+  std::size_t block = 0, swept = 0;  // where the current block begins, and how much of it is gone
+  bool has_changed = false;
+  for (std::size_t i = 0; i < segment.expiries.size(); ++i) {
+    std::uint32_t& value = segment.expiries[i];
+    if (value >= kFirstSecond && expiry_time_ms(segment, value) <= now_ms) {
+      const bool is_fresh = first + i >= header_.head && (flags_at(segment, i) & kFresh) != 0;
+      if (is_fresh) {
+        change_flags(segment, i, kFresh);
+        --segment.fresh;
+        --fresh_;
+        set_present(at, segment.present - 1U);
+      }
+      value = is_fresh || drop(first + i) ? kSwept : kSpared;
+      has_changed = true;
+    }
+    if (value == kSwept) ++swept;
+    if (i + 1 < count_of(segment) && (flags_at(segment, i + 1) & kBeginsBlock) == 0) continue;
+    if (std::exchange(has_changed, false) && swept == i + 1 - block)
+      emptied.push_back(first + block);
+    block = i + 1;
+    swept = 0;
+  }
+  if (segment.present > 0) {  // otherwise write() erases all blocks
+    for (const Offset one : emptied) erase(writes, key_of(prefix, Tag::block, one));
+  }
+  set_earliest(at, earliest_of(segment));
+  changed_.insert(first);
+  advance_head();
+  return fresh_before - fresh_;
+}
+
+void Segments::unclaimed(Offset offset) {
+  const auto at = find(offset);
+  std::vector<std::uint32_t>& expiries = at->second.expiries;
+  const std::size_t i = offset - at->first;
+  if (i >= expiries.size() || expiries[i] != kSpared || !SKALD_GUARD(Guard::kOverdueLeave)) return;
+  expiries[i] = kFirstSecond;
+  set_earliest(at, kFirstSecond);
+  changed_.insert(at->first);
+}
+
 codec::QoS Segments::qos_of(Offset offset) const {
   const auto at = find(offset);
   return static_cast<codec::QoS>(flags_at(at->second, offset - at->first) & kQosBits);
@@ -258,6 +344,7 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
     erase(writes, key_of(prefix, Tag::segment, first));
     changed_.erase(first);
     garbage_.erase(garbage_.begin());
+    set_earliest(at, kNoExpiry);
     segments_.erase(at);
   }
   for (const Offset first : changed_) {
@@ -269,6 +356,7 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
 bool Segments::load(Offset first, Segment segment) {
   const std::size_t count = count_of(segment);
   if (count == 0 || count > kMessages || first + count > header_.next) return false;
+  if (segment.expiries.size() > count) return false;
   for (std::size_t i = std::max(header_.head, first) - first; i < count; ++i) {
     if ((flags_at(segment, i) & kFresh) != 0) ++segment.fresh;
   }
@@ -281,6 +369,7 @@ bool Segments::load(Offset first, Segment segment) {
   }
   const auto at = segments_.emplace_hint(segments_.end(), first, std::move(segment));
   fresh_ += at->second.fresh;
+  set_earliest(at, earliest_of(at->second));
   count_parked(at, parked);
   set_present(at, at->second.fresh + parked);
   return fresh_ == 0 || segments_.begin()->first <= header_.head;

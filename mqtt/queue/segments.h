@@ -1,9 +1,10 @@
 // The index of a queue's messages: which offsets are present, and in which blocks they lie.
 //
-// The index groups consecutive messages into segments, and takes two bytes of memory per message.
-// It has no individual sizes, so it uses the mean size within the segment. A message is *fresh*
-// until it is first claimed, and *present* until it is settled or dropped. A segment without
-// present messages is erased together with its blocks. For *parked* messages, see backlog.h.
+// The index groups consecutive messages into segments, and takes two bytes of memory per message,
+// or six if messages expire. It has no individual sizes, so it uses the mean size within the
+// segment. A message is *fresh* until it is first claimed, and *present* until it is settled or
+// dropped. A segment without present messages is erased together with its blocks. For *parked*
+// messages, see backlog.h.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -50,6 +51,18 @@ class Segments {
   /// True if a message in [from, to) is fresh or parked.
   bool has_waiting(Offset from, Offset to) const;
 
+  /// The time from which sweep() has work, on a whole second; UINT64_MAX if there is none.
+  std::uint64_t next_sweep_ms() const {
+    return sweeps_.empty() ? UINT64_MAX : sweeps_.begin()->first;
+  }
+  /// Drops the expired fresh messages of one segment, and returns their number. For its other
+  /// expired messages, calls `drop`, which releases a waiting message and then returns true.
+  /// Erases the blocks that have no other messages. Requires: next_sweep_ms() <= now_ms.
+  std::uint64_t sweep(std::uint64_t now_ms, absl::FunctionRef<bool(Offset)> drop,
+                      std::string_view prefix, Writes& writes);
+  /// Call this when a claimed message waits again. If a sweep has spared it, the next one drops it.
+  void unclaimed(Offset offset);
+
   // Each of these requires a message that is present.
   codec::QoS qos_of(Offset offset) const;
   std::uint8_t hash_of(Offset offset) const;
@@ -87,6 +100,7 @@ class Segments {
   bool fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const;
   void set_present(Map::iterator at, std::size_t present);
   void count_parked(Map::iterator at, std::size_t parked);
+  void set_earliest(Map::iterator at, std::uint32_t earliest);
   void advance_head();
 
   Header& header_;
@@ -94,6 +108,7 @@ class Segments {
   absl::btree_set<Offset> garbage_;  // segments without present messages
   absl::btree_set<Offset> changed_;  // segments changed since the last write()
   absl::btree_set<Offset> parking_;  // segments with parked messages
+  absl::btree_set<std::pair<std::uint64_t, Offset>> sweeps_;  // segments by earliest expiry, in ms
   std::uint64_t fresh_ = 0;
   std::uint64_t parked_ = 0;
   std::uint64_t present_ = 0;

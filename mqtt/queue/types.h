@@ -7,6 +7,7 @@
 // Invariant: each offset is waiting, claimed once, settled, or dropped and counted (Counters).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -36,6 +37,8 @@ inline constexpr std::size_t kMaxBlockMessages = 256;
 inline constexpr std::size_t kMaxReturned = 4096;
 /// From this level on, passed messages are parked, and wait for absent members, too.
 inline constexpr std::uint32_t kParkingLevel = 2;
+/// From this level on, expired messages leave queues and sessions without waiting for a receiver.
+inline constexpr std::uint32_t kSweepLevel = 2;
 
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
 constexpr WhenFull highest(WhenFull) { return WhenFull::drop_oldest; }
@@ -91,7 +94,8 @@ struct Append {
   struct Head {
     std::uint32_t bytes = 0;  ///< encoded size in the block
     codec::QoS qos = codec::QoS::at_least_once;
-    std::uint8_t hash = 0;  ///< hash byte of the topic
+    std::uint8_t hash = 0;       ///< hash byte of the topic
+    mqtt::TimeMs expiry_ms = 0;  ///< 0: never. Append::fields() lists it
 
     void fields(auto& f) { f(bytes, qos, hash); }
   };
@@ -123,7 +127,14 @@ struct Append {
   std::vector<Once> once{};
   std::string block{};  ///< publications (mqtt/publication_codec.h), one after the other
 
-  void fields(auto& f) { f(route, group_bytes, timeout_ms, room, heads, once, block); }
+  void fields(auto& f) {
+    f(route, group_bytes, timeout_ms, room, heads, once, block);
+    if (!f.since(kSweepLevel)) return;
+    bool expires = std::ranges::any_of(heads, [](const Head& one) { return one.expiry_ms != 0; });
+    f(expires);
+    if (!expires) return;
+    for (Head& head : heads) f(head.expiry_ms);
+  }
 };
 
 /// Adds a member or consumer. Creates the queue if there is none.

@@ -37,6 +37,11 @@ void InboxReplica::applied() {
   for (const std::string& prefix : machine.take_forgotten()) {
     service_.node().in_memory_sessions().forgotten(prefix);
   }
+  inbox::StateMachine::Swept swept = machine.take_swept();
+  service_.store().expired(swept.bytes);
+  if (!swept.sessions.empty() && range().leads_up_to_date() && service_.epoch().number) {
+    for (inbox::Name& name : swept.sessions) out_.batches[0].swept.push_back(std::move(name));
+  }
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
@@ -69,9 +74,15 @@ void InboxReplica::requested(std::string_view command) {
 }
 
 std::optional<std::uint64_t> InboxReplica::next_due_ms() {
-  const auto due_us = inbox_of(range()).next_due_us();
-  if (!due_us) return std::nullopt;
-  return (*due_us + 999) / 1000;
+  const std::uint64_t due_us =
+      std::min(inbox_of(range()).next_due_us().value_or(UINT64_MAX), next_sweep_us());
+  if (due_us == UINT64_MAX) return std::nullopt;
+  return (due_us + 999) / 1000;
+}
+
+/// Returns UINT64_MAX if no sweep is planned.
+std::uint64_t InboxReplica::next_sweep_us() {
+  return inbox_of(range()).next_sweep_us(range().descriptor().level).value_or(UINT64_MAX);
 }
 
 void InboxReplica::tick() {
@@ -125,7 +136,9 @@ void InboxReplica::proposed(const range::Reply& reply) {
   events_proposed_ = 0;
   done_proposed_.clear();
   // A failure is retried on the next tick.
-  if (reply.outcome == range::Outcome::kDone) propose_some(false);
+  if (reply.outcome != range::Outcome::kDone) return;
+  // A sweep goes on at once. With one step for each tick, it could fall behind the publishers.
+  propose_some(has_machine() && next_sweep_us() / 1000 <= service_.store().wall_ms());
 }
 
 void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {

@@ -92,6 +92,7 @@ class InboxReplica final : public host::Replica {
   std::string_view bulk_prefix(std::string_view key) const override;
   void gone() override { usage_.take_back(); }
 
+  std::uint64_t next_sweep_us();
   void propose_some(bool due, bool with_events = false);
   void repeat();
   void repeat_evictions(bool to_all);

@@ -14,7 +14,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
-  'cases/level_cases.cc')
+  'cases/level_cases.cc', 'cases/expiry_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.

@@ -4,7 +4,7 @@ wire_tests = {
                'subscribing_test', 'pipelining_test', 'before_disconnect_test'],
   'sessions': ['transient_session_test', 'resumption_test', 'persistent_session_test',
                'reconnect_test', 'takeover_test', 'offline_queue_test', 'burst_test',
-               'stalled_client_test', 'fleet_test', 'presence_test'],
+               'stalled_client_test', 'fleet_test', 'presence_test', 'expired_messages_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
                 'expiry_test'],

@@ -169,7 +169,8 @@ void Model::run(const Attach& attach) {
   if (const auto at = sessions_.find(name); at != sessions_.end()) {
     One& one = at->second;
     const bool mine = one.user == attach.user;
-    const bool held = one.owner || (one.persistent && !attach.clean_start);
+    const bool held =
+        level >= kOwnershipLevel || one.owner || (one.persistent && !attach.clean_start);
     if (!mine && held && !attach.take_from_others) {
       list(Result::foreign);
       told_.results.back().incarnation = one.incarnation;
@@ -190,7 +191,7 @@ void Model::run(const Attach& attach) {
       if (!one.owner) fires = !present && !(one.drained && mine);
       if (fires) fire(name, one);
     }
-    if (one.owner) one.sent_up_to = one.last;
+    if (one.owner) count_as_sent(one, one.last);
     if (!present) {
       end(name, one);
       sessions_.erase(at);
@@ -207,6 +208,7 @@ void Model::run(const Attach& attach) {
     one.user = attach.user;
   }
   one.owner = attach.owner;
+  one.hidden_ms = level >= queue::kSweepLevel ? now_us_ / 1000 : 0;
   one.expiry_s = attach.expiry_s;
   one.will = attach.will;
   one.quota = attach.quota;
@@ -237,7 +239,7 @@ void Model::leave(const Name& name, Detach::Why why, std::uint64_t stamp_us,
   one.owner.reset();
   one.drained = why == Detach::Why::drain;
   if (!one.persistent) one.expiry_s = 0;
-  one.sent_up_to = std::min(one.last, std::max(one.sent_up_to, sent.value_or(one.last)));
+  count_as_sent(one, std::min(one.last, std::max(one.sent_up_to, sent.value_or(one.last))));
   if (why == Detach::Why::clean) one.will.reset();
   one.end_us.reset();
   if (one.expiry_s != kNeverExpires) one.end_us = stamp_us + one.expiry_s * kSecond;
@@ -270,7 +272,33 @@ void Model::fall_due(const Name& name) {
   }
 }
 
+void Model::count_as_sent(One& one, Seq up_to) {
+  std::erase_if(one.queue, [&](const Entry& entry) {
+    return entry.seq > one.sent_up_to && entry.seq <= up_to && entry.expiry_ms != 0 &&
+           entry.expiry_ms <= one.hidden_ms;
+  });
+  one.sent_up_to = up_to;
+}
+
+/// The index of the message that a sweep would drop first.
+std::optional<std::size_t> Model::first_expired(const One& one) const {
+  std::optional<std::size_t> first;
+  const mqtt::TimeMs until_ms = one.owner ? one.hidden_ms : now_us_ / 1000;
+  for (std::size_t i = 0; i < one.queue.size() && level >= queue::kSweepLevel; ++i) {
+    const Entry& entry = one.queue[i];
+    if (entry.seq <= one.sent_up_to || entry.expiry_ms == 0 || entry.expiry_ms > until_ms) continue;
+    if (!first || entry.expiry_ms < one.queue[*first].expiry_ms) first = i;
+  }
+  return first;
+}
+
 void Model::run(const Tick&) {
+  for (auto& [name, one] : sessions_) {
+    auto first = first_expired(one);
+    if (!first || one.queue[*first].expiry_ms > now_us_ / kSecond * 1000) continue;
+    for (; first; first = first_expired(one))
+      one.queue.erase(one.queue.begin() + static_cast<std::ptrdiff_t>(*first));
+  }
   std::vector<Name> names;
   for (const auto& [name, one] : sessions_) names.push_back(name);
   for (const Name& name : names) {
@@ -455,6 +483,11 @@ bool Model::make_room(One& one, std::uint64_t bytes) {
       if (!oldest && entry.seq > one.sent_up_to) oldest = i;
     }
     if (messages < one.quota.max_messages && used + bytes <= one.quota.max_bytes) return true;
+    if (const auto first = first_expired(one);
+        first && bytes <= one.quota.max_bytes && one.quota.max_messages > 0) {
+      one.queue.erase(one.queue.begin() + static_cast<std::ptrdiff_t>(*first));
+      continue;
+    }
     if (one.owner || !oldest || bytes > one.quota.max_bytes) return false;
     const mqtt::TimeMs expiry_ms = one.queue[*oldest].expiry_ms;
     const bool expired = expiry_ms != 0 && expiry_ms <= now_us_ / 1000;

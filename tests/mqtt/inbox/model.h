@@ -57,10 +57,12 @@ class Model {
         seen;
     Seq last = 0;
     Seq sent_up_to = 0;
+    mqtt::TimeMs hidden_ms = 0;  // the connection does not see messages that had expired by then
   };
 
   const std::map<Name, One>& sessions() const { return sessions_; }
   std::size_t outbox = 0;
+  std::uint32_t level = 1;
 
  private:
   void run(const Attach& attach);
@@ -92,6 +94,8 @@ class Model {
   void leave(const Name& name, Detach::Why why, std::uint64_t stamp_us, std::optional<Seq> sent);
   void fall_due(const Name& name);
   Result insert_into(const Insert& insert, const Insert::Target& target);
+  std::optional<std::size_t> first_expired(const One& one) const;
+  static void count_as_sent(One& one, Seq up_to);
   bool make_room(One& one, std::uint64_t bytes);
   static bool is_half_full(const One& one);
   OperationResult said() const;

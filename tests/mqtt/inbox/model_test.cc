@@ -273,7 +273,8 @@ void run_against_the_model(std::uint64_t seed, int steps) {
     stamp_us = pass_time(source.random(), stamp_us);
     const auto command = decode_command(encode_command(source.command(4, stamp_us), 1));
     BOOST_REQUIRE(command.ok());
-    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
+    if (step == steps / 2) model.level = queue::kSweepLevel;
+    const range::ApplyContext context{.stamp_us = stamp_us, .level = model.level, .channel = {}};
     const auto applied = machine.apply(context, *command);
     store(records, applied.writes);
     for (const auto& [scope, effect] : applied.effects) {
@@ -296,6 +297,7 @@ void run_against_the_model(std::uint64_t seed, int steps) {
     BOOST_REQUIRE(same.reply == applied.reply);
     BOOST_REQUIRE(lines_of(same).hints == got.hints);
     BOOST_REQUIRE(other->next_due_us() == machine.next_due_us());
+    BOOST_REQUIRE(other->next_sweep_us(model.level) == machine.next_sweep_us(model.level));
     compare_gauges(machine, *other);
     compare_touched(machine, told);
     if (source.random().one_in(20)) {
@@ -318,6 +320,7 @@ Records without_intents(const Records& records) {
 
 void run_in_halves(std::uint64_t seed, int steps) {
   Model model;
+  if (seed % 2 == 0) model.level = queue::kSweepLevel;
   Source source(seed, model);
   StateMachine whole;
   Records records;
@@ -340,7 +343,8 @@ void run_in_halves(std::uint64_t seed, int steps) {
     }
     stamp_us = pass_time(source.random(), stamp_us);
     const Command command = source.command(1, stamp_us);
-    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
+    if (step == steps / 2) model.level = queue::kSweepLevel;
+    const range::ApplyContext context{.stamp_us = stamp_us, .level = model.level, .channel = {}};
     const auto applied = whole.apply(context, command);
     store(records, applied.writes);
     model.apply(stamp_us, command, applied.reply);

@@ -165,6 +165,13 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_clean_start_spares_the_session_of_another_user, 351),
     SKALD_CASE(messages_of_a_worker_that_hangs_outlive_its_node, 324),
     SKALD_CASE(qos_1_of_a_persistent_member_returns_and_is_not_sent_again, 0),
+    SKALD_CASE(expired_messages_leave_an_offline_session, 355),
+    SKALD_CASE(an_expired_message_that_was_sent_comes_again, 356),
+    SKALD_CASE(an_expired_message_makes_room_behind_a_live_one, 357),
+    SKALD_CASE(a_returning_client_does_not_wait_for_its_expired_messages, 358),
+    SKALD_CASE(a_hidden_message_does_not_follow_a_later_one, 359),
+    SKALD_CASE(expired_messages_leave_a_group, 348),
+    SKALD_CASE(a_claim_that_has_expired_leaves_when_it_returns, 349),
 };
 
 }  // namespace

@@ -184,6 +184,15 @@ Violation a_clean_start_spares_the_session_of_another_user();
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
 Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again();
 
+// expiry_cases.cc
+Violation expired_messages_leave_an_offline_session();
+Violation an_expired_message_that_was_sent_comes_again();
+Violation an_expired_message_makes_room_behind_a_live_one();
+Violation a_returning_client_does_not_wait_for_its_expired_messages();
+Violation a_hidden_message_does_not_follow_a_later_one();
+Violation expired_messages_leave_a_group();
+Violation a_claim_that_has_expired_leaves_when_it_returns();
+
 // level_cases.cc
 Violation the_level_stays_while_a_node_has_the_older_release();
 Violation the_level_stays_while_a_member_is_silent();

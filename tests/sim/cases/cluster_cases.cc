@@ -359,7 +359,10 @@ Violation a_will_comes_once_though_the_next_leader_repeats_it() {
 Violation a_dropped_message_does_not_follow_a_later_one() {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
     for (const std::size_t dead : {1U, 2U, 3U}) {
-      Cluster world(kThree);
+      // From level 2 on, a sweep would drop the message before the connection sees it.
+      MqttNodeOptions options = kThree;
+      options.config.node.founding_level = 1;
+      Cluster world(options);
       const std::size_t other = dead % 3 + 1;
       MqttSession& session = world.stage.session("r", kHour);
       MqttConnection& first = world.connect_to(other, session);

@@ -141,9 +141,13 @@ def test_expired():
         with traced(data, "client", "pager") as trace:
             sends(writer, "alarm", properties=prop(0x02, 1))
             trace.tells("queued", topic="alarm")
-            elapse(1.1)
-            broker.client("pager", clean=False, properties=EXPIRY)
+            trace.tells("dropped", "queued messages have expired", client="pager")
+            pager = broker.client("pager", clean=False, properties=EXPIRY + prop(0x21, 1))
             trace.tells("received", packet="CONNECT")
+            sends(writer, "alarm")  # fills the window
+            sends(writer, "alarm", properties=prop(0x02, 1))
+            elapse(1.1)
+            pager.send(puback(pager.next().packet_id))
             trace.tells("dropped", "expired", topic="alarm")
 
 

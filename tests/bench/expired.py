@@ -1,0 +1,124 @@
+"""What expired messages cost: ./dev bench expired
+
+disk     A million messages expire in 2,000 offline sessions. Three minutes later, the node must
+         hold at most 0.2 of their disk space.
+return   500 clients return to 1,000 messages each, at the moment when all have expired.
+
+In both, a bystander must wait less than 250 ms. The exit code is 1 if a target is missed.
+"""
+import argparse
+import math
+import os
+import sys
+import threading
+import time
+
+from tests.wire.cluster.groups_test import KEPT
+from tests.wire.sessions.expired_messages_test import LONG, Site, disk_bytes
+from tools.testbed import Node, check, elapse, equal
+from tools.testbed.packets import connect, prop, puback, publish
+
+MOST_WAIT_S, MOST_SHARE, WITHIN_S = 0.25, 0.2, 180
+
+
+class Bystander(threading.Thread):
+    """Sends messages through its own persistent session, so the store is never quiet."""
+
+    def __init__(self, site):
+        super().__init__(daemon=True)
+        site.away("bystander", "own")
+        self.client = site.back("bystander")
+        self.longest, self.done = 0, threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.done.wait(0.02):
+            began = time.monotonic()
+            self.client.send(publish("own", "x", 1, 1))
+            for got in (self.client.next(LONG), self.client.next(LONG)):
+                if got.type == 3:
+                    self.client.send(puback(got.packet_id))
+            self.longest = max(self.longest, time.monotonic() - began)
+
+    def verdict(self):
+        check(self.is_alive(), "the bystander has failed")
+        self.done.set()
+        self.join()
+        print(f"  the bystander waited at most {self.longest * 1000:.0f} ms")
+        return self.longest < MOST_WAIT_S
+
+
+def fill(site, sessions, each, seconds):
+    """Gives each session messages of its own. All expire in the second after the returned time."""
+    for number in range(sessions):
+        site.away(f"s{number}", f"to/{number}")
+    writer = site.nodes[0].client()
+    expiry = time.monotonic() + seconds
+    for first in range(0, sessions * each, 100):
+        left = math.ceil(expiry - time.monotonic())
+        check(left > 5, "the messages expire too soon for this machine: raise --expiry")
+        writer.send(*[publish(f"to/{(first + n) % sessions}", os.urandom(64), 1, n + 1,
+                              properties=prop(0x02, left)) for n in range(100)])
+        equal({writer.next(LONG).reason for _ in range(100)}, {0}, "acks")
+    return expiry
+
+
+def disk(site, options):
+    def used():
+        return max(disk_bytes(site.data(index)) for index in range(options.nodes))
+
+    empty, sessions = used(), round(2000 * options.scale)
+    expiry = fill(site, sessions, 500, options.expiry)
+    elapse(max(0, expiry - 1 - time.monotonic()))
+    full = used() - empty
+    print(f"disk: {sessions * 500:,} messages hold {full / 1e6:.1f} MB")
+    bystander = Bystander(site)
+    for seconds in (options.watch / 18, options.watch / 3, options.watch):
+        elapse(max(0, expiry + seconds - time.monotonic()))
+        left = used() - empty
+        print(f"  {seconds:.0f} s after their expiry: {left / 1e6:.1f} MB, {left / full:.2f}")
+    return bystander.verdict() and left <= MOST_SHARE * full
+
+
+def come_back(site, options):
+    sessions = round(500 * options.scale)
+    expiry = fill(site, sessions, 1000, options.expiry)
+    writer = site.nodes[0].client()
+    for number in range(sessions):
+        writer.exchange(publish(f"to/{number}", "live", 1, 1), puback(1))
+    bystander = Bystander(site)
+    elapse(max(0, expiry + 1.1 - time.monotonic()))
+    began = time.monotonic()
+    clients = [site.nodes[number % options.nodes].socket() for number in range(sessions)]
+    for number, client in enumerate(clients):
+        client.send(connect(f"s{number}", clean=False, properties=KEPT))
+    for client in clients:
+        equal((client.next(LONG).present, client.next(LONG).payload), (1, b"live"))
+    print(f"return: {sessions} clients have their live message in {time.monotonic() - began:.1f} s")
+    elapse(10)  # the rest of the sweep
+    return bystander.verdict()
+
+
+def main():
+    parts = {"disk": disk, "return": come_back}
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", default=Node.program)
+    parser.add_argument("--only", choices=parts)
+    parser.add_argument("--nodes", type=int, default=1)
+    parser.add_argument("--scale", type=float, default=1, help="factor for the number of sessions")
+    parser.add_argument("--expiry", type=int, default=120, help="seconds to fill the sessions")
+    parser.add_argument("--watch", type=int, default=WITHIN_S, help="seconds to watch the disk")
+    options = parser.parse_args()
+    Node.program = options.program
+    missed = []
+    for name in [options.only] if options.only else parts:
+        with Site(options.nodes) as site:
+            if not parts[name](site, options):
+                missed.append(name)
+    print("missed: " + ", ".join(missed) if missed else "all targets are met")
+    return bool(missed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,152 @@
+// Scripted cases of things that expire (docs/internals/sessions.md, "Messages that expire").
+#include <string>
+
+#include "mqtt/stores/inbox_replica.h"
+#include "tests/mqtt/broker/world.h"
+#include "tests/sim/cases/cases.h"
+#include "tests/sim/nodes/queue_checks.h"
+
+namespace skald::sim {
+namespace {
+
+/// A world with one persistent subscriber, and a publisher on node 1.
+struct Pantry : broker::World {
+  explicit Pantry(const MqttNodeOptions& options, const std::string& filter = "a")
+      : World(options) {
+    subscribe(first, filter, codec::QoS::at_least_once);
+  }
+
+  void leave() {
+    first.disconnect();
+    pass(100 * kMillisecond);
+  }
+  void put(std::optional<std::uint32_t> expiry_s = {}) {
+    writer.publish("a", codec::QoS::at_least_once, false, false, expiry_s);
+    pass(50 * kMillisecond);
+  }
+  /// Returns when a message has expired, most of a second before its sweep.
+  void put_and_let_expire() {
+    pass(kSecond - scheduler.now() % kSecond + 20 * kMillisecond);
+    put(1);
+    pass(kSecond);
+  }
+  /// Checks how many messages each node has for sessions and queues.
+  Violation holds(std::uint64_t wanted) {
+    pass(500 * kMillisecond);  // followers hear of a commit with the next heartbeat
+    for (const auto& one : cluster.nodes) {
+      std::uint64_t held = 0;
+      for (range::Range* range : one->ranges(StoreKind::inbox)) {
+        const inbox::StateMachine& machine = stores::inbox_of(*range);
+        for (const auto& [tenant, usage] : machine.usages()) held += usage.messages;
+        for (const auto& [tenant, usage] : machine.queues().usages()) held += usage.messages;
+      }
+      if (held != wanted)
+        return {"P9", std::to_string(held) + " messages are held, not " + std::to_string(wanted)};
+    }
+    const std::string miscount = miscount_of_queues(cluster);
+    return miscount.empty() ? Violation{} : Violation{"queues", miscount};
+  }
+  /// Lets the subscriber return, and checks how many messages it gets.
+  Violation returns_to(std::size_t wanted, const char* checker) {
+    const std::size_t got = delivered(connect_to(1, session));
+    if (got == wanted) return {};
+    return {checker, "got " + std::to_string(got) + ", not " + std::to_string(wanted)};
+  }
+
+  MqttSession& session = stage.session("reader", broker::kHour);
+  MqttConnection& first = connect_to(1, session);
+  MqttConnection& writer = connect_to(1, stage.session("writer", 0));
+};
+
+/// Messages expire between lasting ones, while each node in turn is down.
+Violation expire_during_a_crash(const std::string& filter) {
+  for (const std::size_t dead : {0U, 1U, 2U}) {
+    Pantry world(broker::kThree, filter);
+    world.leave();
+    for (const std::uint32_t expiry_s : {2U, 12U, 2U}) {
+      world.put();
+      world.put(expiry_s);
+      world.put(broker::kHour);
+    }
+    if (Violation found = world.holds(9); !found.none()) return found;
+    world.cluster.nodes[dead]->crash();
+    world.pass(5 * kSecond);
+    world.cluster.nodes[dead]->start();
+    world.pass(10 * kSecond);
+    if (Violation found = world.holds(6); !found.none()) return found;
+    if (Violation found = world.returns_to(6, "I1"); !found.none()) return found;
+  }
+  return {};
+}
+
+}  // namespace
+
+/// Guard 355.
+Violation expired_messages_leave_an_offline_session() { return expire_during_a_crash("a"); }
+
+/// Guard 348.
+Violation expired_messages_leave_a_group() { return expire_during_a_crash("$share/g/a"); }
+
+/// Guard 356: the client still holds the packet id.
+Violation an_expired_message_that_was_sent_comes_again() {
+  Pantry world(broker::kThree);
+  world.first.set_hanging(true);
+  world.put(1);
+  world.first.abort();
+  world.pass(3 * kSecond);
+  return world.returns_to(1, "I1");
+}
+
+/// Guard 357: the queue is full before the sweep.
+Violation an_expired_message_makes_room_behind_a_live_one() {
+  MqttNodeOptions options;
+  options.config.mqtt.max_queued_messages = 2;
+  Pantry world(options);
+  world.leave();
+  world.put();
+  world.put_and_let_expire();
+  world.put();
+  return world.returns_to(2, "P9");
+}
+
+/// Guard 358: the client returns before the sweep. The range drops the expired message, although
+/// the client's window never reaches it.
+Violation a_returning_client_does_not_wait_for_its_expired_messages() {
+  Pantry world(broker::kThree);
+  world.leave();
+  world.put();
+  world.put_and_let_expire();
+  world.session.receive_maximum = 1;
+  world.begin_to_connect(1, world.session).set_hanging(true);
+  world.pass(2 * kSecond);
+  return world.holds(1);
+}
+
+/// Guard 359: the client returns, gets a later message, and leaves again before the sweep.
+Violation a_hidden_message_does_not_follow_a_later_one() {
+  Pantry world(broker::kThree);
+  world.leave();
+  world.put_and_let_expire();
+  world.put();
+  MqttConnection& second = world.begin_to_connect(1, world.session);
+  world.pass(300 * kMillisecond);
+  if (world.delivered(second) != 1) return {"I1", "the later message has not come alone"};
+  second.disconnect();
+  world.pass(2 * kSecond);
+  return world.returns_to(0, "I3");
+}
+
+/// Guard 349.
+Violation a_claim_that_has_expired_leaves_when_it_returns() {
+  Pantry world(broker::kThree, "$share/g/a");
+  world.first.set_hanging(true);
+  world.put(1);
+  world.pass(3 * kSecond);
+  world.put();
+  if (Violation found = world.holds(2); !found.none()) return found;
+  world.first.abort();
+  world.pass(2 * kSecond);
+  return world.holds(1);
+}
+
+}  // namespace skald::sim
