@@ -2,10 +2,13 @@
 
 #include <spdlog/spdlog.h>
 
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "actors/process/entropy.h"
 #include "actors/state/messages.h"
+#include "config/keys.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
@@ -33,6 +36,12 @@ Result<std::unique_ptr<store::DataStore>> open_data(store::DataDirectory* direct
 
 Result<std::unique_ptr<store::DataDirectory>> open_data_directory(store::FileSystem& files,
                                                                   const std::string& path) {
+  if (std::error_code failed; !path.starts_with('/')) {
+    const auto absolute = std::filesystem::weakly_canonical("./" + path, failed);
+    if (!failed)
+      spdlog::info("data_dir {} means {}", config::escaped(path),
+                   config::escaped(absolute.string()));
+  }
   const NodeId fresh{random_u64()};
   const std::string mark = path + "/CHECKED";
   if (!files.exists(mark) && files.exists(path + "/log")) {

@@ -79,5 +79,14 @@ def test_a_unix_socket_for_the_group():
                 equal(mode(place, "mqtt"), wanted, access)
 
 
+@OWN
+def test_a_relative_data_directory_is_logged_as_its_absolute_path():
+    with folder() as place:
+        with Node(arguments=("--port", "0", "--data", "data"), wrapper=("env", "-C", place),
+                  program=os.path.abspath(Node.program)) as broker:
+            broker.wait_for_log(f"data_dir data means {os.path.realpath(place)}/data$")
+            check(os.path.exists(f"{place}/data/NODE"), "the directory is elsewhere")
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
