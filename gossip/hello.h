@@ -35,7 +35,9 @@ struct Hello {
   /// The sender's node time when the hello was sent, set by the network layer. It is 0 if the hello
   /// is too stale to be used for comparing clocks.
   std::uint64_t clock_ms = 0;
-  bool has_epoch = false;             ///< the node serves or is about to; set by the network
+  bool has_epoch = false;  ///< the node serves or is about to; set by the network
+  /// The sender began with a stored difference from its wall clock; set by the network.
+  bool is_set_back = false;
   std::uint64_t accounts_digest = 0;  ///< digest of users, rights and tenants
   config::Endpoint address;           ///< the address at which to dial the node
   /// Addresses of the other nodes that the sender knows, set by the network.
@@ -66,7 +68,11 @@ bool is_outdated(const Hello& node, const Hello& witness);
 /// True if this node should adopt the other node's time. A node that does not serve yet adopts the
 /// time of a serving node if their clocks are too far apart. The limit is
 /// timing::kMaxClockDifferenceMs times the time scale.
-bool takes_time_of(const Hello& ours, const Hello& theirs);
+///
+/// Until it has heard of a serving node (`one_serves`), it also adopts the earlier time of a node
+/// with Hello::is_set_back. Otherwise a node that is new, or was down while the clocks were set,
+/// would make things expire early when all nodes start at once.
+bool takes_time_of(const Hello& ours, const Hello& theirs, bool one_serves = false);
 
 /// Every node's certificate contains this DNS name. The common name identifies the node.
 inline constexpr char kNodeDnsName[] = "node.skald";

@@ -350,8 +350,9 @@ void AdminActor::use_records(std::uint64_t requester, admin::Question question) 
   if (known == requesters_.end()) return;  // it has timed out, so its tenant is no longer known
   const auto files = node_.tenant_rules.newest();
   const auth::DirectoryRef users = files->users->with(node_.records.newest());
-  const admin::Accounts accounts{*users, *files->options, node_.clock.now_ms(), node_.level,
-                                 known->second.tenant};
+  const admin::Accounts accounts{
+      *users,      *files->options,     node_.clock.now_ms(), Clock::wall_time(),
+      node_.level, known->second.tenant};
   if (auto listed = admin::list_accounts(question, accounts))
     return answer(requester, std::move(*listed));
   records::Changes changes;
@@ -435,6 +436,8 @@ void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
     number = std::max(number, epoch.number);
   }
   if (node_.state().has_loops()) find(status_.self).epoch = node_.epoch.number;
+  for (admin::NodeInfo& one : status_.nodes)
+    one.epoch.value = Clock::wall_time().of(one.epoch.value);
   admin::sort_rows(nodes, [](const admin::NodeInfo& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });

@@ -114,7 +114,10 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
   admin::Balancers found{{}, node_.balancers.all()};
-  for (admin::BalancerInfo& one : found.balancers) one.node = node_.epoch.node;
+  for (admin::BalancerInfo& one : found.balancers) {
+    one.node = node_.epoch.node;
+    one.decided_ms = Clock::wall_time().of(one.decided_ms);
+  }
   return {std::move(found), {}};
 }
 

@@ -59,6 +59,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
     return node_.records.newer(version);
   }
   broker::Leases leases() const override;
+  WallTime wall_time() const override { return Clock::wall_time(); }
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
   std::uint32_t nodes() const override { return node_.nodes; }

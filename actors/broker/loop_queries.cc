@@ -7,6 +7,7 @@
 
 #include "actors/operations/catalog.h"
 #include "actors/operations/trace_marks.h"
+#include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
 #include "config/keys.h"
 #include "mqtt/broker/connections/connection.h"
@@ -90,7 +91,7 @@ admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) co
   info.node = node_.epoch.node;
   info.address = text_of(connection.peer());
   info.listener = connection.peer().local_port;
-  info.since_ms = (connection.incarnation >> inbox::kIncarnationBits) / 1000;
+  info.since_ms = Clock::wall_time().of((connection.incarnation >> inbox::kIncarnationBits) / 1000);
   info.version = session.is_v5() ? "5" : codec::name(session.version());
   info.keep_alive_s = session.keep_alive_s();
   info.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
@@ -313,7 +314,7 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
                      .busy = read.refused};
   for (trace::Record& line : read.lines) {
     const bool has_packet = line.packet != codec::PacketType::reserved;
-    found.lines.push_back({.at_ms = line.at_ms,
+    found.lines.push_back({.at_ms = Clock::wall_time().of(line.at_ms),
                            .node = node,
                            .client = std::move(line.client),
                            .event = trace::name(line.what),

@@ -12,6 +12,7 @@
 #include "actors/operations/clients.h"
 #include "actors/operations/gathering.h"
 #include "actors/operations/permissions.h"
+#include "actors/process/clock.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/broker.h"
@@ -59,8 +60,8 @@ void describe(const mqtt::Publication& publication, Row& row) {
   row.topic = publication.topic();
   row.bytes = publication.payload().size();
   row.payload = publication.payload().substr(0, admin::kPayloadShown);
-  row.received_ms = publication.info().stamp_ms;
-  row.expires_ms = publication.info().expiry_ms;
+  row.received_ms = Clock::wall_time().of(publication.info().stamp_ms);
+  row.expires_ms = Clock::wall_time().of(publication.info().expiry_ms);
 }
 
 }  // namespace skald::actors

@@ -62,7 +62,7 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
     : Pinned(config),
       node_(node),
       started_us_(Clock::monotonic_us()),
-      started_s_(static_cast<double>(node.clock.now_ms()) / 1e3),
+      started_ms_(Clock::monotonic_us() / 1000),
       socket_(std::move(http)),
       api_handler_(node.options.admin.tokens,
                    [&node](const std::string& tenant) { return is_tenant_active(tenant, node); }),
@@ -402,7 +402,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.voters = node_.voters.newer(any);
   facts.process = process_stats();
   count_descriptors(facts.process);
-  facts.process.start_time_s = started_s_;
+  facts.process.start_time_s = static_cast<double>(Clock::boot_ms() + started_ms_) / 1e3;
   facts.limited = node_.usage.limited(kMetricTenants);
   facts.log = &node_.log_stats;
   facts.filters = node_.receivers.size();

@@ -77,7 +77,7 @@ class Monitor final : public Pinned {
 
   NodeState& node_;
   const std::uint64_t started_us_;
-  const double started_s_;  // start time, in seconds since 1970
+  const std::uint64_t started_ms_;  // by the monotonic clock
   std::optional<net::ListeningSocket> socket_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<LiveMessages> live_;

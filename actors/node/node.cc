@@ -22,6 +22,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/monitor/monitor.h"
 #include "actors/node/certificates_in_force.h"
+#include "actors/node/clock_watch.h"
 #include "actors/node/config_warnings.h"
 #include "actors/node/rules_in_force.h"
 #include "actors/process/allocator.h"
@@ -334,6 +335,7 @@ class Node {
 
   /// Passes the time and the state of leases, disks and quorums to the lifecycle.
   void watch() {
+    clock_watch_.look();
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
     // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
@@ -402,7 +404,7 @@ class Node {
     if (!opened) return opened.error();
     data_ = std::move(*opened);
     state_.epoch.node = data_->node();
-    return {};
+    return clock_watch_.begin(*data_);
   }
 
   Status open_cluster() {
@@ -614,6 +616,7 @@ class Node {
   std::uint64_t rules_version_ = 0;
   std::vector<ReloadStatus::Requester> reload_requesters_;
   CertificatesInForce certificates_{state_};
+  ClockWatch clock_watch_{state_.clock};
   DiskWatch disk_watch_;
   QueueWatch queue_watch_;
   CoreActors core_;

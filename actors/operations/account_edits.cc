@@ -41,6 +41,7 @@ std::string words_for(const Deletion& deletion) {
 struct Edits {
   auth::AccountEditor& editor;
   std::uint64_t now_ms;
+  WallTime wall;
   bool has_public_metrics;
   std::string without_roles;  ///< what holds for a user without roles, in words
 
@@ -165,8 +166,9 @@ struct Edits {
   }
   Answer operator()(const Ban& q) {
     const std::uint64_t until_ms = q.seconds == 0 ? 0 : now_ms + q.seconds * 1000;
-    return done(editor.ban({until_ms, q.kind, q.tenant, q.name, q.reason}, now_ms), q.name,
-                until_ms == 0 ? "is banned" : "is banned until " + time_text(until_ms) + " UTC");
+    return done(
+        editor.ban({until_ms, q.kind, q.tenant, q.name, q.reason}, now_ms), q.name,
+        until_ms == 0 ? "is banned" : "is banned until " + time_text(wall.of(until_ms)) + " UTC");
   }
   Answer operator()(const Unban& q) {
     return done(editor.unban({0, q.kind, q.tenant, q.name}), q.name, "is no longer banned");
@@ -180,7 +182,7 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
   editor.confine_to(accounts.tenant);
   Answer answer = Refused{"no actor answers this"};
   const std::string& role = accounts.files.auth.default_role;
-  Edits edit{editor, accounts.now_ms, accounts.files.admin.public_metrics,
+  Edits edit{editor, accounts.now_ms, accounts.wall, accounts.files.admin.public_metrics,
              accounts.users.has_access_list() ? "it follows the ACL file"
              : accounts.users.default_roles().depend_on_listener()
                  ? "it gets the default role of its listener"

@@ -151,7 +151,7 @@ Answer list_bans(const NamePage& question, const Accounts& accounts) {
       return false;
     }
     found.bans.push_back({std::string(ban.kind), std::string(ban.tenant), std::string(ban.name),
-                          ban.until_ms, std::string(ban.reason)});
+                          accounts.wall.of(ban.until_ms), std::string(ban.reason)});
     return true;
   };
   const std::string all = records::key_of(records::Kind::ban);

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "actors/operations/users.h"
+#include "config/base/wall_time.h"
 #include "config/options.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/records/command.h"
@@ -18,9 +19,10 @@ namespace skald::admin {
 struct Accounts {
   const auth::Directory& users;  ///< users from both the files and the stored records
   const config::Options& files;
-  std::uint64_t now_ms = 0;  ///< since 1970
-  std::uint32_t level = 1;   ///< the cluster's level
-  std::string tenant{};      ///< the only tenant that the requester may see and change; empty: all
+  std::uint64_t now_ms = 0;  ///< node time
+  WallTime wall{};
+  std::uint32_t level = 1;  ///< the cluster's level
+  std::string tenant{};     ///< the only tenant that the requester may see and change; empty: all
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().

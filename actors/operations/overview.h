@@ -46,7 +46,7 @@ struct CheckHealth {
 /// messages cannot, because every node counts all of them.
 struct NodeStats {
   NodeId node;
-  std::uint64_t measured_ms = 0;  ///< since 1970
+  std::uint64_t measured_ms = 0;  ///< for rates: in node time, which never jumps
   std::uint64_t uptime_s = 0;
   std::uint64_t clients = 0;
   std::uint64_t sessions = 0;  ///< persistent sessions, connected or not

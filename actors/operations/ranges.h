@@ -232,7 +232,8 @@ struct RangeCopy {
   /// that sees it change starts over, because it could miss that message
   /// (mqtt/stores/backup_pause.h).
   std::uint64_t mark = 0;
-  SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next, mark)
+  std::uint64_t wall_ahead_ms = 0;  ///< see range::BackupClock
+  SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next, mark, wall_ahead_ms)
 };
 
 /// Reads one page of a range's backup from `node`, the range's leader. All requests with the same

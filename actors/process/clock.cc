@@ -1,5 +1,6 @@
 #include "actors/process/clock.h"
 
+#include <cstdlib>
 #include <ctime>
 
 #include "config/base/fail_point.h"
@@ -53,5 +54,12 @@ void Clock::settle() {
 std::uint64_t Clock::now_ms() const { return now_us() / 1000; }
 
 std::uint64_t Clock::wall_ms() { return static_cast<std::uint64_t>(wall_us()) / 1000; }
+
+std::uint64_t Clock::boot_ms() {
+  static std::atomic<std::int64_t> known_ms = 0;
+  const std::int64_t read_ms = (wall_us() - read_us(CLOCK_BOOTTIME)) / 1000;
+  if (std::abs(read_ms - known_ms) > 1000) known_ms = read_ms;
+  return static_cast<std::uint64_t>(known_ms.load());
+}
 
 }  // namespace skald::actors

@@ -148,6 +148,7 @@ gossip::Hello ConnectionManager::ours() {
   gossip::Hello hello = hello_;
   hello.clock_ms = clock_.now_ms();
   hello.has_epoch = clock_.is_settled();
+  hello.is_set_back = clock_.is_set_back();
   for (const auto& [node, known] : peers_) {
     if (known.peer->is_connected()) hello.members.push_back(known.peer->hello().address);
   }
@@ -285,7 +286,8 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
 
 void ConnectionManager::take_time_of(const gossip::Hello& theirs) {
   const gossip::Hello now = ours();
-  if (!gossip::takes_time_of(now, theirs)) return;
+  one_serves_ |= theirs.has_epoch;
+  if (!gossip::takes_time_of(now, theirs, one_serves_)) return;
   if (!clock_.take_over(theirs.clock_ms * 1000)) return;
   const auto ahead_ms = static_cast<std::int64_t>(now.clock_ms - theirs.clock_ms);
   spdlog::warn("cluster: the clock of this node is {} ms {}; it goes on with the time of {}",

@@ -98,7 +98,8 @@ class ConnectionManager final : public KjPinned,
 
   Clock& clock_;
   SharedCounters& counters_;
-  bool had_epoch_ = false;  // whether Clock::is_settled() was true when we last sent our hello
+  bool had_epoch_ = false;   // whether Clock::is_settled() was true when we last sent our hello
+  bool one_serves_ = false;  // another node has said that it has a liveness epoch
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<SendQueues> send_queues_;

@@ -63,6 +63,7 @@ void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
   to.setVersion(hello.version);
   to.setClockMs(hello.clock_ms);
   to.setHasEpoch(hello.has_epoch);
+  to.setIsSetBack(hello.is_set_back);
   to.setAccountsDigest(hello.accounts_digest);
   write_counters(hello.counters, to);
   write_endpoint(hello.address, to.initAddress());
@@ -84,6 +85,7 @@ gossip::Hello read_hello(schema::Hello::Reader from) {
   hello.version = text(from.getVersion());
   hello.clock_ms = from.getClockMs();
   hello.has_epoch = from.getHasEpoch();
+  hello.is_set_back = from.getIsSetBack();
   hello.accounts_digest = from.getAccountsDigest();
   hello.counters = read_counters(from);
   hello.address = read_endpoint(from.getAddress());

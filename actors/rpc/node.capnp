@@ -31,6 +31,7 @@ struct Hello {  # gossip/hello.h
   count @14 :UInt64;
   seen @15 :List(SeenCount);
   timeScale @16 :UInt32 = 1;
+  isSetBack @17 :Bool;
 }
 
 struct SeenCount {

@@ -25,7 +25,7 @@ constexpr std::uint64_t kThreadEndMs = 2000;
 SinkThread::SinkThread(config::SinkOptions options, SinkHost host)
     : options_(std::move(options)),
       with_secrets_(with_secrets(options_)),
-      boot_ms_(Clock::wall_ms() - Clock::monotonic_us() / 1000),
+      boot_ms_(Clock::boot_ms()),
       host_(std::move(host)),
       core_(options_, random_u64()) {}
 
@@ -156,7 +156,8 @@ void SinkThread::report() {
        .type = std::string(config::kSinkTypes[static_cast<std::size_t>(options_.type)]),
        .state = host_->runs_here() ? core_.state() : "standby",
        .last_error = stats.last_error,
-       .last_error_ms = stats.last_error_ms,
+       .last_error_ms =
+           stats.last_error_ms == 0 ? 0 : stats.last_error_ms - boot_ms_ + Clock::boot_ms(),
        .delivered = stats.delivered,
        .dead_letters = stats.dead_letters,
        .failures = stats.failures,

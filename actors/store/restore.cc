@@ -18,6 +18,7 @@
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/broker/sessions/restored_sessions.h"
+#include "mqtt/node/clock_difference.h"
 #include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
@@ -80,13 +81,17 @@ class Restoring {
   explicit Restoring(BackupFile& backup) : backup_(backup) {}
 
   /// Reads and validates the whole file, before anything is written.
-  Status check(std::uint64_t now_us) {
+  Status check(std::uint64_t wall_ms) {
     std::uint64_t newest_us = 0;
     std::map<StoreKind, std::vector<range::Boundary>> boundaries;
     Status read = backup_.each([&](const range::BackupBlock& block) -> Status {
       if (const auto* records = std::get_if<range::BackupRecords>(&block)) {
         if (!ranges_.contains(records->range)) return Error{"it has records of an unknown range"};
         return check_records(*records);
+      }
+      if (const auto* clock = std::get_if<range::BackupClock>(&block)) {
+        wall_.ahead_ms = static_cast<std::int64_t>(clock->wall_ahead_ms);
+        return {};
       }
       const auto& range = std::get<range::BackupRange>(block);
       const auto* known = std::ranges::find(kStoreKinds, range.store, store_name);
@@ -110,6 +115,7 @@ class Restoring {
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
+    const std::uint64_t now_us = node::ClockDifference(wall_).at_start(wall_ms) * 1000;
     stamp_us_ = std::max(newest_us + timing::kRestoreAheadUs, now_us);
     const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
@@ -138,6 +144,7 @@ class Restoring {
     });
     if (written) written = write_restored(queues_.finish(stamp_us_));
     if (written) written = write_replicas(**log);
+    if (written && wall_.ahead_ms != 0) written = directory.write_clock(wall_);
     stores_.clear();  // close the stores before the directory
     return written;
   }
@@ -249,6 +256,7 @@ class Restoring {
   /// do not contain, from the subscriptions and queues.
   std::uint64_t dist_ = 0;
   std::uint64_t stamp_us_ = 0;
+  WallTime wall_;
   std::uint64_t retained_ = 0;
   broker::RestoredQueues checked_queues_;
   broker::RestoredQueues queues_;
@@ -270,7 +278,7 @@ Result<Restored> restore_backup(const std::string& file, const std::string& data
   BackupFile backup(files, file);
   if (Status s = backup.open(); !s) return s.error();
   Restoring restoring(backup);
-  if (Status s = restoring.check(Clock().now_us()); !s) return s.error();
+  if (Status s = restoring.check(Clock::wall_ms()); !s) return s.error();
   auto directory = store::DataDirectory::open(files, data_dir, NodeId{random_u64()});
   if (!directory) return directory.error();
   if ((*directory)->in_use() || (*directory)->cluster()) return in_use;

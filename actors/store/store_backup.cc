@@ -19,6 +19,8 @@ admin::RangeCopy describe_copy(const range::BackupRange& head) {
   copy.open = true;
   copy.stamp_us = head.stamp_us;
   copy.level = head.level;
+  copy.wall_ahead_ms =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(0, Clock::wall_time().ahead_ms));
   copy.start = head.boundary.start;
   copy.bounded = head.boundary.end.has_value();
   if (copy.bounded) copy.end = *head.boundary.end;

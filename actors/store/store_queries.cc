@@ -6,6 +6,7 @@
 
 #include "actors/broker/loop_queries.h"
 #include "actors/operations/catalog.h"
+#include "actors/process/clock.h"
 #include "actors/store/queue_queries.h"
 #include "actors/store/store_admin.h"
 #include "config/base/hex.h"
@@ -29,7 +30,7 @@ admin::ClientInfo describe_stored(const inbox::Session& session) {
   info.name = {name.tenant, name.client_id};
   info.user = session.user();
   info.persistent = true;
-  info.since_ms = session.online() ? 0 : session.left_ms;
+  info.since_ms = session.online() ? 0 : Clock::wall_time().of(session.left_ms);
   info.last_reason = inbox::word_for(session.reason);
   info.expires_s = session.expiry_s;
   info.subscriptions = session.inbox->subscriptions.size();

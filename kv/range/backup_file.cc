@@ -17,7 +17,7 @@ constexpr std::size_t kSealBytes = 4;
 /// the largest MQTT packet plus its topic.
 constexpr std::uint32_t kMaxBody = 300U << 20;
 
-enum class Kind : std::uint8_t { range = 1, records, end };
+enum class Kind : std::uint8_t { range = 1, records, end, clock };
 
 std::uint32_t seal_of(std::uint64_t place, std::uint8_t kind, std::string_view body) {
   std::string head;
@@ -55,6 +55,10 @@ std::string BackupWriter::add(const BackupBlock& block) {
   if (const auto* range = std::get_if<BackupRange>(&block)) {
     FieldWriter{body}(*range);
     return sealed(static_cast<std::uint8_t>(Kind::range), body);
+  }
+  if (const auto* clock = std::get_if<BackupClock>(&block)) {
+    FieldWriter{body}(*clock);
+    return sealed(static_cast<std::uint8_t>(Kind::clock), body);
   }
   const auto& records = std::get<BackupRecords>(block);
   put_varint(body, records.range);
@@ -109,6 +113,12 @@ Result<std::optional<BackupBlock>> BackupReader::next() {
     FieldReader{rest}(range);
     if (!rest.done() || !valid(range.boundary)) return damaged;
     return std::optional<BackupBlock>(std::move(range));
+  }
+  if (kind == static_cast<std::uint8_t>(Kind::clock)) {
+    BackupClock clock;
+    FieldReader{rest}(clock);
+    if (!rest.done()) return damaged;
+    return std::optional<BackupBlock>(clock);
   }
   BackupRecords records;
   records.range = rest.varint();

@@ -4,6 +4,7 @@
 //   kind 1  range    the fields of BackupRange
 //   kind 2  records  varint number of the range | (bytes key | bytes value)...
 //   kind 3  end      varint count of blocks before it
+//   kind 4  clock    the fields of BackupClock
 // A checksum covers the place of its block in the file, its kind and its body. So the reader
 // notices a block that is missing, doubled or in another place. A file without its end has been
 // cut.
@@ -46,7 +47,21 @@ struct BackupRecords {
   bool operator==(const BackupRecords&) const = default;
 };
 
-using BackupBlock = std::variant<BackupRange, BackupRecords>;
+/// How far the wall clock was ahead of the stamps. A backup has this block only if it was ahead. It
+/// follows the ranges, so that an older release refuses the file for their level.
+struct BackupClock {
+  static constexpr std::uint32_t kLevel = 2;
+
+  std::uint64_t wall_ahead_ms = 0;
+
+  bool operator==(const BackupClock&) const = default;
+  void fields(auto& f) {
+    f(wall_ahead_ms);
+    f.check(wall_ahead_ms <= INT64_MAX / 1000);
+  }
+};
+
+using BackupBlock = std::variant<BackupRange, BackupRecords, BackupClock>;
 
 void put_record(std::string& records, const Record& record);
 /// Decodes the output of put_record(), or returns an Error. The views point into `records`.

@@ -22,6 +22,7 @@ constexpr int kFormat = 1;
 constexpr std::string_view kFormatWords = "skald-data-directory ";
 constexpr std::string_view kNodeWords = "skald-node ";
 constexpr std::string_view kClusterWords = "skald-cluster ";
+constexpr std::string_view kClockWord = "skald-wall-clock-ahead-ms";
 constexpr std::string_view kFounding = "founding";
 constexpr std::string_view kMember = "member";
 /// Once the CLUSTER file exists, this name is added to the list of databases in the FORMAT file. A
@@ -247,6 +248,26 @@ Result<std::string> DataDirectory::read_counters() {
 
 Status DataDirectory::write_counters(std::string text) {
   return replace_file(files_, path_ + "/COUNTERS", sealed(std::move(text)));
+}
+
+Result<WallTime> DataDirectory::read_clock() {
+  const std::string file = path_ + "/CLOCK";
+  WallTime wall;
+  if (!files_.exists(file)) return wall;
+  const Result<std::string> content = read_file(files_, file);
+  if (!content) return content.error();
+  std::istringstream words(unsealed(*content).value_or(""));
+  std::string what, number;
+  words >> what >> number;
+  if (what == kClockWord && parse(number, wall.ahead_ms, 10)) return wall;
+  return Error{file +
+               ": damaged. It says by how much this machine's clock has been set. If you delete "
+               "the file, sessions, messages and bans may expire early by that much"};
+}
+
+Status DataDirectory::write_clock(WallTime wall) {
+  return replace_file(files_, path_ + "/CLOCK",
+                      sealed(std::string(kClockWord) + " " + std::to_string(wall.ahead_ms) + "\n"));
 }
 
 Status DataDirectory::begin_founding(ClusterId cluster) {

@@ -7,6 +7,7 @@
 //   MEMBERS           names and addresses of the other nodes of that cluster; absent: none
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
 //   COUNTERS          how far this directory and those of the other nodes have come
+//   CLOCK             by how many ms the wall clock was ahead of node time; absent: by none
 //   CHECKED           empty; no format here is older than Skald 1.0.0 (actors/store/open_stores.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
@@ -25,6 +26,7 @@
 #include "config/base/cluster_id.h"
 #include "config/base/ids.h"
 #include "config/base/result.h"
+#include "config/base/wall_time.h"
 #include "kv/store/data_store.h"
 #include "kv/store/disk_engine.h"
 #include "kv/store/disk_log_store.h"
@@ -64,6 +66,9 @@ class DataDirectory {
   /// if it does not exist.
   Result<std::string> read_counters();
   Status write_counters(std::string text);
+  /// The CLOCK file. Skald 1.0.0 ignores it.
+  Result<WallTime> read_clock();
+  Status write_clock(WallTime wall);
   /// Resets the directory to its initial state, and gives the node the id `fresh`. It needs a new
   /// id because other nodes may still believe that the old one holds replicas. Requires: no
   /// database is open.

@@ -18,7 +18,7 @@ namespace skald::auth {
 /// A ban of one client id, user or network. The text fields are views, usually into a
 /// records::Table.
 struct Ban {
-  std::uint64_t until_ms = 0;  ///< when the ban ends, in milliseconds since 1970; 0: never
+  std::uint64_t until_ms = 0;  ///< when the ban ends, in node time; 0: never
   std::string_view kind{};     ///< "client", "user" or "address"
   std::string_view tenant{};   ///< empty for an address, which is banned in all tenants
   std::string_view name{};     ///< the client id, the user, or "192.0.2.0/24"

@@ -378,7 +378,8 @@ void Broker::publish(Connection& from) {
   }
   if (publishes_.is_refused_by_disk(session)) return publishes_.refuse_by_disk(session);
   if (session.limits().publisher_properties) [[unlikely]] {
-    add_publisher_properties(publication, session.client_id(), from.identity()->user, properties_);
+    add_publisher_properties(publication, session.client_id(), from.identity()->user,
+                             loop_.node.shared.wall_time(), properties_);
   }
   if (session.limits().sparkplug && !from.peer().queue) [[unlikely]]
     held_.copy_birth(session);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/wall_time.h"
 #include "config/options.h"
 #include "kv/range/descriptor.h"
 #include "kv/range/serve_lease.h"
@@ -69,6 +70,7 @@ class Shared {
   /// Like newer_retained(), for the operators' records.
   virtual records::TableRef newer_records(std::uint64_t& /*version*/) { return nullptr; }
   virtual Leases leases() const { return {}; }
+  virtual WallTime wall_time() const { return {}; }
   /// Returns the queued message on which a client is stuck: the client keeps disconnecting without
   /// acking it. All loops share this record, because the client may reconnect to any of them.
   virtual session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) = 0;

@@ -6,12 +6,14 @@
 
 namespace skald::node {
 
-#define SKALD_NODE_GUARDS(X)                                                      \
-  X(481, RemovedNeverServes, "a removed node does not begin to serve", "removal") \
-  X(483, StopHandsOver, "a node that stops lets others lead first", "hand-over")  \
-  X(484, StopGivesUp, "a stop does not wait for ever for commits", "liveness")    \
-  X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness") \
-  X(486, UnreadyWithoutLeaders, "nor is one whose inbox ranges have no leaders", "readiness")
+#define SKALD_NODE_GUARDS(X)                                                                  \
+  X(481, RemovedNeverServes, "a removed node does not begin to serve", "removal")             \
+  X(483, StopHandsOver, "a node that stops lets others lead first", "hand-over")              \
+  X(484, StopGivesUp, "a stop does not wait for ever for commits", "liveness")                \
+  X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness")             \
+  X(486, UnreadyWithoutLeaders, "nor is one whose inbox ranges have no leaders", "readiness") \
+  X(491, SetClockRemembered, "a start allows for a wall clock that was set ahead", "I1")      \
+  X(492, LateInDoubt, "a start never takes a time beyond the wall clock", "I1")
 
 SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)
 

@@ -98,6 +98,18 @@ BOOST_AUTO_TEST_CASE(the_time_of_nodes_that_serve_is_taken_over) {
   BOOST_TEST(!takes_time_of(ours, theirs));
 }
 
+BOOST_AUTO_TEST_CASE(a_cold_start_takes_the_earlier_time_of_a_node_whose_clock_was_set) {
+  Hello ours = hello(1);
+  Hello theirs = hello(2);
+  ours.clock_ms = 9000;
+  theirs.clock_ms = 5000;
+  BOOST_TEST(!takes_time_of(ours, theirs));
+  ours.is_set_back = theirs.is_set_back = true;
+  BOOST_TEST(takes_time_of(ours, theirs));
+  BOOST_TEST(!takes_time_of(theirs, ours));
+  BOOST_TEST(!takes_time_of(ours, theirs, true));
+}
+
 /// The hello of node 2 just after a start.
 Hello started(std::uint64_t process, std::uint64_t count) {
   Hello one = hello(2);

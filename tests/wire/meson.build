@@ -21,7 +21,7 @@ wire_tests = {
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
               'drain_test', 'weather_test', 'starts_test', 'groups_test', 'rollout_test'],
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
-              'printed_text_test', 'cert_test', 'container_test'],
+              'printed_text_test', 'cert_test', 'container_test', 'set_clock_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test'],

@@ -57,6 +57,7 @@ class Backup {
   Status run() {
     if (Status s = open_copies(); !s) return s;
     if (Status s = write_ranges(); !s) return s;
+    if (Status s = write_clock(); !s) return s;
     if (Status s = write_records(); !s) return s;
     if (Status s = write(writer_.end()); !s) return s;
     return file_ != nullptr ? file_->finish() : Status();
@@ -176,6 +177,7 @@ class Backup {
                             .stamp_us = copy->stamp_us,
                             .level = static_cast<std::uint32_t>(copy->level)};
     if (copy->bounded) head.boundary.end = std::move(copy->end);
+    clock_.wall_ahead_ms = std::max(clock_.wall_ahead_ms, copy->wall_ahead_ms);
     copies_[range.id] = {question, std::move(head)};
     return {};
   }
@@ -195,6 +197,20 @@ class Backup {
     for (const auto& [id, copy] : copies_) {
       if (Status s = write(writer_.add(copy.head)); !s) return s;
     }
+    return {};
+  }
+
+  Status write_clock() {
+    if (clock_.wall_ahead_ms == 0) return {};
+    const auto allows = [](const auto& one) {
+      return one.second.head.level >= range::BackupClock::kLevel;
+    };
+    if (std::ranges::any_of(copies_, allows)) return write(writer_.add(clock_));
+    std::fprintf(stderr,
+                 "skald ctl: warning: the clock has been set ahead by %llu s, which a backup of "
+                 "level 1 cannot record. After a restore, sessions, messages and bans expire early "
+                 "by that much. To avoid it, run `skald ctl level 2` first\n",
+                 static_cast<unsigned long long>(clock_.wall_ahead_ms / 1000));
     return {};
   }
 
@@ -251,6 +267,7 @@ class Backup {
   std::uint64_t number_ = actors::random_u64();
   std::optional<Marks> marks_;  // result of take_marks() before the first copy was opened
   std::map<RangeId, Copy> copies_;
+  range::BackupClock clock_;  // the largest difference of any leader, so that nothing expires early
   range::BackupWriter writer_;
 };
 

@@ -68,8 +68,8 @@ struct Origin {
   }
 };
 
-std::string payload_of(const inbox::PresenceEvent& event, const Origin& origin,
-                       mqtt::TimeMs at_ms) {
+std::string payload_of(const inbox::PresenceEvent& event, const Origin& origin, mqtt::TimeMs at_ms,
+                       WallTime wall) {
   const bool is_connected = event.kind == inbox::PresenceEvent::Kind::connected;
   std::string out = "{";
   out.reserve(512);
@@ -84,12 +84,12 @@ std::string payload_of(const inbox::PresenceEvent& event, const Origin& origin,
   json.raw("protocol", "\"mqtt\"");
   json.raw("proto_name", origin.version == 3 ? "\"MQIsdp\"" : "\"MQTT\"");
   json.number("proto_ver", origin.version);
-  json.number("connected_at", event.connected_us / 1000);
-  json.number("ts", at_ms);
+  json.number("connected_at", wall.of(event.connected_us / 1000));
+  json.number("ts", wall.of(at_ms));
   json.raw("client_attrs", "{}");
   if (!is_connected) {
     json.text("reason", inbox::word_for(event.reason));
-    json.number("disconnected_at", at_ms);
+    json.number("disconnected_at", wall.of(at_ms));
     if (event.details.empty()) json.raw("disconn_props", "{\"User-Property\":{}}");
   }
   out += event.details;
@@ -171,7 +171,7 @@ inbox::EndReason reason_of(session::End end) {
   }
 }
 
-PresenceMessages messages_of(const inbox::PresenceEvent& event) {
+PresenceMessages messages_of(const inbox::PresenceEvent& event, WallTime wall) {
   using Event = inbox::PresenceEvent;
   const std::uint8_t byte = inbox::hash_byte(inbox::name_hash(event.name));
   // Like a will, an event may be published again after a failure. So derive sequence and stamp from
@@ -188,7 +188,7 @@ PresenceMessages messages_of(const inbox::PresenceEvent& event) {
     Reader in(event.origin);
     Origin origin;
     FieldReader{in}(origin);
-    payload = payload_of(event, origin, info.stamp_ms);
+    payload = payload_of(event, origin, info.stamp_ms, wall);
     const std::string topic =
         root + level_of(origin.node) + "/clients/" + client +
         (event.kind == Event::Kind::connected ? "/connected" : "/disconnected");

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/wall_time.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/session/session.h"
 
@@ -26,6 +27,6 @@ struct PresenceMessages {
   mqtt::PublicationRef event;  ///< null: only the state changes
   mqtt::PublicationRef state;  ///< null if no state is retained
 };
-PresenceMessages messages_of(const inbox::PresenceEvent& event);
+PresenceMessages messages_of(const inbox::PresenceEvent& event, WallTime wall);
 
 }  // namespace skald::broker

@@ -24,7 +24,7 @@ void PresenceEvents::publish(RangeId range, const inbox::PresenceEvent& event) {
   Open& open = open_[event.name.tenant].emplace_back(Open{range, event.number});
   if (!SKALD_GUARD(presence::Guard::kEventAwaited))
     loop_.ready.inbox.emplace_back(IntentsDone{range, {}, {event.number}});
-  const PresenceMessages messages = messages_of(event);
+  const PresenceMessages messages = messages_of(event, loop_.node.shared.wall_time());
   for (const mqtt::PublicationRef* message : {&messages.event, &messages.state}) {
     if (!*message) continue;
     ++open.publishes;

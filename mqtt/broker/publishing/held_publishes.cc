@@ -131,7 +131,8 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   mqtt::PublicationView publication = mqtt::PublicationView::of(will.publication);
   std::string properties;
   if (limits.publisher_properties)
-    add_publisher_properties(publication, will.name.client_id, will.user, properties);
+    add_publisher_properties(publication, will.name.client_id, will.user,
+                             loop_.node.shared.wall_time(), properties);
   if (publication.info.retain) {
     const std::uint64_t number = hold_.hold(kWillSession | ++last_will_, publication.share(), {});
     own_[number] = publish;

@@ -8,9 +8,9 @@
 namespace skald::broker {
 
 void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
-                              std::string_view user, std::string& buffer) {
+                              std::string_view user, WallTime wall, std::string& buffer) {
   using Pair = std::pair<std::string_view, std::string_view>;
-  const std::string stamp = std::to_string(publication.info.stamp_ms);
+  const std::string stamp = std::to_string(wall.of(publication.info.stamp_ms));
   const Pair added[] = {
       {"$timestamp", stamp}, {"$clientid", client_id}, {"$client_username", user}};
   std::string block;

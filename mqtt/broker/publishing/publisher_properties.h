@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/wall_time.h"
 #include "mqtt/publication.h"
 
 namespace skald::broker {
@@ -12,6 +13,6 @@ namespace skald::broker {
 /// that the publisher has sent. Afterwards the publication's properties point into `buffer`. `user`
 /// is empty for an anonymous client.
 void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
-                              std::string_view user, std::string& buffer);
+                              std::string_view user, WallTime wall, std::string& buffer);
 
 }  // namespace skald::broker

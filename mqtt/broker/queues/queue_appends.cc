@@ -144,9 +144,10 @@ mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
         Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
   }
   mqtt::PublicationView copy = outgoing.publication;
-  const sink::Id id(loop_.now_ms, loop_.index, ++last_id_);
-  sink::Envelope envelope{id.text(), copy.info.stamp_ms, static_cast<std::uint8_t>(copy.info.qos),
-                          copy.info.retain};
+  const WallTime wall = loop_.node.shared.wall_time();
+  const sink::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
+  sink::Envelope envelope{id.text(), wall.of(copy.info.stamp_ms),
+                          static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
   if (outgoing.publisher != nullptr) {
     envelope.client_id = outgoing.publisher->client_id();
     envelope.user = Connection::of(*outgoing.publisher).identity()->user;

@@ -172,6 +172,8 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_hidden_message_does_not_follow_a_later_one, 359),
     SKALD_CASE(expired_messages_leave_a_group, 348),
     SKALD_CASE(a_claim_that_has_expired_leaves_when_it_returns, 349),
+    SKALD_CASE(a_restart_after_the_clock_was_set_expires_nothing, 491),
+    SKALD_CASE(a_clock_that_was_behind_expires_nothing_when_it_is_right_again, 492),
 };
 
 }  // namespace

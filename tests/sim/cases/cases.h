@@ -192,6 +192,8 @@ Violation a_returning_client_does_not_wait_for_its_expired_messages();
 Violation a_hidden_message_does_not_follow_a_later_one();
 Violation expired_messages_leave_a_group();
 Violation a_claim_that_has_expired_leaves_when_it_returns();
+Violation a_restart_after_the_clock_was_set_expires_nothing();
+Violation a_clock_that_was_behind_expires_nothing_when_it_is_right_again();
 
 // level_cases.cc
 Violation the_level_stays_while_a_node_has_the_older_release();

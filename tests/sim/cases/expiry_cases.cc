@@ -79,6 +79,30 @@ Violation expire_during_a_crash(const std::string& filter) {
   return {};
 }
 
+/// All clocks are set while the nodes run, and again while they are down.
+Violation restart_with_set_clocks(std::int64_t running_ms, std::int64_t down_ms) {
+  for (const MqttNodeOptions& options : {MqttNodeOptions{}, broker::kThree}) {
+    Pantry world(options);
+    for (const auto& one : world.cluster.nodes) one->step_clock(running_ms);
+    world.leave();
+    world.put(broker::kHour);
+    world.put(60);  // expires while the nodes are down
+    for (const std::int64_t by_ms : {down_ms, std::int64_t{0}}) {
+      for (const auto& one : world.cluster.nodes) one->crash();
+      world.pass(30 * kSecond);
+      for (const auto& one : world.cluster.nodes) {
+        one->step_clock(by_ms);
+        one->start();
+      }
+      world.pass(8 * kSecond);
+    }
+    if (Violation found = world.returns_to(1, "I1"); !found.none()) return found;
+  }
+  return {};
+}
+
+constexpr std::int64_t kTwoDaysMs = 2 * 86'400'000;
+
 }  // namespace
 
 /// Guard 355.
@@ -147,6 +171,16 @@ Violation a_claim_that_has_expired_leaves_when_it_returns() {
   world.first.abort();
   world.pass(2 * kSecond);
   return world.holds(1);
+}
+
+/// Guard 491.
+Violation a_restart_after_the_clock_was_set_expires_nothing() {
+  return restart_with_set_clocks(kTwoDaysMs, 0);
+}
+
+/// Guard 492.
+Violation a_clock_that_was_behind_expires_nothing_when_it_is_right_again() {
+  return restart_with_set_clocks(-kTwoDaysMs, kTwoDaysMs);
 }
 
 }  // namespace skald::sim

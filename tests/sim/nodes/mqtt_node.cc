@@ -84,6 +84,8 @@ void MqttNode::start() {
   up_ = true;
   trace_.fold(1, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "starts");
+  clock_ = node::ClockDifference(directory_.clock);
+  wall_base_ = machine_base_ - (machine_ms() - clock_.at_start(machine_ms())) * 1000;
   epoch_ = {id_, EpochNumber{0}};
   level_ = 1;
   refusal.clear();
@@ -96,6 +98,18 @@ void MqttNode::start() {
   control_ = std::make_unique<Control>(*this);
   if (!alone()) cluster_.links.start(machine(), *control_);
   beat(0);
+}
+
+void MqttNode::step_clock(std::int64_t by_ms) {
+  machine_base_ += static_cast<std::uint64_t>(by_ms) * 1000;
+  if (up_) watch_clock(state().has_epoch());
+}
+
+void MqttNode::watch_clock(bool has_epoch) {
+  clock_.read(machine_ms(), wall_us() / 1000);
+  if (!has_epoch || !clock_.is_to_be_stored()) return;
+  directory_.clock = clock_.wall_time();
+  clock_.stored();
 }
 
 void MqttNode::crash() {

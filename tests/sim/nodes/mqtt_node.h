@@ -28,6 +28,7 @@
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
+#include "mqtt/node/clock_difference.h"
 #include "mqtt/node/state.h"
 #include "mqtt/records/command.h"
 #include "mqtt/tenant/usage.h"
@@ -126,6 +127,7 @@ struct Directory {
   std::vector<landscape::KnownNode> members;
   std::vector<landscape::KnownNode> removed;
   gossip::Counters counters{0, 1, {}};
+  WallTime clock{};
 };
 
 class MqttNode final : private broker::Shared {
@@ -140,6 +142,8 @@ class MqttNode final : private broker::Shared {
   /// Starts the node's process. It begins to serve clients some time later.
   void start();
   void crash();
+  /// Sets the machine's clock forwards or backwards. Node time follows only at a start.
+  void step_clock(std::int64_t by_ms);
   /// Freezes the process for `duration`.
   void pause(Micros duration);
   /// Stops the node as SIGTERM does. Requires: state().has_loops().
@@ -275,6 +279,10 @@ class MqttNode final : private broker::Shared {
   /// Runs `letter` now, or when the frozen process resumes.
   void awake(Letter letter);
   std::uint64_t wall_us() const { return wall_base_ + scheduler_.now(); }
+  std::uint64_t machine_ms() const { return (machine_base_ + scheduler_.now()) / 1000; }
+  /// Does the work of ClockWatch::look().
+  void watch_clock(bool has_epoch);
+  WallTime wall_time() const override { return clock_.wall_time(); }
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
   bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
   Machine machine() const { return static_cast<Machine>(id_.value); }
@@ -318,7 +326,9 @@ class MqttNode final : private broker::Shared {
   Random random_;
   Disk disk_;
   Directory directory_;
-  std::uint64_t wall_base_;
+  std::uint64_t wall_base_;                  // node time at the start of the simulation
+  std::uint64_t machine_base_ = wall_base_;  // the same for the machine's clock
+  node::ClockDifference clock_;
   std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;
   bool up_ = false;

@@ -131,6 +131,7 @@ void MqttNode::Control::take(node::Step step) {
       if (const std::uint64_t stamp_us = lifecycle_.newest_stamp_us(); stamp_us > wall_us()) {
         node_.wall_base_ += stamp_us - wall_us();
       }
+      node_.watch_clock(true);
       return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
     case node::Step::open_listeners:
       node_.create_loops();

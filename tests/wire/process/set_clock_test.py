@@ -1,0 +1,176 @@
+"""The machine's clock is set while nodes run: times of day follow it, and nothing expires early."""
+import calendar
+import contextlib
+import json
+import re
+import shutil
+import sys
+import time
+import urllib.request
+
+from tests.mqtt.sink.real.cases import Sinking, send
+from tests.mqtt.sink.real.targets import Http
+from tests.wire.admin.ctl_test import ctl, run
+from tests.wire.attacks.state_and_clock_attack_test import DAY, WallClock
+from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded
+from tests.wire.sessions.expired_messages_test import Site, gets
+from tools.testbed import check, equal, until
+from tools.testbed.packets import prop, puback, publish
+
+TENANT = '[tenant.default]\npresence = "events"\npublisher_properties = true\n'
+
+
+@contextlib.contextmanager
+def wrong_by(seconds, count, env=None):
+    """Nodes that have started with a wrong clock, and that clock."""
+    with folder() as place:
+        clock = WallClock(place)
+        clock.step(seconds)
+        with preloaded(clock.library, WALL_STEP=clock.file), Site(count, env, TENANT) as site:
+            yield site, clock
+
+
+def set_right(site, clock):
+    clock.step(0)
+    for node in filter(None, site.nodes):
+        node.wait_for_log("the machine's clock is 172800 s")
+
+
+def leave_things(site):
+    """A session with a message, a job, a retained message and a ban. None lasts two days."""
+    site.away("reader", "a")
+    ctl(site.data(0), "declare", "jobs", "a")
+    site.nodes[0].client().exchange(
+        publish("a", "x", 1, 1, retain=True, properties=prop(0x02, DAY)), puback(1))
+    return ctl(site.data(0), "ban", "client", "noisy", "--seconds", str(DAY))
+
+
+def is_about(ms, in_s, what):
+    off = ms / 1000 - time.time() - in_s
+    check(abs(off) < 600, f"{what} is wrong by {off:.0f} s")
+
+
+def has_things(site):
+    reader = site.back("reader")
+    equal(reader.connack.present, 1, "session present")
+    for client in (reader, site.nodes[-1].subscriber(("$queue/jobs", 1)),
+                   site.nodes[-1].subscriber(("a", 1))):
+        gets(client, b"x")
+    is_about(site.ask("bans")["bans"][0]["until_ms"], DAY, "the end of the ban")
+
+
+@on_one_and_three
+def test_restarts_expire_nothing(count):
+    for seconds in (-2 * DAY, 2 * DAY):
+        with wrong_by(seconds, count) as (site, clock):
+            clock.step(0)
+            leave_things(site)
+            site.stop()
+            site.start_all()
+            for index in range(count):
+                site.kill(index)
+            site.start_all()
+            has_things(site)
+
+
+def times_of_day(site):
+    """(name, ms since 1970, seconds from now) of the times that Skald tells."""
+    events = site.nodes[-1].subscriber("$SYS/brokers/+/clients/reader/disconnected", name="here")
+    told = re.search(r"until (.*) UTC", leave_things(site)).group(1)
+    yield "ban", calendar.timegm(time.strptime(told, "%Y-%m-%d %H:%M:%S")) * 1000, DAY
+    yield "bans", site.ask("bans")["bans"][0]["until_ms"], DAY
+    event = json.loads(events.next().payload)
+    for name in ("ts", "connected_at", "disconnected_at"):
+        yield name, event[name], 0
+    yield "$timestamp", int(site.nodes[-1].subscriber("a").next().properties[0x26][0][1]), 0
+    for words in (("retained", "a"), ("peek", "jobs"), ("queue", "reader")):
+        message = site.ask(*words)["messages"][0]
+        yield words[0], message["received_ms"], 0
+        yield words[0], message["expires_ms"], DAY
+    site.back("online")
+    for name in ("reader", "online"):
+        yield name, site.ask("client", name)["client"][0]["since_ms"], 0
+    for node in site.ask("status")["nodes"]:
+        yield "serves since", node["epoch"], 0
+    with urllib.request.urlopen(f"http://127.0.0.1:{site.configs[0].admin_port}/metrics") as got:
+        start = re.search(rb"\nprocess_start_time_seconds (\S+)", got.read()).group(1)
+    yield "start", float(start) * 1000, 0
+
+
+@on_one_and_three
+def test_times_of_day_follow_the_clock(count):
+    for seconds in (-2 * DAY, 2 * DAY):
+        with wrong_by(seconds, count) as (site, clock):
+            clock.step(0)
+            until(lambda: abs(site.ask("status")["nodes"][0]["epoch"] / 1000 - time.time()) < 600,
+                  "the status has the right time")
+            set_right(site, clock)
+            for what, ms, in_s in times_of_day(site):
+                is_about(ms, in_s, what)
+
+
+@brokers(None)
+def test_a_sink_tells_wall_time():
+    with folder() as place, Http() as target:
+        clock = WallClock(place)
+        clock.step(-2 * DAY)
+        with preloaded(clock.library, WALL_STEP=clock.file), \
+                Sinking(target, format="lines") as node:
+            clock.step(0)
+            node.wait_for_log("the machine's clock is 172800 s")
+            send(node, [b"x"])
+            node.until(delivered=1)
+        got = json.loads(target.requests()[0][1])
+        is_about(got["time"], 0, "the time")
+        is_about(int(got["id"].replace("-", "")[:12], 16), 0, "the time in the id")
+
+
+@brokers(None)
+def test_a_node_that_was_down_meanwhile_expires_nothing_at_a_cold_start():
+    with wrong_by(-2 * DAY, 3) as (site, clock):
+        leave_things(site)
+        site.kill(2)
+        clock.step(0)
+        site.stop()
+        site.start(2)
+        site.start(0)  # neither can serve before it has heard the other
+        site.wait()
+        has_things(site)
+        site.nodes[2].wait_for_log("clock of this node is 172.* ms ahead")
+
+
+@on_one_and_three
+def test_a_restore_expires_nothing(count):
+    with wrong_by(-2 * DAY, count) as (site, clock):
+        file = site.folder.name + "/backup"
+        set_right(site, clock)
+        leave_things(site)
+        ctl(site.data(0), "backup", file)
+        site.stop()
+        for index in range(count):
+            shutil.rmtree(site.data(index))
+            site.start(index, *(("--restore", file) if index == 0 else ()))
+        site.wait()
+        site.wait_until_ready()
+        has_things(site)
+
+
+@brokers(None)
+def test_level_1_remembers_the_clock_but_its_backup_cannot():
+    with wrong_by(-2 * DAY, 1, {"node.founding_level": 1}) as (site, clock):
+        set_right(site, clock)
+        leave_things(site)
+        code, _, error = run("ctl", "--data", site.data(0), "backup", site.folder.name + "/backup")
+        check(code == 0 and "skald ctl level 2" in error, error)
+        site.kill(0)
+        site.start_all()
+        has_things(site)
+        site.stop()
+        with open(site.data(0) + "/CLOCK", "a", encoding="ascii") as file:
+            file.write("0")
+        code, out, error = run("node", "--config", site.config(0))
+        check(code == 1 and "CLOCK: damaged" in out + error, out + error)
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
