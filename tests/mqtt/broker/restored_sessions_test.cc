@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(subscriptions_have_their_routes) {
   // The group has no queue yet, as in a backup from a release without queues.
   now.range.tick();
   BOOST_REQUIRE(now.group() != nullptr);
-  BOOST_TEST(now.group()->members().at(queue::rest_of({"c"})) == shared);
+  BOOST_TEST(now.group()->members().at(queue::rest_of({"c"})).incarnation == shared);
   BOOST_TEST(now.has_route("b/#"));
 }
 
