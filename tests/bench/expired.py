@@ -7,6 +7,7 @@ return   500 clients return to 1,000 messages each, at the moment when all have 
 In both, a bystander must wait less than 250 ms. The exit code is 1 if a target is missed.
 """
 import argparse
+import itertools
 import math
 import os
 import sys
@@ -19,6 +20,7 @@ from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import connect, prop, puback, publish
 
 MOST_WAIT_S, MOST_SHARE, WITHIN_S = 0.25, 0.2, 180
+ACKS = [puback(n + 1) for n in range(100)]
 
 
 class Bystander(threading.Thread):
@@ -52,14 +54,18 @@ def fill(site, sessions, each, seconds):
     """Gives each session messages of its own. All expire in the second after the returned time."""
     for number in range(sessions):
         site.away(f"s{number}", f"to/{number}")
-    writer = site.nodes[0].client()
+    writers = [site.nodes[0].client() for _ in range(5)]
+    numbers = itertools.cycle(range(sessions))
     expiry = time.monotonic() + seconds
-    for first in range(0, sessions * each, 100):
+    for _ in range(sessions * each // 500):
         left = math.ceil(expiry - time.monotonic())
         check(left > 5, "the messages expire too soon for this machine: raise --expiry")
-        writer.send(*[publish(f"to/{(first + n) % sessions}", os.urandom(64), 1, n + 1,
-                              properties=prop(0x02, left)) for n in range(100)])
-        equal({writer.next(LONG).reason for _ in range(100)}, {0}, "acks")
+        properties = prop(0x02, left)
+        for writer in writers:
+            writer.send(*[publish(f"to/{next(numbers)}", os.urandom(64), 1, n + 1,
+                                  properties=properties) for n in range(100)])
+        for writer in writers:
+            writer.expect(*ACKS)
     return expiry
 
 
