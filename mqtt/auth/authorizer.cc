@@ -99,6 +99,16 @@ Decision Authorizer::decide(const Identity& identity, Action action, std::string
                                                                      : Decision::denied;
 }
 
+bool Authorizer::may_consume(Access& access, std::string_view client_id,
+                             std::string_view subscription) {
+  const Rights& rights = rights_of(access, client_id);
+  if (access.service) return rights.denies_group(subscription) == nullptr;
+  // A member that may read nothing stays, and passes each message. Otherwise the group would keep
+  // messages for it, as for an absent member.
+  return rights.allows(Action::subscribe, subscription) ||
+         !rights.receives_any(topic::parse_filter(subscription).filter).allowed;
+}
+
 bool Authorizer::knows_absent_clients() const {
   return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service() &&
                          !directory_->default_roles().depend_on_listener());

@@ -68,11 +68,7 @@ class Authorizer {
   }
   /// True if the rules let the client stay in the group of a shared subscription that it has. An
   /// HTTP service is asked at each delivery instead.
-  bool may_consume(Access& access, std::string_view client_id, std::string_view subscription) {
-    const Rights& rights = rights_of(access, client_id);
-    return access.service ? rights.denies_group(subscription) == nullptr
-                          : rights.allows(Action::subscribe, subscription);
-  }
+  bool may_consume(Access& access, std::string_view client_id, std::string_view subscription);
   /// Changes when the client's rules do. If an HTTP service decides, it also changes at a reload.
   std::uint64_t digest(Access& access, std::string_view client_id) {
     return rights_of(access, client_id).digest() +

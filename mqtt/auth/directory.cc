@@ -280,7 +280,17 @@ ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
     return {ReasonCode::server_unavailable, nullptr, answer.why};
   }
   if (answer.result == ServiceResult::deny) return {answer.reason, nullptr, answer.why};
-  IdentityRef identity = identify(answer.claims);
+  Claims claims = answer.claims;
+  const bool has_null_acl = claims.rules && claims.rules->sets.empty();
+  if (has_null_acl) claims.rules = nullptr;
+  IdentityRef identity = identify(std::move(claims));
+  // Serializers write null for an unset field, but also for an empty list. So the rules that an
+  // operator has given this user apply, but never all rights by default.
+  if (identity && has_null_acl && !has_rights_service()) {
+    const Policy policy = policy_of(*identity);
+    if (policy.by_default && std::ranges::any_of(policy.sets, &RuleSet::everything))
+      return {ReasonCode::not_authorized, nullptr, "the acl is null, and the user has no rules"};
+  }
   if (identity) return {ReasonCode::success, std::move(identity), "", answer.claims.lasts_ms};
   return {ReasonCode::not_authorized, nullptr,
           accepts(answer.claims.credential) ? "the tenant or user of the login is not a valid name"

@@ -115,20 +115,21 @@ std::vector<std::string> rule_warnings(std::string_view text) {
       for (const Rule& rule : sets[i].*list) {
         const auto hides = [&](const RuleSet& earlier) {
           return std::ranges::any_of(earlier.*list, [&](const Rule& one) {
-            return !one.deny && !one.literal && covers(one.filter, rule.filter);
+            // A denial of several actions after an exception for one of them is meant so.
+            const bool is_as_wide = one.action == "all" || one.action == rule.action;
+            return !one.deny && !one.literal && is_as_wide && covers(one.filter, rule.filter);
           });
         };
-        // `deny all` after an exception for one action is meant so.
-        const bool is_own =
-            rule.action != "all" && (list != &RuleSet::receive || rule.action == "receive");
-        if (rule.deny && is_own && std::ranges::any_of(std::span(sets).first(i), hides))
+        if (rule.deny && std::ranges::any_of(std::span(sets).first(i), hides))
           lines.insert("an earlier rule allows " + rule.filter + ", and the first match decides");
       }
     }
   }
-  for (const std::string typo :
-       {"$username", "$clientid", "/{username}", "/{clientid}", "%U", "%C"}) {
-    if (text.find(typo) != text.npos) lines.insert(typo + " is no placeholder; write %u or %c");
+  for (const std::string typo : {"$username", "$clientid", "/{username}", "/{clientid}",
+                                 " {username}", " {clientid}", "%U", "%C"}) {
+    if (text.find(typo) != text.npos)
+      lines.insert(typo.substr(typo.find_first_not_of(" /")) +
+                   " is no placeholder; write %u or %c");
   }
   return {lines.begin(), lines.end()};
 }

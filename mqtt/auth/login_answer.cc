@@ -18,7 +18,9 @@ std::uint64_t numeric_date_ms(const json_t* seconds) {
 LoginAnswer read_claims(Claims claims, const JsonClaims& json, std::uint64_t now_ms) {
   // A non-string value gives an empty name, which make_identity() rejects.
   if (json.tenant != nullptr) claims.tenant = std::string(text_of(json.tenant));
-  if (json.acl != nullptr) {
+  if (json_is_null(json.acl)) {
+    claims.rules = std::make_shared<const GivenRules>();
+  } else if (json.acl != nullptr) {
     Result<GivenRulesRef> rules = read_given_rules(json.acl);
     if (!rules) return {ServiceResult::deny, "the permissions of the login (acl) cannot be read"};
     claims.rules = std::move(*rules);

@@ -1,6 +1,7 @@
 // The result of checking a login by token or HTTP service, and the parser for its JSON claims.
 //
-// Does no I/O. If a claim is invalid or `null`, the client is refused.
+// Does no I/O. If a claim is invalid or `null`, the client is refused. Only a null `acl` is
+// left to Directory::verdict_on(), as Claims::rules without a set.
 // Ignoring the claim instead could put the client into the default tenant, or give it wider rights.
 #pragma once
 

@@ -278,10 +278,14 @@ Rights::Verdict Rights::check_subscription(std::string_view subscription) const 
   if (!verdict.allowed || !by_group) return verdict;
   // A group rule allows no topic, because the client chooses a group's filter. Refuse a member that
   // could receive nothing, so that the mistake shows.
-  const Verdict receives = first(Action::receive, [&](const Entry& one) {
+  const Verdict receives = receives_any(filter);
+  return receives.allowed ? verdict : receives;
+}
+
+Rights::Verdict Rights::receives_any(std::string_view filter) const {
+  return first(Action::receive, [&](const Entry& one) {
     return one.deny ? covers(one.filter, filter) : overlaps(one.filter, filter);
   });
-  return receives.allowed ? verdict : receives;
 }
 
 bool Rights::receives_all(std::string_view filter) const {

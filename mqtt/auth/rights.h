@@ -116,6 +116,8 @@ class Rights {
   const Rule* denies_group(std::string_view subscription) const;
   /// True if the client may receive every topic that matches the filter.
   bool receives_all(std::string_view filter) const;
+  /// Denies if the client can receive no topic that matches the filter.
+  Verdict receives_any(std::string_view filter) const;
 
  private:
   /// A rule with its placeholders replaced.

@@ -28,7 +28,7 @@ ON_A_CLUSTER = {
     "operator": ["machines", "maintenance", "upgrades", "replace-nodes"],
     "disaster": ["recovery"],
 }
-DATA = {"json", "yaml", "sql"}  # languages of blocks that hold no command
+DATA = {"json", "yaml", "sql", "csv"}  # languages of blocks that hold no command
 
 
 def follow(*pages):

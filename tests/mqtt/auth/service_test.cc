@@ -56,7 +56,6 @@ BOOST_AUTO_TEST_CASE(answers_about_logins) {
       {500, R"({"result": "allow"})", ServiceResult::failed},
       {0, R"({"result": "allow"})", ServiceResult::failed},
       // A field with an invalid value or null denies the login.
-      {200, R"({"result": "allow", "acl": null})", ServiceResult::deny},
       {200, R"({"result": "allow", "expire_at": null})", ServiceResult::deny},
       {200, R"({"result": "allow", "client_attrs": null})", ServiceResult::deny},
       {200, R"({"result": "allow", "client_attrs": {"tenant": null}})", ServiceResult::deny},

@@ -254,7 +254,7 @@ BOOST_AUTO_TEST_CASE(claims_decide) {
       {any, R"({"sub": "bob", "tenant": ""})", kBadName},
       {any, R"({"sub": "bob", "tenant": false})", kBadName},
       {any, R"({"sub": "bob", "tenant": null})", kBadName},
-      {any, R"({"sub": "bob", "acl": null})", "the permissions of the login (acl) cannot be read"},
+      {any, R"({"sub": "bob", "acl": null})", "the acl is null, and the user has no rules"},
       {any, R"({"sub": "bob", "exp": null})", "the login's expiry time is invalid"},
       {any, R"({"sub": "bob", "nbf": null})", "the token's start time (nbf) is invalid"},
       {any, R"({"sub": "bob", "nbf": 0})", ""},

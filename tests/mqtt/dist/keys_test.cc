@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(round_trips_and_truncations) {
     BOOST_CHECK(!decode_route(key + '\0', value).ok());
     BOOST_CHECK(!decode_route(key, value + '\0').ok());
     std::string newer = value;
-    newer[0] = 2;
+    newer[0] = 100;
     const Result<Route> refused = decode_route(key, newer);
     BOOST_REQUIRE(!refused.ok());
     BOOST_CHECK(refused.error().message.find("newer") != std::string::npos);

@@ -130,7 +130,7 @@ class World {
     for (const auto& [name, identity] : clients) {
       for (const char* id : {"ann", "x"}) {
         const std::string who = name + " in " + identity->tenant + " as " + id;
-        answers[who] = now.why_barred(*identity, id) == nullptr;
+        answers[who] = now.why_barred(*identity, id) == nullptr && !now.is_stale(*identity, true);
         if (!(connected != nullptr ? *connected : answers).at(who)) continue;
         Access access{identity, nullptr};
         for (const auto& [action, topic] : kUses) {

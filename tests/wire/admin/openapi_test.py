@@ -119,9 +119,11 @@ def ask(api, node):
 def manage(api):
     """Users, roles, tenants, tokens and bans; and what else the page lists."""
     api.command("tenant_add", name="shop")
-    api.command("role_set", name="all", rules="allow all #")
-    check(api.call("user_add", name="shop/bob", roles="all").secrets[0].secret, "a secret")
+    api.command("role_set", name="wide", rules="allow all #")
+    check(api.call("user_add", name="shop/bob", roles="wide").secrets[0].secret, "a secret")
     equal(api.call("user_change", name="shop/bob", password="sesame").secrets, [])
+    equal(api.call("may", name="shop/bob", action="publish", topic="a").decision, "allowed")
+    equal(api.call("denials").denials, [])
     equal(len(api.call("user_import", lines="a\nb", generate=True).secrets), 2)
     check(api.call("token_add", name="robot").secrets[0].secret, "a token")
     api.command("token_change", name="robot", role="watch")
@@ -136,7 +138,7 @@ def manage(api):
     for noun, name in (("user", "shop/bob"), ("tenant", "shop")):
         for verb in ("disable", "enable", "delete"):
             api.command(f"{noun}_{verb}", name=name)
-    api.command("role_delete", name="all")
+    api.command("role_delete", name="wide")
     api.command("token_delete", name="robot")
 
 

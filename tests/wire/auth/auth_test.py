@@ -265,7 +265,7 @@ def test_an_acl_file_names_users_as_they_like():
             sends(one, "other", 0x10)
         equal(len(broker.logged("acl:5: there is no user gone")), 1, "a warning")
         broker.reload(table, passwords=f"kim:{SEVEN}\n", acl=acl)
-        equal(len(broker.logged("acl:\\d: ")), 2, "warnings")
+        equal(len(broker.logged("warn.*acl:\\d: ")), 2, "warnings")
 
 
 @OWN

@@ -194,7 +194,7 @@ def test_placeholders(count):
         equal(may_publish(fleet.certified("bob", "c"), "sensors/bob/1", "sensors/${username}/1",
                           "a/c", "a/d"), [True, False, False, True])
         check("${user}" in fleet.ctl("role set bob", "deny all ${user}", fails=True), "the rule")
-        for rules in (("deny all a/$username",), ("allow all #", "deny publish a")):
+        for rules in (("deny all a/$username",), ("allow all #", "deny all a")):
             check("warning" in fleet.ctl("role set bob", *rules), rules)
 
 
