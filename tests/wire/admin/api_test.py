@@ -142,7 +142,8 @@ def operations(document):
             else:
                 body = about["requestBody"]["content"]["application/json"]["schema"]
                 required = body.get("required", [])
-            yield about["operationId"], method.upper(), {name: SAMPLES[name] for name in required}
+            samples = {**SAMPLES, "name": "-"} if path == "/api/may" else SAMPLES  # anonymous
+            yield about["operationId"], method.upper(), {name: samples[name] for name in required}
 
 
 @OWN
