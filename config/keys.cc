@@ -110,12 +110,12 @@ constexpr Key kKeys[] = {
    "level of the data formats with which this node begins a new cluster, or new data of its own; "
    "0 = the newest", {}},
   {"node", "disk_reserve_bytes", in<kNode, &N::disk_reserve_bytes>, 0, 1024 * kGiB, "bytes",
-   "free space on the disk of `data_dir` below which the node refuses to store more (0x97); keep "
-   "it above 128 MB",
+   "free space on the disk of `data_dir` below which the node refuses to store more (0x97); a "
+   "ballast file holds a part of it; keep it at 48 MiB or more",
    {}},
   {"node", "queue_memory_bytes", in<kNode, &N::queue_memory_bytes>, 0, 1024 * kGiB, "bytes",
-   "memory for the queues of all sessions together; beyond it, only connected sessions get "
-   "new messages; 0 = a quarter of the machine's memory",
+   "memory that tenants share for stored state; connected sessions get as much again, and copies "
+   "on their way half of it; 0 = a quarter of the memory that the process may use",
    {}},
   {"node", "zone", in<kNode, &N::zone>, 0, 64, "",
    "zone, rack or room of this node; the voters of each range are spread over the zones; empty = "

@@ -99,7 +99,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
    "persistent sessions; a CONNECT that would begin one more gets 0x97"},
   {"TotalPersistentSessionSpaceBytes", false, 0, kMost, {}, kYes,
    "bytes that wait for persistent sessions, in shared groups and in declared queues together; "
-   "further messages are dropped and counted"},
+   "further publishes are refused"},
   {"TotalSharedSubscriptions", false, 0, kMost, {}, kYes,
    "shared subscriptions of all sessions; further ones get 0x97"},
   {"TotalTransientSubscriptions", false, 0, kMost, {}, kYes,
@@ -137,8 +137,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"TotalQueues", false, 0, kMost, {}, kYes,
    "shared groups and declared queues; a subscription that would make one more gets 0x97"},
   {"TotalQueueBytes", false, 0, kMost, {}, kYes,
-   "bytes in shared groups and declared queues; further messages are refused or dropped, as by a "
-   "full queue"},
+   "bytes in shared groups and declared queues; further publishes are refused"},
 };
 // clang-format on
 

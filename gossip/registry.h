@@ -75,6 +75,14 @@ class Registry {
 
   /// Returns null if `node` has no such entry.
   const Entry* find(NodeId node, std::string_view key) const;
+  /// The value of `key` for each of `nodes` that has one. Valid until the registry changes.
+  std::map<NodeId, std::string_view> values(std::string_view key, const auto& nodes) const {
+    std::map<NodeId, std::string_view> all;
+    for (const NodeId node : nodes) {
+      if (const Entry* entry = find(node, key)) all[node] = entry->value;
+    }
+    return all;
+  }
   std::vector<NodeId> nodes() const;
   /// Forgets a node that has left permanently. Only a newer entry of that node brings it back.
   void forget(NodeId node);

@@ -32,9 +32,16 @@ inline constexpr std::uint64_t kSnapshotRetryUs = 1'000'000;
 inline constexpr std::uint64_t kSnapshotGiveUpUs = 30'000'000;
 /// The receiver drops a snapshot after this long without a chunk.
 inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
+/// A store that had no room for a snapshot refuses those of that range for this long.
+inline constexpr std::uint64_t kSnapshotNoRoomUs = 5'000'000;
+/// A snapshot that is announced as too large is tried this often all the same, because that size
+/// includes the sender's garbage.
+inline constexpr std::uint64_t kSnapshotTrialUs = 60'000'000;
 /// A leader keeps old log entries for a follower only if it has heard from that follower within
 /// this time.
 inline constexpr std::uint32_t kHoldLogTicks = 400;
+/// Old log entries that no follower has used for this long are kept only if a snapshot is larger.
+inline constexpr std::uint32_t kUnusedLogTicks = 100;
 /// A disk counts as slow once it has synced far more slowly than the other replicas' disks for this
 /// long (kv/range/slow_disk.h). It counts as normal again after kForgetSlowDiskTicks without a slow
 /// write.
@@ -86,6 +93,12 @@ inline constexpr std::uint64_t kAnnounceMs = 1000;
 /// kRequestTimeoutUs.
 inline constexpr std::uint64_t kRequestRetryUs = 200'000;
 inline constexpr std::uint64_t kRequestTimeoutUs = 2'000'000;
+/// A bulk deletion tells its operator of its progress after this time.
+inline constexpr std::uint64_t kCleanupAnswerUs = 1'000'000;
+/// It waits this long for a range, and for the operator to ask for more.
+inline constexpr std::uint64_t kCleanupTimeoutUs = 10'000'000;
+/// The pause between two searches for sessions whose expiry exceeds their tenant's limit.
+inline constexpr std::uint64_t kExpirySearchUs = 60'000'000;
 /// Timeouts for a request that a store has forwarded to another node:
 /// * kStalledPeerUs applies if that node is completely silent.
 /// * kFormerLeaderMs applies if that node's store no longer leads any range.
@@ -110,6 +123,12 @@ inline constexpr std::uint64_t kQuietMs = 3000;
 inline constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
 /// The pause between attempts to reopen a data store after a failed write.
 inline constexpr std::uint64_t kReopenAfterMs = 1000;
+/// With much room, a busy log is compacted at most this often.
+inline constexpr std::uint64_t kCompactLogAfterMs = 60'000;
+/// After the disk has refused a write, the ballast does not grow for this long.
+inline constexpr std::uint64_t kBallastRestsUs = 3'000'000;
+/// A store warns at most this often that a replica has no room to catch up.
+inline constexpr std::uint64_t kWarnOfRoomMs = 60'000;
 
 // -- Publishes for other nodes (mqtt/wire/delivery_channel.h)
 

@@ -3,11 +3,12 @@ absl_btree = dependency('absl_btree')
 
 subdir('codec')
 subdir('topic')
+subdir('tenant')
 
 publication_lib = static_library('skald_publication',
   files('publication.cc', 'publication_codec.cc', 'tombstones.cc'),
   include_directories: root, dependencies: [codec])
-publication = declare_dependency(link_with: publication_lib, dependencies: [codec])
+publication = declare_dependency(link_with: publication_lib, dependencies: [codec, budget])
 
 subdir('queue')
 subdir('dist')
@@ -20,7 +21,6 @@ subdir('bridge')
 subdir('sink')
 subdir('trace')
 subdir('session')
-subdir('tenant')
 subdir('mosquitto')
 subdir('wire')
 subdir('dispatch')

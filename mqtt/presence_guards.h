@@ -1,4 +1,4 @@
-// Safety checks for presence events (docs/guides/presence.md), numbered 600 to 649. A test build
+// Safety checks for presence events (docs/guides/presence.md), numbered 600 to 609. A test build
 // can switch each one off; see kv/raft/guards.h.
 #pragma once
 

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "actors/admin/room_answers.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/operations/accounts.h"
 #include "actors/operations/admin_codec.h"
@@ -250,8 +251,20 @@ void AdminActor::handle(std::uint64_t requester, admin::Publish& command) {
 
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::EndSession& command) {
-  run_internal_client(requester, command.name.tenant,
-                      client::OperatorTask::EndSession{command.name.id});
+  // The look-up only chooses the answer. It misses a session whose range has no leader just now.
+  const auto looked_up = [this, requester, name = command.name](const admin::Answer& found) {
+    const auto* detail = found.get_if<admin::ClientDetail>();
+    const bool is_unknown =
+        detail != nullptr && detail->client.empty() && detail->scope.silent.empty();
+    const auto ended = [this, requester, name, is_unknown](admin::Answer done) {
+      if (is_unknown && done.is<admin::Done>())
+        done = admin::Refused{"there is no session " + config::quoted(name.id) + " in the tenant " +
+                              name.tenant};
+      answer(requester, std::move(done));
+    };
+    run_internal_client(add(ended), name.tenant, client::OperatorTask::EndSession{name.id});
+  };
+  gather(add(looked_up), admin::ShowClient{command.name, {}, 1});
 }
 
 template <>
@@ -410,6 +423,7 @@ void AdminActor::complete() {
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);
   status_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
   status_.waits = waits();
+  status_.room = list_bottlenecks(node_);
   status_.bridge_troubles = node_.bridges.troubles();
   awaited_ = 0;
   ++round_;  // so that late answers are ignored
@@ -468,7 +482,6 @@ std::vector<std::string> AdminActor::waits() const {
         "ranges without a leader: " + std::to_string(leaderless) +
         " (`ranges` names them; if most of their nodes are lost for good, see `recover`)");
   }
-  if (node_.state().disk_full) what.emplace_back("the disk is full");
   if (node_.state().cannot_commit) what.emplace_back("the disk refuses writes");
   return what;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/admin/admin_actor.h"
+#include "actors/admin/room_answers.h"
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/descriptor.h"
 #include "config/base/coding.h"
@@ -98,6 +99,7 @@ void AdminActor::carry_out_gatherings() {
   }
   for (auto& [number, whole] : ready.answers) {
     own_.forget(number);
+    if (auto* usage = whole.get_if<admin::RoomUsage>()) add_holder_shares(*usage, node_);
     answer(number, std::move(whole));
   }
 }

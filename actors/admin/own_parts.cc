@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/admin/room_answers.h"
 #include "actors/admin/tenant_limits.h"
 #include "actors/broker/loop_queries.h"
 #include "actors/loop/actor_stats.h"
@@ -144,6 +145,11 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListStats& question) {
   if (const auto stats = node_.stats.newer(any))
     found.nodes.assign(question.history ? stats->begin() : stats->end() - 1, stats->end());
   return {std::move(found), {}};
+}
+
+template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ShowUsage& question) {
+  return {list_budgets(question, node_), {}};
 }
 
 template <>

@@ -51,6 +51,17 @@ Used used_by_all(NodeState& node) {
 
 }  // namespace
 
+std::function<session::Limits(const std::string&)> session_limits(const NodeState& node) {
+  const auto rules = node.tenant_rules.newest();
+  if (!rules) return {};
+  const tenant::Changes changes =
+      tenant::changes_in(node.records.newest()->all(records::Kind::limit));
+  return [rules, in_force = by_name(tenant::with_changes(rules->options->tenants, changes))](
+             const std::string& tenant) {
+    return tenant::limits_of(rules->options->mqtt, settings_of(in_force, tenant));
+  };
+}
+
 admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
   const auto rules = node.tenant_rules.newest();
   if (!rules) return admin::Refused{"this node does not serve yet"};

@@ -3,10 +3,18 @@
 // Used by the admin actor.
 #pragma once
 
+#include <functional>
+#include <string>
+
 #include "actors/operations/tenants.h"
 #include "actors/state/node_state.h"
+#include "mqtt/tenant/limits.h"
 
 namespace skald::actors {
+
+/// Returns a function that gives the limits in force for a tenant's sessions. It is empty until the
+/// node serves.
+std::function<session::Limits(const std::string&)> session_limits(const NodeState& node);
 
 /// Lists the limits and their usage. The answer is an admin::Limits or an admin::Refused.
 admin::Answer list_limits(const admin::ListLimits& question, NodeState& node);

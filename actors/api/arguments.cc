@@ -110,7 +110,11 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
   std::string wrong;
   std::size_t known = 0;
   std::string names;
-  for (const admin::Parameter& one : operation.parameters(question)) {
+  const admin::Parameters parameters = operation.parameters(question);
+  // An empty condition, as from a script's unset variable, would widen a deletion.
+  const bool deletes_in_bulk = std::ranges::any_of(
+      parameters, [](const auto& one) { return std::string_view(one.name) == "dry_run"; });
+  for (const admin::Parameter& one : parameters) {
     names.append(names.empty() ? "" : ", ").append(one.name);
     const auto found = arguments.find(one.name);
     if (found == arguments.end()) {
@@ -118,6 +122,7 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
       continue;
     }
     ++known;
+    if (deletes_in_bulk && found->second.empty()) wrong = quoted(one.name) + " is empty";
     const auto take = [&](auto* value) {
       if (!read(found->second, *value)) wrong = quoted(one.name) + " must be " + kind_of(*value);
     };

@@ -22,9 +22,6 @@ using auth::LoginResult;
 using Authenticator = AuthenticatorActor;
 
 constexpr std::size_t kSecretBytes = 32;
-/// Limit on the total size of tokens that wait to be checked. Further logins get kTokensBusy, a
-/// temporary failure.
-constexpr std::size_t kTokenBytesMax = 16 << 20;
 
 auth::LoginScheduler::Options options_of(const config::Options& options) {
   return {.max_failures_user = options.auth.max_failures_user,
@@ -72,6 +69,7 @@ void post(AuthenticatorState& state, http::Client::Request request) {
 
 void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
   std::string question = login.question;
+  std::string tenant = login.tenant;
   auto done = [authenticator = caf::actor_cast<caf::actor>(self), &node,
                login = std::move(login)](const http::Client::Response& response) {
     const auth::LoginAnswer answer =
@@ -80,7 +78,7 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
     caf::anon_send(authenticator, LoginResponse{login, answer});
   };
   post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
-                     std::move(done)});
+                     std::move(done), std::move(tenant)});
 }
 
 void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestion& question) {
@@ -92,8 +90,9 @@ void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestio
     if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
     caf::anon_send(requester, RightsResponse{token, use, result, response.lasts_ms});
   };
-  post(self->state, {question.use.renewal ? Kind::renewal : Kind::packet,
-                     self->state.options.http_rights_url, question.body, std::move(done)});
+  post(self->state,
+       {question.use.renewal ? Kind::renewal : Kind::packet, self->state.options.http_rights_url,
+        question.body, std::move(done), question.tenant});
 }
 
 /// Hands waiting logins to the hashers and the HTTP service, and sends verdicts to the loops.
@@ -129,13 +128,6 @@ void take_answer(Authenticator* self, NodeState& node, const LoginResponse& told
 
 void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
   const caf::actor& requester = node.loop_actors[broker::asking_loop(wanted.id)];
-  std::atomic<std::uint64_t>& waiting = node.auth_counters.token_bytes;
-  if (waiting.load(std::memory_order_relaxed) + wanted.token.size() > kTokenBytesMax) {
-    ++node.auth_counters.refused_busy;
-    self->send(requester, LoginVerdict{broker::token_of(wanted.id), kTokensBusy});
-    return;
-  }
-  waiting.fetch_add(wanted.token.size(), std::memory_order_relaxed);
   self->send(self->state.token_checker, wanted, requester.address());
 }
 

@@ -29,12 +29,13 @@ broker::Node node_of(NodeState& node, broker::Shared& shared, broker::Journal& j
           .epoch = node.epoch,
           .seed = node.seed,
           .loops = static_cast<std::uint16_t>(node.connections.size()),
-          .queue_memory_bytes = node.queue_memory.max,
+          .queue_memory_bytes = node.queue_memory_bytes,
           .users = node.users,
           .inbox_ranges = node.ranges[static_cast<std::size_t>(StoreKind::inbox)],
           .retain_ranges = node.ranges[static_cast<std::size_t>(StoreKind::retain)],
           .receivers = node.receivers,
           .usage = node.usage,
+          .budgets = node.budgets,
           .shared = shared,
           .journal = journal,
           .in_memory_sessions = node.network == nullptr ? &node.in_memory_sessions : nullptr};
@@ -126,8 +127,7 @@ void LoopActor::on_exit() {
 
 void LoopActor::new_burst() {
   broker_.set_time(node_.clock.now_ms());
-  broker_.set_disk(node_.state().disk_full, node_.state().cannot_commit);
-  broker_.set_queues_full(node_.queue_memory.full());
+  broker_.set_cannot_commit(node_.state().cannot_commit);
   broker_.set_drain(node_.state().drain_rate, node_.state().is_leaving);
   broker_.new_burst();
 }

@@ -62,6 +62,10 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   WallTime wall_time() const override { return Clock::wall_time(); }
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
+  std::string sinks_elsewhere() const override {
+    const auto list = node_.sinks_elsewhere.newest();
+    return list ? *list : std::string();
+  }
   std::uint32_t nodes() const override { return node_.nodes; }
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;

@@ -10,6 +10,8 @@ namespace skald::actors {
 
 namespace {
 
+const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
+
 void fetch_keys_if_due(TokenCheckerActor* self, NodeState& node) {
   TokenCheckerState& state = self->state;
   if (state.keys.url().empty()) return;
@@ -49,8 +51,32 @@ void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fet
   }
 }
 
-void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
+void send_verdict(TokenCheckerActor* self, const TokenCheck& wanted,
+                  const caf::actor_addr& requester, auth::LoginAnswer answer) {
+  // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
+  // epoch's loops use the same request numbers for other clients.
+  if (const auto loop = caf::actor_cast<caf::actor>(requester)) {
+    self->send(loop, LoginVerdict{broker::token_of(wanted.id), std::move(answer)});
+  }
+}
+
+void queue_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
                  const caf::actor_addr& requester) {
+  auto& waiting = self->state.waiting;
+  if (!waiting.has_room(wanted.tenant)) {
+    ++node.auth_counters.refused_busy;
+    return send_verdict(self, wanted, requester, kTokensBusy);
+  }
+  if (waiting.size() == 0) self->send(self, caf::ok_atom::value);
+  waiting.push(wanted.tenant, wanted.token.size(), {wanted, requester});
+}
+
+void check_next_token(TokenCheckerActor* self, NodeState& node) {
+  auto& waiting = self->state.waiting;
+  const auto [wanted, requester] = waiting.start().value();
+  waiting.finished(wanted.tenant);
+  if (waiting.size() > 0) self->send(self, caf::ok_atom::value);
+  node.auth_counters.token_bytes = waiting.waiting().held();
   AuthCounters& counters = node.auth_counters;
   const std::uint64_t now_ms = node.clock.now_ms();
   auth::LoginAnswer answer = kTokensBusy;
@@ -61,12 +87,7 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
   }
   if (answer.result == auth::ServiceResult::allow) ++counters.tokens;
   if (answer.result == auth::ServiceResult::deny) ++counters.failures;
-  counters.token_bytes.fetch_sub(wanted.token.size(), std::memory_order_relaxed);
-  // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
-  // epoch's loops use the same request numbers for other clients.
-  if (const auto loop = caf::actor_cast<caf::actor>(requester)) {
-    self->send(loop, LoginVerdict{broker::token_of(wanted.id), std::move(answer)});
-  }
+  send_verdict(self, wanted, requester, std::move(answer));
   fetch_keys_if_due(self, node);
 }
 
@@ -75,8 +96,9 @@ void check_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
 caf::behavior token_checker(TokenCheckerActor* self, NodeState* node) {
   set_issuer(self, *node, node->options.auth);
   return {[self, node](const TokenCheck& wanted, const caf::actor_addr& requester) {
-            check_token(self, *node, wanted, requester);
+            queue_token(self, *node, wanted, requester);
           },
+          [self, node](caf::ok_atom) { check_next_token(self, *node); },
           [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
           [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },
           [self, node](Tick) {

@@ -2,7 +2,7 @@
 // (mqtt/auth/jwks_cache.h) needs them.
 //
 // It has its own thread, because checking a token takes up to half a millisecond and must not wait
-// behind password checks. The authenticator starts it, and limits the number of pending checks.
+// behind password checks. The authenticator starts it.
 #pragma once
 
 #include <caf/event_based_actor.hpp>
@@ -13,10 +13,9 @@
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/auth/jwks_cache.h"
+#include "mqtt/tenant/fair_queue.h"
 
 namespace skald::actors {
-
-inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
 
 /// The state of the token checker actor. The actor handles TokenCheck, KeysFetched, NewRules and
 /// Tick. Each TokenCheck comes with the address of the loop actor that gets the result
@@ -24,6 +23,8 @@ inline const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too man
 struct TokenCheckerState {
   static inline const char* name = "token checker";
 
+  /// While this has entries, an ok_atom in the mailbox triggers the next check.
+  tenant::FairQueue<std::pair<TokenCheck, caf::actor_addr>> waiting;
   auth::JwksCache keys;
   bool ticks = false;
   // True if the last attempt to fetch the keys failed. Used to log a run of failures only once.

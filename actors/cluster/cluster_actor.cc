@@ -15,6 +15,7 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
+#include "mqtt/sink/sink_list.h"
 #include "mqtt/wire/earlier_epoch.h"
 #include "mqtt/wire/loop_codec.h"
 
@@ -26,7 +27,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, cluster::
       node_(node),
       main_(std::move(main)),
       cluster_(std::move(start), node.options, *this),
-      usage_exchange_(node.usage) {}
+      usage_exchange_(node.usage, node.budgets) {}
 
 caf::behavior ClusterActor::make_behavior() {
   ticker_.emplace(loop().base(), timing::kClusterTickMs * Clock::time_scale(), [this] {
@@ -108,6 +109,8 @@ void ClusterActor::close() {
 void ClusterActor::tick() {
   collect();
   usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
+  if (const auto rules = node_.tenant_rules.newer(rules_version_))
+    cluster_.gossip().set(sink::kListGossipKey, sink::list_of(*rules->options));
   const ReloadStatus::Outcome reload = node_.reloads.outcome();
   cluster_.set_denies(node_.denied_publishes + node_.denied_subscriptions > 0);
   cluster_.set_files(reload.digest, !reload.error.empty(), node_.expiry_warnings().summary());
@@ -253,8 +256,11 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   }
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
-  if (ready.registry_changed)
+  if (ready.registry_changed) {
     usage_exchange_.learn(gossip.registry(), cluster_.peers().members_heard());
+    node_.sinks_elsewhere.publish(std::make_shared<const std::string>(
+        sink::list_of_others(gossip.registry(), cluster_.self().node)));
+  }
   if (!ready.news.empty())
     return send(main_, ClusterChanged{std::move(ready.news), std::move(then)});
   if (then) then({});

@@ -75,6 +75,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   caf::actor main_;
   cluster::Cluster cluster_;
   UsageExchange usage_exchange_;
+  std::uint64_t rules_version_ = 0;  // of the configuration whose sinks were gossiped
   std::optional<Ticker> ticker_;
   caf::actor bootstrap_;
   std::vector<Balancer> balancers_;

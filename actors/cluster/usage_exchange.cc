@@ -14,9 +14,11 @@ constexpr std::string_view kTenants = "tenants";
 
 void UsageExchange::tell(gossip::Gossip& gossip, std::uint64_t now_ms) {
   if (const auto news = usage_.news(now_ms)) gossip.set(kTenants, tenant::encode(*news));
+  gossip.set(tenant::StorageBudgets::kGossipKey, budgets_.report());
 }
 
 void UsageExchange::learn(const gossip::Registry& registry, const gossip::Nodes& heard) {
+  budgets_.hear(registry.values(tenant::StorageBudgets::kGossipKey, heard));
   std::map<NodeId, gossip::Version> now;
   for (const NodeId node : heard) {
     const gossip::Entry* says = registry.find(node, kTenants);

@@ -1,4 +1,5 @@
-// Exchanges the tenants' resource usage with the other nodes, so that limits apply cluster-wide.
+// Exchanges the tenants' resource usage and the free room with the other nodes, so that limits
+// apply cluster-wide.
 //
 // Each node publishes its usage as an entry in the gossip registry, so a lost message only delays
 // an update.
@@ -13,13 +14,15 @@
 #include "actors/state/tenant_usage.h"
 #include "config/base/ids.h"
 #include "gossip/gossip.h"
+#include "mqtt/tenant/storage_budgets.h"
 
 namespace skald::actors {
 
 class UsageExchange {
  public:
-  /// `usage` must outlive this object.
-  explicit UsageExchange(TenantUsage& usage) : usage_(usage) {}
+  /// Both must outlive this object.
+  UsageExchange(TenantUsage& usage, tenant::StorageBudgets& budgets)
+      : usage_(usage), budgets_(budgets) {}
 
   /// Announces this node's usage if it has changed since the last call.
   void tell(gossip::Gossip& gossip, std::uint64_t now_ms);
@@ -35,6 +38,7 @@ class UsageExchange {
 
  private:
   TenantUsage& usage_;
+  tenant::StorageBudgets& budgets_;
   std::map<NodeId, gossip::Version> counted_;  // version of each node's report in `usage_`
 };
 

@@ -80,22 +80,18 @@ void Client::set_options(const Options& options) {
 }
 
 void Client::post(Request request) {
-  const std::size_t size = request.body.size();
-  {
-    const std::lock_guard lock(mutex_);
-    std::size_t& bytes = waiting_bytes_[index_of(request.kind)];
-    if (bytes + size <= kWaitingMax) {
-      bytes += size;
-      news_.push_back({std::move(request), now_ms() + timeout_ms_});
-      if (news_.size() == 1) curl_multi_wakeup(multi_);
-      return;
-    }
-  }
+  const std::lock_guard lock(mutex_);
+  news_.push_back({std::move(request), now_ms() + timeout_ms_});
+  if (news_.size() == 1) curl_multi_wakeup(multi_);
+}
+
+void Client::refuse(const Request& request) {
   ++counters_.refused;
   request.done({});
 }
 
 void Client::run() {
+  for (auto& queue : waiting_) queue.set_running_max(options_.requests);
   while (!stopping_) {
     take_news();
     for (const Kind kind : {Kind::login, Kind::packet, Kind::renewal}) start_some(kind);
@@ -119,6 +115,7 @@ void Client::take_news() {
   }
   if (options) {
     options_ = std::move(*options);
+    for (auto& queue : waiting_) queue.set_running_max(options_.requests);
     memory_.set_period(std::uint64_t{options_.remember_s} * 1000);
     curl_slist* headers = curl_slist_append(nullptr, "Content-Type: application/json");
     headers = curl_slist_append(headers, "Accept: application/json");
@@ -132,49 +129,40 @@ void Client::take_news() {
     curl_slist_free_all(std::exchange(headers_, headers));
   }
   for (Waiting& one : news) {
-    const std::size_t kind = index_of(one.request.kind);
-    if (!answer_from_memory(one.request)) {
-      waiting_[kind].push_back(std::move(one));
-      continue;
-    }
-    const std::lock_guard lock(mutex_);
-    waiting_bytes_[kind] -= one.request.body.size();
+    if (answer_from_memory(one.request)) continue;
+    tenant::FairQueue<Waiting>& queue = waiting_[index_of(one.request.kind)];
+    const std::string tenant = one.request.tenant;
+    const std::size_t bytes = one.request.body.size();
+    queue.has_room(tenant) ? queue.push(tenant, bytes, std::move(one)) : refuse(one.request);
   }
 }
 
 std::size_t Client::waiting() const {
   std::size_t count = 0;
-  for (const std::deque<Waiting>& queue : waiting_) count += queue.size();
+  for (const auto& queue : waiting_) count += queue.size();
   return count;
 }
 
 void Client::start_some(Kind kind) {
-  std::deque<Waiting>& queue = waiting_[index_of(kind)];
-  if (queue.empty()) return;
-  auto running = static_cast<std::size_t>(
-      std::count_if(running_.begin(), running_.end(),
-                    [kind](const auto& one) { return one->request.kind == kind; }));
-  std::size_t taken = 0;
-  while (!queue.empty()) {
-    const std::uint64_t until_ms = queue.front().until_ms;
-    const bool is_silent = now_ms() >= answered_ms_[index_of(kind)] + options_.timeout_ms;
-    const bool is_given_up = kind != Kind::renewal && now_ms() >= until_ms + kInLineMs;
-    const bool late = (is_silent && now_ms() >= until_ms) || is_given_up;
-    if (!late && running >= options_.requests) break;
-    Request request = std::move(queue.front().request);
-    queue.pop_front();
-    taken += request.body.size();
-    if (answer_from_memory(request)) continue;
-    if (late) {
-      ++counters_.refused;
-      request.done({});
+  tenant::FairQueue<Waiting>& queue = waiting_[index_of(kind)];
+  const std::uint64_t now = now_ms();
+  const bool is_silent = now >= answered_ms_[index_of(kind)] + options_.timeout_ms;
+  const auto is_late = [&](const Waiting& one) {
+    return (is_silent && now >= one.until_ms) ||
+           (kind != Kind::renewal && now >= one.until_ms + kInLineMs);
+  };
+  for (const Waiting& late : queue.take_late(is_late)) {
+    if (!answer_from_memory(late.request)) refuse(late.request);
+  }
+  while (std::optional<Waiting> next = queue.start()) {
+    if (answer_from_memory(next->request)) {
+      queue.finished(next->request.tenant);
     } else {
-      start(std::move(request));
-      ++running;
+      start(std::move(next->request));
     }
   }
-  const std::lock_guard lock(mutex_);
-  waiting_bytes_[index_of(kind)] -= taken;
+  counters_.budgets[index_of(kind)].publish(
+      std::make_shared<const tenant::BudgetUse>(queue.running().use()));
 }
 
 bool Client::answer_from_memory(const Request& request) {
@@ -237,6 +225,7 @@ bool Client::finish_some() {
       exchange->answer.clear();
     }
     const Request& request = exchange->request;
+    waiting_[index_of(request.kind)].finished(request.tenant);
     if (status == 200 || status == 204) {
       memory_.add(request.url, request.body, status, exchange->answer, now_ms());
     }

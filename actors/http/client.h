@@ -2,15 +2,14 @@
 //
 // Designed for services that authorize clients. A slow service does not block requests to others,
 // requests time out, and answers are cached for a while. Every failure gets status 0, including a
-// timeout and a full queue (kWaitingMax). Each kind of request has its own queue and limits, so a
-// flood of one kind delays no other. While the service keeps answering, queued requests may wait
+// timeout and a full queue. Each kind of request has its own tenant::FairQueue, so a flood of one
+// kind or tenant delays no other. While the service keeps answering, queued requests may wait
 // beyond their timeout; otherwise a busy service would look like a failed one.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -18,7 +17,9 @@
 #include <thread>
 #include <vector>
 
+#include "actors/process/published.h"
 #include "mqtt/auth/answer_memory.h"
+#include "mqtt/tenant/fair_queue.h"
 
 struct curl_slist;
 
@@ -32,6 +33,8 @@ struct Counters {
   std::atomic<std::uint64_t> refused{0};  // requests that found the queue full, or expired in it
   std::atomic<std::uint64_t> waiting{0};
   std::atomic<std::uint64_t> running{0};
+  /// The running requests of each Client::Kind. Null while no service is configured.
+  std::array<Published<tenant::BudgetUse>, 3> budgets;
 };
 
 class Client {
@@ -54,18 +57,16 @@ class Client {
     std::uint64_t lasts_ms = 0;  // how much longer the answer may be reused
     const char* error = "too many requests are waiting";  // a literal that explains status 0
   };
-  /// Receives the response. It is called on the HTTP client's thread, except that post() calls it
-  /// directly if the queue is full.
+  /// Receives the response. It is called on the HTTP client's thread.
   using Done = std::function<void(const Response&)>;
   struct Request {
     Kind kind = Kind::login;
     std::string url;
     std::string body;  // the JSON to POST; if empty, the request is a GET
     Done done;
+    std::string tenant{};  // empty: not known
   };
 
-  // Maximum total size, in bytes, of the queued request bodies of each Kind.
-  static constexpr std::size_t kWaitingMax = 16 << 20;
   static constexpr std::size_t kAnswerMax = 64 * 1024;
 
   /// `secret`: random bytes for the answer cache. `counters` must outlive the client.
@@ -95,21 +96,21 @@ class Client {
   std::size_t waiting() const;
   void start(Request request);
   bool finish_some();
+  void refuse(const Request& request);
   bool answer_from_memory(const Request& request);
 
   Counters& counters_;
   void* const multi_;  // libcurl's multi handle
 
-  std::mutex mutex_;  // guards the next four members
+  std::mutex mutex_;  // guards the next three members
   std::vector<Waiting> news_;
   std::unique_ptr<Options> new_options_;
-  std::array<std::size_t, kKinds> waiting_bytes_{};
   std::uint32_t timeout_ms_;
 
   // Used only by the client's thread.
   Options options_;
   auth::AnswerMemory memory_;
-  std::array<std::deque<Waiting>, kKinds> waiting_;
+  std::array<tenant::FairQueue<Waiting>, kKinds> waiting_;
   std::array<std::uint64_t, kKinds> answered_ms_{};  // when the service last answered
   std::vector<std::unique_ptr<Exchange>> running_;
   curl_slist* headers_ = nullptr;

@@ -111,7 +111,7 @@ constexpr TenantMetric kTenantMetrics[] = {
   {"skald_refused_by_limits_total",
    "connections, subscriptions and publishes above a limit of the tenant", true,
    [](const T& t) { return t.stats.refused_by_limits; }},
-  {"skald_retained_refused_total", "retained messages refused", true,
+  {"skald_retained_refused_total", "retained messages refused by the limits on them", true,
    [](const T& t) { return t.stats.retained_refused; }},
   {"skald_subscriptions", "subscriptions of all sessions", false,
    [](const T& t) { return t.subscriptions(); }},
@@ -339,6 +339,8 @@ constexpr StoreMetric kStoreMetrics[] = {
     {"skald_store_garbage_intervals", "intervals of keys that wait to be deleted in the background",
      false, &StoreLoad::garbage},
     {"skald_store_copies", "copies of ranges that are open for backups", false, &StoreLoad::copies},
+    {"skald_store_deletions", "bulk deletions and purges of deleted tenants that are under way",
+     false, &StoreLoad::deletions},
 };
 
 void add_stores(const NodeFacts& facts, Families& out) {
@@ -571,6 +573,40 @@ void add_limited(const NodeSummary& summary, const NodeFacts& facts, Families& o
        [](const auto& one) { return one.refused; });
 }
 
+void add_budgets(const NodeFacts& facts, Families& out) {
+  constexpr std::size_t kLargestTenants = 20;
+  out.gauge("skald_limits_room",
+            "1 while the cluster stores only what this node has room for; 0 while it is drained or "
+            "its disk refuses writes",
+            facts.limits_room ? 1 : 0);
+  if (!facts.outlook) return;
+  out.begin("skald_budget_size", "size of a budget, in bytes, connections or requests", false);
+  for (const auto& one : *facts.outlook) out.value({{"budget", one.name}}, one.size);
+  out.begin("skald_budget_free", "free part of a budget", false);
+  for (const auto& one : *facts.outlook) out.value({{"budget", one.name}}, one.free);
+  out.begin("skald_budget_full_in_seconds",
+            "time until the first tenant has used up its share, at the present rate; +Inf if that "
+            "is not in sight",
+            false);
+  for (const auto& one : *facts.outlook) {
+    out.number({{"budget", one.name}}, one.full_in_s ? static_cast<double>(*one.full_in_s)
+                                                     : std::numeric_limits<double>::infinity());
+  }
+  const auto each = [&](const char* name, const char* help, auto of) {
+    out.begin(name, help, false);
+    for (const auto& one : *facts.outlook) {
+      for (std::size_t i = 0; i < std::min(one.tenants.size(), kLargestTenants); ++i)
+        out.value({{"budget", one.name}, {"tenant", one.tenants[i].tenant}}, of(one.tenants[i]));
+    }
+  };
+  each("skald_budget_held", "part of a budget that a tenant holds; for the 20 largest tenants",
+       [](const auto& one) { return one.held; });
+  each("skald_budget_share", "amount at which a tenant stops, if no other tenant grows",
+       [](const auto& one) { return one.share; });
+  each("skald_budget_full", "1 while a tenant has used up its share of a budget",
+       [](const auto& one) { return one.full_in_s == 0U ? 1U : 0U; });
+}
+
 void add_expiries(const NodeFacts& facts, Families& out) {
   const auto add_earliest = [&](auto time_of) {
     std::map<std::string, std::int64_t> earliest;
@@ -681,15 +717,24 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
               "bytes received from connections before their CONNACK",
               summary.unnamed.bytes_received);
   add_dispatch(summary, out);
+  out.gauge("skald_disk_ballast_bytes",
+            "size of the ballast file, with which the node works when its disk has no space left",
+            facts.ballast_bytes);
+  out.gauge(
+      "skald_disk_compaction_backlog_bytes",
+      "bytes that due compactions must rewrite; writes wait if the disk has little room for them",
+      facts.backlog_bytes);
   out.gauge("skald_disk_full", "1 while too little disk space is left to store more",
             facts.disk_full ? 1 : 0);
   out.gauge("skald_queue_memory_bytes",
-            "approximate memory used by the queues of persistent sessions", facts.queue_memory);
+            "approximate memory of stored state: sessions, filters, queued and retained messages",
+            facts.queue_memory);
   out.gauge("skald_queue_memory_limit_bytes",
-            "limit of skald_queue_memory_bytes, above which only connected sessions get messages",
+            "limit of skald_queue_memory_bytes, of which each tenant gets a share",
             facts.queue_memory_max);
   out.counter("skald_publishes_refused_disk_full_total",
-              "publishes refused because the disk is full", summary.refused_disk_full);
+              "publishes refused for lack of room: on a disk, in memory or in a queue",
+              summary.refused_disk_full);
   for (const LoadMetric& metric : kLoads) {
     metric.counter ? out.counter(metric.name, metric.help, summary.load.*metric.of)
                    : out.gauge(metric.name, metric.help, summary.load.*metric.of);
@@ -707,6 +752,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_queues(summary.queues, out);
   add_sinks(facts, summary.queues, out);
   add_limited(summary, facts, out);
+  add_budgets(facts, out);
   return out.text();
 }
 

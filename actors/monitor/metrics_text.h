@@ -18,6 +18,7 @@
 #include "balancers/cluster/ready.h"
 #include "mqtt/node/expiry.h"
 #include "mqtt/records/table.h"
+#include "mqtt/tenant/outlook.h"
 #include "mqtt/tenant/usage.h"
 
 namespace skald::actors {
@@ -60,6 +61,8 @@ struct NodeFacts {
   std::uint64_t connections_max = 0;
   bool ready = false;
   bool disk_full = false;
+  std::uint64_t ballast_bytes = 0;
+  std::uint64_t backlog_bytes = 0;
   bool reload_failed = false;
   std::uint64_t nodes_with_other_files = 0;
   std::uint64_t level = 1;
@@ -72,6 +75,8 @@ struct NodeFacts {
   ProcessStats process;
   std::vector<std::pair<std::string, StoreLoad>> stores;
   std::vector<tenant::Usage::Limited> limited;
+  std::shared_ptr<const std::vector<tenant::BudgetOutlook>> outlook;  // null at first
+  bool limits_room = true;
   const LogStats* log = nullptr;  // must stay valid until metrics_text() returns
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // further node failures that the cluster can survive

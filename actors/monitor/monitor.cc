@@ -143,6 +143,35 @@ void Monitor::complete() {
   note_lost_sessions();
   publish_sys();
   publish_stats();
+  publish_outlook();
+}
+
+void Monitor::publish_outlook() {
+  using Rule = tenant::BudgetReading::Rule;
+  auto all = std::make_shared<std::vector<tenant::BudgetOutlook>>();
+  const auto note = [&](const tenant::BudgetReading& reading) {
+    all->push_back(outlook_.note(Clock::monotonic_us() / 1000, reading));
+  };
+  const tenant::StorageBudgets::NodeBudgets stored = node_.budgets.nodes().front();
+  if (stored.disk) note({tenant::kDiskBudget, Rule::stored, true, {*stored.disk}});
+  note({tenant::kStoredMemoryBudget, Rule::stored, true, {stored.memory}});
+  tenant::BudgetReading delivery{"delivery_memory", Rule::live};
+  tenant::BudgetReading transit{"transit_memory", Rule::live};
+  Rule of_connections = Rule::rests;
+  for (const LoopReport& loop : loops_) {
+    delivery.parts.push_back(loop.delivery_memory);
+    transit.parts.push_back(loop.transit_memory);
+    if (loop.shares_connections) of_connections = Rule::live;
+  }
+  note(delivery);
+  note(transit);
+  note({"connections", of_connections, false, {node_.usage.connections()}});
+  constexpr const char* kByKind[] = {"login_requests", "rights_requests", "renewal_requests"};
+  for (std::size_t kind = 0; kind < std::size(kByKind); ++kind) {
+    if (const auto use = node_.auth_counters.http.budgets[kind].newest())
+      note({kByKind[kind], Rule::live, false, {*use}});
+  }
+  node_.outlook.publish(std::move(all));
 }
 
 void Monitor::publish_stats() {
@@ -382,9 +411,14 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.ready = ready;
   facts.reload_failed = !node_.reloads.outcome().error.empty();
   facts.nodes_with_other_files = node_.nodes_with_other_files;
+  facts.ballast_bytes = node_.disk_room().ballast;
+  facts.backlog_bytes = node_.disk_room().backlog;
   facts.disk_full = node_.state().disk_full;
-  facts.queue_memory = node_.queue_memory.kept;
-  facts.queue_memory_max = node_.queue_memory.max;
+  const tenant::BudgetUse memory = node_.budgets.nodes().front().memory;
+  for (const auto& [tenant, held] : memory.held) facts.queue_memory += held;
+  facts.queue_memory_max = memory.size;
+  facts.outlook = node_.outlook.newest();
+  facts.limits_room = node_.state().limits_room();
   facts.events = events_.counts();
   facts.logins = {logins.failures,        logins.limited,
                   logins.refused_busy,    logins.remembered,

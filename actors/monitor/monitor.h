@@ -64,6 +64,7 @@ class Monitor final : public Pinned {
   SysValues sys_values(const std::string& tenant, const TenantSummary& summary, Sys& sys,
                        std::uint64_t passed_ms) const;
   void publish_stats();
+  void publish_outlook();
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,
@@ -90,6 +91,7 @@ class Monitor final : public Pinned {
   std::vector<StoreReport> stores_;
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
   NodeSummary summary_;
+  tenant::Outlook outlook_;
   std::vector<admin::NodeStats> history_;       // the last hour's readings, then the current one
   std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_
   std::uint64_t metrics_round_ = 0;

@@ -34,9 +34,9 @@
 #include "actors/rpc/open_network.h"
 #include "actors/sink/sinks.h"
 #include "actors/state/core_actors.h"
+#include "actors/store/ballasted_disk.h"
 #include "actors/store/disk_watch.h"
 #include "actors/store/log_writer.h"
-#include "actors/store/node_files.h"
 #include "actors/store/open_stores.h"
 #include "actors/store/store_actor.h"
 #include "config/changes.h"
@@ -49,6 +49,7 @@
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/node/lifecycle.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/tenant/free_disk.h"
 
 namespace skald::actors {
 
@@ -85,9 +86,10 @@ class Node {
     state_.records.publish(std::make_shared<const records::Table>());
     state_.receivers.seed(state_.seed);
     state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
-    state_.queue_memory.max = capacity_.queue_bytes_max;
+    state_.queue_memory_bytes = capacity_.queue_bytes_max;
     state_.hash_threads = capacity_.hashers;
     state_.connections_max = capacity_.connections_max;
+    state_.usage.set_connections_max(capacity_.connections_max);
   }
 
   Status start() {
@@ -213,7 +215,6 @@ class Node {
     caf::anon_send(state_.route_keeper, Tick{});
     rules_.look();
     certificates_.look();
-    queue_watch_.look(state_.queue_memory);
     while (core_.take_mail({})) {
     }
     return core_.ended();
@@ -336,6 +337,7 @@ class Node {
   /// Passes the time and the state of leases, disks and quorums to the lifecycle.
   void watch() {
     clock_watch_.look();
+    if (log_writer_ && !is_stopping_) files_.look();
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
     // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
@@ -345,11 +347,20 @@ class Node {
         Clock::cluster_us(),
         {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
-         .disk_is_low = disk_watch_.is_low(state_.options.node),
+         .disk_is_low = disk_watch_.is_low(state_.options.node, files_.free_bytes()),
          .quorums_stay = state_.margin >= 0});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
+    for (const Notice& notice :
+         state_.budgets.measure({state_.options.node.name, free_disk(), state_.queue_memory_bytes,
+                                 lifecycle_->state().limits_room(), files_.room().is_full()}))
+      log_notice(notice);
     unused_memory_.tick(Clock::monotonic_us());
+  }
+
+  std::optional<std::uint64_t> free_disk() {
+    if (state_.options.node.data_dir.empty()) return std::nullopt;
+    return tenant::free_disk(files_.room(), state_.budgets);
   }
 
   Status take(node::Step step) {
@@ -400,6 +411,8 @@ class Node {
 
   Status open_directory() {
     if (state_.options.node.data_dir.empty()) return {};
+    files_.begin(state_.options.node.data_dir, state_.options.node.disk_reserve_bytes);
+    state_.disk_room = [this] { return files_.room(); };
     auto opened = open_data_directory(files_, state_.options.node.data_dir);
     if (!opened) return opened.error();
     data_ = std::move(*opened);
@@ -595,7 +608,7 @@ class Node {
 
   const Capacity capacity_;
   WatchedFiles& watched_;
-  NodeFiles files_;
+  BallastedDisk files_;
   std::unique_ptr<store::DataDirectory> data_;  // null if the node keeps all data in memory
   caf::actor_system_config config_;
   caf::actor_system system_;
@@ -618,7 +631,6 @@ class Node {
   CertificatesInForce certificates_{state_};
   ClockWatch clock_watch_{state_.clock};
   DiskWatch disk_watch_;
-  QueueWatch queue_watch_;
   CoreActors core_;
   RulesInForce rules_{state_, core_};
   std::optional<Membership> membership_;

@@ -48,10 +48,16 @@ bool RulesInForce::take_limits() {
 
 void RulesInForce::look() {
   if (take_limits()) apply();
+  if (!node_.expiry_limits.newest()) publish_expiry_limits();
 }
 
 void RulesInForce::publish() {
   node_.tenant_rules.publish(std::make_shared<const TenantRules>(TenantRules{users_, options_}));
+}
+
+void RulesInForce::publish_expiry_limits() {
+  node_.expiry_limits.publish(std::make_shared<const tenant::ExpiryLimits>(
+      tenant::expiry_limits_of(tenant::with_changes(options_->tenants, changes_))));
 }
 
 void RulesInForce::tell() {
@@ -59,6 +65,7 @@ void RulesInForce::tell() {
   options.tenants = tenant::with_changes(std::move(options.tenants), changes_);
   const NewRules rules{users_, std::make_shared<const config::Options>(std::move(options))};
   node_.usage.set_limits(*rules.options);
+  publish_expiry_limits();
   core_.send(node_.authenticator, rules);
   for (const caf::actor& loop_actor : node_.loop_actors) core_.send(loop_actor, rules);
 }

@@ -34,6 +34,7 @@ class RulesInForce {
 
  private:
   void publish();
+  void publish_expiry_limits();
   void apply();
 
   NodeState& node_;

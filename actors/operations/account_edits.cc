@@ -121,7 +121,7 @@ struct Edits {
     return done(
         editor.delete_user(q.name, q.forget), q.name,
         words_for(q) +
-            "; its sessions stay, and their groups keep messages for them, until you `end` them");
+            "; its sessions stay, and their groups keep messages for them, until `end --user`");
   }
   Answer operator()(const SetRole& q) {
     const Status set = editor.set_role(q.name, q.rules);
@@ -144,7 +144,7 @@ struct Edits {
   }
   Answer operator()(const DeleteTenant& q) {
     return done(editor.delete_tenant(q.name, q.forget), q.name,
-                words_for(q) + "; its sessions and messages stay");
+                words_for(q) + ", and its data is purged (from level 2 on)");
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));

@@ -107,8 +107,8 @@ Tenants list_tenants(const AccountPage& question, const Accounts& accounts) {
     return page.take<Tenants>();
   }
   page.add_stored(accounts, records::Kind::tenant, [](std::string name, std::string_view state) {
-    return TenantInfo{std::move(name), state == auth::kTenantDeleted ? "deleted" : "stored",
-                      state != auth::kTenantEnabled};
+    return TenantInfo{std::move(name), auth::is_deleted_tenant(state) ? "deleted" : "stored",
+                      state != auth::kTenantEnabled, auth::awaits_purge(state)};
   });
   page.add({std::string(auth::kDefaultTenant), "file"});
   for (const config::TenantOptions& one : accounts.files.tenants) page.add({one.name, "file"});

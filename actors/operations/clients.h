@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/operations/cleaning.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
@@ -291,7 +292,7 @@ struct Disconnect {
 struct EndSession {
   static constexpr OperationInfo kInfo{
       .name = "end",
-      .help = "close the connection of a client and end its session",
+      .help = "end a session, and close its connection",
       .details = "Its subscriptions and queued messages are deleted.",
       .role = config::Role::operate,
       .confinement = Confinement::by_tenant};
@@ -409,7 +410,7 @@ struct OpenClient {
   }
 };
 
-inline constexpr Task<ListClients, ShowClient, ShowQueue, Disconnect, EndSession, Kick,
+inline constexpr Task<ListClients, ShowClient, ShowQueue, Disconnect, EndSession, EndSessions, Kick,
                       SubscribeClient, UnsubscribeClient, OpenClient>
     kClientsTask{"Clients and sessions"};
 

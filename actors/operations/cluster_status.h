@@ -67,6 +67,16 @@ struct SettingInfo {
   SKALD_RECORD(balancer, name, value, configured, changed)
 };
 
+/// A budget of one node that limits what the cluster can store.
+struct BottleneckInfo {
+  std::string budget;  ///< "disk" or "stored_memory"
+  std::string node;    ///< its name
+  std::uint64_t free_bytes = 0;
+  std::vector<std::string> full_tenants;  ///< they have used up their share of it
+  bool more = false;                      ///< further tenants are full
+  SKALD_RECORD(budget, node, free_bytes, full_tenants, more)
+};
+
 struct ClusterStatus {
   NodeId self;
   std::string version;
@@ -91,9 +101,10 @@ struct ClusterStatus {
   /// This node's files with a certificate or revocation list that has expired, or soon will.
   std::vector<std::string> expired{};
   std::vector<std::string> expiring{};
+  std::vector<BottleneckInfo> room{};
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
-               denied_publishes, denied_subscriptions, role_warnings, expired, expiring)
+               denied_publishes, denied_subscriptions, role_warnings, expired, expiring, room)
 };
 
 }  // namespace skald::admin

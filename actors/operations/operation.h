@@ -59,7 +59,7 @@ struct Handler {
   enum Way : std::uint8_t {
     admin,       ///< AdminActor::handle()
     cluster,     ///< the cluster actor, which gets an OperatorCommand
-    store,       ///< the store that the question names, which gets an OperatorCommand
+    store,       ///< the store that the question names, or else dist, which gets an OperatorCommand
     first_loop,  ///< the first loop, in LoopQueries::execute()
     parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
     records,     ///< the functions of accounts.h; the dist store commits their changes

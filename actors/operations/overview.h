@@ -7,6 +7,7 @@
 
 #include "actors/operations/operation.h"
 #include "actors/operations/units.h"
+#include "actors/operations/usage.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
 
@@ -214,7 +215,8 @@ struct ListVersions {
   }
 };
 
-inline constexpr Task<ShowStatus, CheckHealth, ListStats, ListWaits, ListListeners, ListVersions>
+inline constexpr Task<ShowStatus, CheckHealth, ListStats, ShowUsage, ListWaits, ListListeners,
+                      ListVersions>
     kOverviewTask{"Overview"};
 
 }  // namespace skald::admin

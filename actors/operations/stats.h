@@ -44,6 +44,7 @@ struct StoreLoad {
   std::uint64_t flushes_total = 0;
   std::uint64_t garbage = 0;        // key intervals that wait to be deleted
   std::uint64_t copies = 0;         // open copies of ranges, for backups
+  std::uint64_t deletions = 0;      // bulk deletions under way
   std::uint64_t tick_delay_us = 0;  // the longest delay of a tick
 };
 /// Stats of the declared queues and shared groups in the inbox store.

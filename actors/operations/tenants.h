@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/cleaning.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/views.h"
 
@@ -14,7 +15,8 @@ struct TenantInfo {
   std::string name;
   std::string source;  ///< "file", "stored" or "deleted"
   bool disabled = false;
-  SKALD_RECORD(name, source, disabled)
+  bool purging = false;  ///< it is deleted, and cannot be added again yet
+  SKALD_RECORD(name, source, disabled, purging)
 };
 
 struct Tenants {
@@ -35,7 +37,9 @@ struct ListTenants : AccountPage {
   static std::string view(const Tenants& answer, const ClusterStatus& status) {
     Rows rows = {{"TENANT", "SOURCE", "STATE"}};
     for (const TenantInfo& one : answer.tenants) {
-      rows.push_back({one.name, one.source, one.disabled ? "disabled" : "enabled"});
+      const char* state = one.disabled ? "disabled" : "enabled";
+      if (one.source == "deleted") state = one.purging ? "purging" : "purged";
+      rows.push_back({one.name, one.source, state});
     }
     return table(rows) + below({}, status, answer.more);
   }
@@ -63,10 +67,13 @@ struct EnableTenant : Named {
 };
 
 struct DeleteTenant : Deletion {
-  static constexpr OperationInfo kInfo{.name = "tenant-delete",
-                                       .help = "delete a tenant without users; its messages stay",
-                                       .role = config::Role::operate,
-                                       .handler = {Handler::records}};
+  static constexpr OperationInfo kInfo{
+      .name = "tenant-delete",
+      .help = "delete a tenant without users, and all its data",
+      .details =
+          "The cluster purges the data by itself; see `purging` in the list of deleted tenants.",
+      .role = config::Role::operate,
+      .handler = {Handler::records}};
 };
 
 /// One limit of a tenant. An on/off setting has the values 0 and 1.
@@ -136,8 +143,8 @@ struct SetLimit {
   }
 };
 
-inline constexpr Task<ListTenants, AddTenant, DisableTenant, EnableTenant, DeleteTenant, ListLimits,
-                      SetLimit>
+inline constexpr Task<ListTenants, AddTenant, DisableTenant, EnableTenant, PurgeTenant,
+                      DeleteTenant, ListLimits, SetLimit>
     kTenantsTask{"Tenants"};
 
 }  // namespace skald::admin

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <vector>
 
+#include "actors/operations/cleaning.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/trace_marks.h"
 #include "actors/operations/views.h"
@@ -258,7 +259,7 @@ struct FollowTopic {
   }
 };
 
-inline constexpr Task<Publish, ReadTrace, ShowRoute, ListRetained, FollowTopic> kTopicsTask{
-    "Topics and messages"};
+inline constexpr Task<Publish, ReadTrace, ShowRoute, ListRetained, FollowTopic, ClearRetained>
+    kTopicsTask{"Topics and messages"};
 
 }  // namespace skald::admin

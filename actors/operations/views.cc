@@ -77,6 +77,17 @@ std::vector<std::string> expiry_lines(const ClusterStatus& status) {
   return lines;
 }
 
+std::string bottleneck_text(const BottleneckInfo& one) {
+  std::string text = one.budget + ": limited by " + one.node + ", " +
+                     (one.free_bytes == 0 ? "which is full" : size_text(one.free_bytes) + " free");
+  if (one.free_bytes == 0 && one.budget == "disk") text += " up to node.disk_reserve_bytes";
+  for (const std::string& tenant : one.full_tenants)
+    text.append(&tenant == &one.full_tenants.front() ? "; full tenants: " : ", ").append(tenant);
+  if (one.more) text += " and more";
+  if (one.free_bytes == 0 || !one.full_tenants.empty()) text += " (see `usage`)";
+  return config::escaped(text);
+}
+
 }  // namespace
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : config::escaped(text); }
@@ -220,6 +231,7 @@ std::string status_text(const ClusterStatus& status) {
   line("clients",
        status.waits.empty() && status.expired.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : status.waits) line("", config::escaped(what));
+  for (const BottleneckInfo& one : status.room) line("room", bottleneck_text(one));
   for (const std::string& what : expiry_lines(status)) line("tls", what);
   if (const std::string denied = denials_text(status); !denied.empty()) line("denied", denied);
   for (const std::string& what : status.role_warnings) line("warning", config::escaped(what));

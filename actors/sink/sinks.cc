@@ -26,7 +26,7 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
   for (const auto& [name, sink] : ending) {
     if (all_.contains(name) || host.status == nullptr) continue;
     spdlog::warn(
-        "sink {0} has ended, but its queue goes on filling, and refuses publishes when it is full; "
+        "sink {0} has ended; its queue keeps its messages, and gets no new ones from this node; "
         "`skald ctl undeclare sink:{0}` deletes it",
         name);
   }

@@ -42,6 +42,9 @@
 #include "mqtt/records/command.h"
 #include "mqtt/retain/types.h"
 
+namespace skald::stores {
+struct Cleanup;
+}
 namespace skald::bridge {
 struct Settings;
 }
@@ -154,6 +157,11 @@ struct StoreReady {
 /// message once that is applied.
 struct EndEpochEverywhere {
   LivenessEpoch epoch;
+};
+
+/// Store -> another store: an element of stores::Ready::cleanups.
+struct CleanupPassed {
+  std::shared_ptr<stores::Cleanup> cleanup;
 };
 
 /// Store -> node: the other nodes have ended this node's epoch.
@@ -386,6 +394,7 @@ SKALD_MESSAGE(skald, skald::actors::DataFlushed)
 SKALD_MESSAGE(skald, skald::actors::DataTidied)
 SKALD_MESSAGE(skald, skald::actors::StoreReady)
 SKALD_MESSAGE(skald, skald::actors::EndEpochEverywhere)
+SKALD_MESSAGE(skald, skald::actors::CleanupPassed)
 SKALD_MESSAGE(skald, skald::actors::InboxBatch)
 SKALD_MESSAGE(skald, skald::actors::EndedRoutes)
 SKALD_MESSAGE(skald, skald::actors::IntentsDone)

@@ -11,6 +11,7 @@
 #include <array>
 #include <atomic>
 #include <caf/actor.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -29,8 +30,8 @@
 #include "actors/state/bridge_status.h"
 #include "actors/state/log_stats.h"
 #include "actors/state/network.h"
-#include "actors/state/queue_memory.h"
 #include "actors/state/reload_status.h"
+#include "actors/state/shared_budgets.h"
 #include "actors/state/shared_in_memory_sessions.h"
 #include "actors/state/shared_receivers.h"
 #include "actors/state/shared_retained.h"
@@ -39,12 +40,14 @@
 #include "balancers/cluster/ready.h"
 #include "config/base/ids.h"
 #include "config/options.h"
+#include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/tenant/changes.h"
+#include "mqtt/tenant/outlook.h"
 
 namespace skald::actors {
 
@@ -116,16 +119,21 @@ struct NodeState {
   /// new auth::Directory to each loop.
   auth::DirectoryRef users;
   AuthCounters auth_counters;
-  QueueMemory queue_memory;
+  std::uint64_t queue_memory_bytes = 0;  // set before any actor runs
+  SharedBudgets budgets;
   StuckTable stuck;
   LogStats log_stats;
+  /// Thread-safe. Set before the stores open.
+  std::function<host::DiskRoom()> disk_room = [] { return host::DiskRoom{}; };
   BridgeStatus bridges;
   SinkStatus sinks;
+  Published<std::string> sinks_elsewhere;  // sink::list_of_others(); null without a cluster
   BalancerStatus balancers;
   ReloadStatus reloads;
   // The node's stats over the last hour, oldest first and ending with the current values. Published
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;
+  Published<std::vector<tenant::BudgetOutlook>> outlook;  // by the monitor, once a second
   // Denials within admin::kDenialsShownS; set by the monitor.
   std::atomic<std::uint64_t> denied_publishes{0};
   std::atomic<std::uint64_t> denied_subscriptions{0};
@@ -136,7 +144,8 @@ struct NodeState {
     return expiries.warnings(static_cast<std::int64_t>(Clock::wall_ms() / 1000));
   }
   TenantUsage usage;
-  Published<TenantRules> tenant_rules;  // published by the main thread
+  Published<TenantRules> tenant_rules;            // published by the main thread
+  Published<tenant::ExpiryLimits> expiry_limits;  // likewise, once the node serves
   // The users, bans and other records that operators have stored. Published by the dist store;
   // never null.
   Published<records::Table> records;

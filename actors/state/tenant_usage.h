@@ -3,8 +3,7 @@
 //
 // Wraps the counters of mqtt/tenant/usage.h in a lock. It is called when a connection or
 // subscription begins or ends. A publish takes the lock only if its tenant has a limit on
-// publishing. Inbox ranges report how much they store only if some tenant has a limit on stored
-// data.
+// publishing.
 #pragma once
 
 #include <algorithm>
@@ -30,14 +29,27 @@ class TenantUsage final : public tenant::Totals {
     for (const config::TenantOptions& tenant : options.tenants) {
       usage_.set_limits(tenant.name, tenant.settings);
     }
-    wants_stored_ = std::any_of(options.tenants.begin(), options.tenants.end(), limits_stored);
   }
-  /// True if some tenant has a limit on stored data, so inbox ranges must report each tenant's
-  /// usage.
-  bool wants_stored() const { return wants_stored_; }
   bool take(std::string_view tenant, Total total) override {
     const std::lock_guard lock(mutex_);
     return usage_.take(tenant, total);
+  }
+  bool take_connection(std::string_view tenant, bool is_shared) override {
+    const std::lock_guard lock(mutex_);
+    return usage_.take_connection(tenant, is_shared);
+  }
+  std::uint64_t free_connections() override {
+    const std::lock_guard lock(mutex_);
+    return usage_.connections().free();
+  }
+  void set_connections_max(std::uint64_t most) {
+    const std::lock_guard lock(mutex_);
+    usage_.connections().resize(most);
+  }
+  /// The clients of this node that have logged in.
+  tenant::BudgetUse connections() {
+    const std::lock_guard lock(mutex_);
+    return usage_.connections().use();
   }
   void add(std::string_view tenant, Total total) override {
     const std::lock_guard lock(mutex_);
@@ -95,18 +107,6 @@ class TenantUsage final : public tenant::Totals {
   }
 
  private:
-  static bool limits_stored(const config::TenantOptions& tenant) {
-    constexpr Total kStored[] = {Total::total_persistent_sessions,
-                                 Total::total_persistent_session_space_bytes,
-                                 Total::total_persistent_subscriptions,
-                                 Total::total_shared_subscriptions,
-                                 Total::total_queues,
-                                 Total::total_queue_bytes};
-    return std::any_of(std::begin(kStored), std::end(kStored),
-                       [&tenant](Total total) { return tenant.settings.is_set(total); });
-  }
-
-  std::atomic<bool> wants_stored_{false};
   std::mutex mutex_;
   tenant::Usage usage_;
 };

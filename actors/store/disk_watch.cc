@@ -4,17 +4,14 @@
 
 #include <utility>
 
-#include "kv/store/file_system.h"
-
 namespace skald::actors {
 
 /// True if free space has fallen below the configured reserve. The reserve lets the stores still
 /// flush, and record the acks that free up space. The threshold has hysteresis; otherwise every
 /// message could flip the state.
-bool DiskWatch::is_low(const config::NodeOptions& options) {
+bool DiskWatch::is_low(const config::NodeOptions& options, std::int64_t free) {
   const std::string& directory = options.data_dir;
   if (directory.empty()) return false;
-  const std::int64_t free = store::free_bytes(directory);
   const auto reserve = static_cast<std::int64_t>(options.disk_reserve_bytes);
   const std::int64_t enough = low_ ? reserve + reserve / 8 : reserve;
   const bool low = free >= 0 && free < enough;
@@ -22,8 +19,8 @@ bool DiskWatch::is_low(const config::NodeOptions& options) {
     if (low) {
       spdlog::error(
           "{}: {} MB left, less than node.disk_reserve_bytes: messages that need storing are "
-          "refused until there is room",
-          directory, free >> 20);
+          "refused until more than {} MB are free",
+          directory, free >> 20, reserve >> 20);
     } else {
       spdlog::warn("{}: {} MB left: messages are stored again", directory, free >> 20);
     }

@@ -15,7 +15,7 @@
 
 namespace skald::actors {
 
-class FailingDisk final : public store::FileSystem {
+class FailingDisk : public store::FileSystem {
  public:
   int open_read(const std::string& path) override;
   int create(const std::string& path) override;

@@ -4,12 +4,15 @@
 
 namespace skald::actors {
 
-void FlushBarrier::flush_first() {
+void FlushBarrier::flush(std::function<void(Status)> done) {
   if (!thread_) thread_.emplace().start();
+  thread_->submit([this, done = std::move(done)] { done(data_.flush()); });
+}
+
+void FlushBarrier::flush_first() {
   const std::lock_guard lock(mutex_);
   ++tasks_;
-  thread_->submit([this] {
-    const Status flushed = data_.flush();
+  flush([this](const Status& flushed) {
     const std::lock_guard done(mutex_);
     if (!flushed) status_ = flushed;
     --tasks_;

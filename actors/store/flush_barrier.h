@@ -11,6 +11,7 @@
 
 #include <caf/actor.hpp>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 
@@ -25,6 +26,9 @@ class FlushBarrier {
   /// `data` and `log` must outlive this object.
   FlushBarrier(store::DataStore& data, LogWriter& log) : data_(data), log_(log) {}
 
+  /// Flushes the data store without holding back writes, and calls `done` on the flushing thread.
+  /// That thread runs no compactions, because the log grows for as long as a flush waits.
+  void flush(std::function<void(Status)> done);
   /// Holds back later writes until the current contents of the data store are flushed.
   void flush_first();
   /// Passes the write to LogWriter::submit() once any earlier flush has finished. After a flush has
@@ -32,7 +36,7 @@ class FlushBarrier {
   void submit(store::WriteSet set, std::uint64_t commit, caf::actor who);
   /// Returns an Error if a flush has failed.
   Status status() const;
-  /// True while the barrier uses the data store or holds back writes.
+  /// True while the barrier holds back writes.
   bool is_busy() const;
   /// Waits for a running flush, drops the held writes, and clears any failure.
   void reset();
@@ -41,7 +45,7 @@ class FlushBarrier {
   store::DataStore& data_;
   LogWriter& log_;
   mutable std::mutex mutex_;
-  std::size_t tasks_ = 0;  // number of unfinished tasks on thread_; guarded by mutex_
+  std::size_t tasks_ = 0;  // tasks on thread_ that a new write must follow; guarded by mutex_
   Status status_;          // guarded by mutex_
   // Created by the first flush. Declared last, because it uses the other members.
   std::optional<Background> thread_;

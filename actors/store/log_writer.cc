@@ -18,13 +18,8 @@ namespace {
 constexpr std::chrono::seconds kRetryAfter{1};
 constexpr std::chrono::milliseconds kIdleAfter{200};
 constexpr std::chrono::seconds kMeasureEvery{1};
-constexpr std::size_t kGroupBytesMax = 16 << 20;
+constexpr std::chrono::microseconds kLookAtBacklogEvery{5000};
 constexpr std::uint64_t kEntriesAtOnce = 10'000;
-/// A compaction frees the disk space of deleted entries. It is due after this many bytes have been
-/// written. The first threshold applies when the log is idle, the second under steady load.
-constexpr std::uint64_t kCompactIdleBytes = 4 << 20;
-constexpr std::uint64_t kCompactBusyBytes = 256 << 20;
-constexpr std::chrono::seconds kCompactBusyAfter{60};
 
 /// A log entry counts as the size of its command plus this overhead.
 constexpr std::size_t kEntryExtraBytes = 64;
@@ -76,13 +71,12 @@ bool merge(store::WriteSet& set, store::WriteSet& more) {
   return true;
 }
 
-LogWriter::LogWriter(std::unique_ptr<store::LogStore> log, Background& background, LogStats& stats)
-    : log_(std::move(log)),
-      background_(background),
-      stats_(stats),
-      compacted_bytes_(0 - kCompactIdleBytes) {}
+LogWriter::LogWriter(std::unique_ptr<store::LogStore> log, LogStats& stats,
+                     std::function<host::DiskRoom()> disk_room)
+    : log_(std::move(log)), stats_(stats), disk_room_(std::move(disk_room)) {}
 
 void LogWriter::start() {
+  compactor_.start();
   thread_ = std::thread([this] { run(); });
 }
 
@@ -94,6 +88,7 @@ void LogWriter::stop() {
   }
   wake_.notify_one();
   thread_.join();
+  compactor_.stop();
 }
 
 void LogWriter::submit(store::WriteSet set, std::uint64_t commit, caf::actor who) {
@@ -147,7 +142,7 @@ void LogWriter::run() {
       waiting_.pop_front();
       std::size_t bytes = weight(group.front().set);
       while (!group.front().read && !waiting_.empty() && !waiting_.front().read &&
-             bytes < kGroupBytesMax) {
+             bytes < disk_room_().group_commit_max()) {
         const std::size_t more = weight(waiting_.front().set);
         if (!merge(group.front().set, waiting_.front().set)) break;
         bytes += more;
@@ -186,13 +181,26 @@ void LogWriter::measure() {
   stats_.bytes.store(counters.bytes, std::memory_order_relaxed);
   stats_.garbage.store(counters.garbage_entries, std::memory_order_relaxed);
   const store::LogStore::Size size = log_->size();
+  truncated_bytes_ = size.truncated_bytes;
   stats_.memory_bytes.store(size.memory_bytes, std::memory_order_relaxed);
   stats_.disk_bytes.store(size.disk_bytes, std::memory_order_relaxed);
+}
+
+/// See host::DiskRoom::delay_us().
+void LogWriter::wait_for_backlog(std::size_t bytes) {
+  for (std::chrono::microseconds waited{0};; waited += kLookAtBacklogEvery) {
+    const std::chrono::microseconds delay(disk_room_().delay_us(bytes));
+    if (waited >= delay) return;
+    std::unique_lock lock(mutex_);
+    const auto pause = std::min(delay - waited, kLookAtBacklogEvery);
+    if (wake_.wait_for(lock, pause, [this] { return stopping_; })) return;
+  }
 }
 
 /// Retries the write until it succeeds. Returns false if the node stops first.
 bool LogWriter::write_until_done(const store::WriteSet& set) {
   noted_ = false;
+  wait_for_backlog(weight(set));
   Status written = append(set);
   if (!written) {
     failing_ = true;
@@ -241,28 +249,36 @@ void LogWriter::finish(const std::deque<Job>& done) {
 /// later if the disk has lost it. Also deletes truncated entries.
 void LogWriter::idle() {
   noted_ = true;
+  std::unique_lock lock(mutex_);
+  const bool was_compacting = compacting_;
+  lock.unlock();
   measured_at_ = {};
   measure();
   if (!log_->note_idle()) return;  // the next write will hit the same error and handle it
   if (!log_->collect_garbage(kEntriesAtOnce)) return;
-  noted_ = log_->counters().garbage_entries == 0;
+  noted_ = log_->counters().garbage_entries == 0 && !was_compacting;
   if (noted_) maybe_compact(true);
 }
 
 void LogWriter::maybe_compact(bool idle) {
   const store::LogCounters now = log_->counters();
   if (now.deleted_entries == compacted_deletes_) return;
-  if (now.bytes - compacted_bytes_ < (idle ? kCompactIdleBytes : kCompactBusyBytes)) return;
   const auto time = std::chrono::steady_clock::now();
-  if (!idle && time - compacted_at_ < kCompactBusyAfter) return;
+  const auto since_ms =
+      static_cast<std::uint64_t>((time - compacted_at_) / std::chrono::milliseconds(1));
+  // The write-ahead log cannot be measured, so all recent writes count as garbage.
+  const std::uint64_t garbage = std::max(now.bytes - compacted_bytes_, truncated_bytes_);
+  if (!disk_room_().is_log_worth_compacting(garbage, idle, since_ms)) return;
+  noted_ = false;  // makes idle() look again
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(compacting_, true)) return;
   }
+  truncated_bytes_ = 0;
   compacted_bytes_ = now.bytes;
   compacted_deletes_ = now.deleted_entries;
   compacted_at_ = time;
-  background_.submit([this] {
+  compactor_.submit([this] {
     static_cast<void>(log_->compact());  // if this fails, the next write reports it
     release_free_memory();               // the compaction has freed a memtable
     {

@@ -30,6 +30,7 @@
 
 #include "actors/process/background.h"
 #include "actors/state/log_stats.h"
+#include "kv/host/disk_room.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/log_store.h"
 
@@ -37,8 +38,9 @@ namespace skald::actors {
 
 class LogWriter {
  public:
-  /// `background` runs the compactions that free disk space. It must stop before this object does.
-  LogWriter(std::unique_ptr<store::LogStore> log, Background& background, LogStats& stats);
+  LogWriter(
+      std::unique_ptr<store::LogStore> log, LogStats& stats,
+      std::function<host::DiskRoom()> disk_room = [] { return host::DiskRoom{}; });
   ~LogWriter() { stop(); }
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
@@ -71,6 +73,7 @@ class LogWriter {
   Status append(const store::WriteSet& set);
   void measure();
   bool write_until_done(const store::WriteSet& set);
+  void wait_for_backlog(std::size_t bytes);
   bool wait_for_compaction();
   void read_in_turn(std::function<void()> read);
   Result<range::HostStart> contents(store::StoreNumber number,
@@ -80,8 +83,8 @@ class LogWriter {
   void maybe_compact(bool idle);
 
   const std::unique_ptr<store::LogStore> log_;
-  Background& background_;
   LogStats& stats_;
+  const std::function<host::DiskRoom()> disk_room_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Job> waiting_;  // guarded by mutex_
@@ -89,14 +92,14 @@ class LogWriter {
   bool compacting_ = false;  // a background compaction is running; guarded by mutex_
   std::atomic<bool> failing_{false};
   // True if nothing was written since the last LogStore::note_idle(). Only the disk thread uses
-  // this member and the `compacted_*` and `measured_at_` members below.
+  // this member and the following ones.
   bool noted_ = true;
-  // The total bytes written to the log at the time of the last compaction. The initial value forces
-  // an early compaction, because a previous run may have left many deleted entries.
-  std::uint64_t compacted_bytes_;
-  std::uint64_t compacted_deletes_ = 0;
+  std::uint64_t compacted_bytes_ = 0;  // the total bytes written before the last compaction
+  std::uint64_t truncated_bytes_ = 0;  // see LogStore::Size
+  std::uint64_t compacted_deletes_ = UINT64_MAX;  // a previous run may have deleted entries
   std::chrono::steady_clock::time_point compacted_at_{};
   std::chrono::steady_clock::time_point measured_at_{};
+  Background compactor_;  // not shared with the stores, whose compactions can take minutes
   std::thread thread_;
 };
 

@@ -19,16 +19,22 @@ namespace skald::actors {
 
 namespace {
 
-Result<std::unique_ptr<store::LogStore>> open_log(store::DataDirectory* directory) {
+Result<std::unique_ptr<store::LogStore>> open_log(store::DataDirectory* directory,
+                                                  const host::DiskBuffers& buffers) {
   if (directory == nullptr) {
     return std::unique_ptr<store::LogStore>(std::make_unique<store::MemoryLogStore>());
   }
-  return directory->open_log({});
+  return directory->open_log(
+      {.path = {}, .write_buffer_bytes = buffers.log, .table_bytes = 2 * buffers.table});
 }
 
-Result<std::unique_ptr<store::DataStore>> open_data(store::DataDirectory* directory,
-                                                    StoreKind kind) {
-  if (directory != nullptr) return directory->open_store(store_name(kind), {});
+Result<std::unique_ptr<store::DataStore>> open_data(store::DataDirectory* directory, StoreKind kind,
+                                                    const host::DiskBuffers& buffers) {
+  if (directory != nullptr) {
+    return directory->open_store(
+        store_name(kind),
+        {.path = {}, .write_buffer_bytes = buffers.data, .table_bytes = buffers.table});
+  }
   return store::DataStore::open(std::make_unique<store::MemoryEngine>(false));
 }
 
@@ -61,12 +67,13 @@ Result<std::unique_ptr<store::DataDirectory>> open_data_directory(store::FileSys
 
 Result<OpenedStores> open_stores(NodeState& node, store::DataDirectory* directory,
                                  Background& background) {
-  auto log = open_log(directory);
+  const host::DiskBuffers buffers = host::buffers_for(node.options.node.disk_reserve_bytes);
+  auto log = open_log(directory, buffers);
   if (!log) return log.error();
   OpenedStores opened;
-  opened.log = std::make_unique<LogWriter>(std::move(*log), background, node.log_stats);
+  opened.log = std::make_unique<LogWriter>(std::move(*log), node.log_stats, node.disk_room);
   for (const StoreKind kind : kStoreKinds) {
-    auto data = open_data(directory, kind);
+    auto data = open_data(directory, kind, buffers);
     if (!data) return data.error();
     auto found = range::read_log(opened.log->log(), static_cast<store::StoreNumber>(kind),
                                  range::applied_indexes(**data));

@@ -232,6 +232,20 @@ admin::Part part(host::Store& store, const admin::ShowRoute& question, const std
   return {std::move(found), std::move(next)};
 }
 
+admin::Part holding_queues(host::Store& store, const admin::ShowUsage& question,
+                           const std::string& resume) {
+  admin::RoomUsage found;
+  std::string next = each_queue(store, resume, [&](const LedQueue& one) {
+    if (!question.includes(*one.tenant) || one.state->backlog().segments().present() == 0) return;
+    const admin::QueueInfo info = describe_queue(store, one);
+    found.holders.push_back(
+        {"queue", info.tenant, info.name, info.waiting + info.claimed, info.bytes,
+         info.consumers > 0,
+         info.max_bytes == 0 ? 0 : admin::percent_of(info.bytes, info.max_bytes)});
+  });
+  return {std::move(found), std::move(next)};
+}
+
 QueuesReport report_queues(host::Store& store) {
   QueuesReport report;
   for (const auto& [id, replica] : store.replicas()) {

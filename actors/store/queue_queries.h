@@ -10,6 +10,7 @@
 #include "actors/operations/queues.h"
 #include "actors/operations/stats.h"
 #include "actors/operations/topics.h"
+#include "actors/operations/usage.h"
 #include "kv/host/store.h"
 
 namespace skald::actors {
@@ -21,6 +22,10 @@ admin::Part part(host::Store& store, const admin::ListSinks& question, const std
 /// Lists the queues that match a topic, and their members. Omits members that the event loops
 /// already report.
 admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume);
+
+/// Lists the queues that have messages.
+admin::Part holding_queues(host::Store& store, const admin::ShowUsage& question,
+                           const std::string& resume);
 
 QueuesReport report_queues(host::Store& store);
 

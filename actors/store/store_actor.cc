@@ -62,6 +62,7 @@ caf::behavior StoreActor::make_behavior() {
             if (current_sender()) ends_asked_by_[end.epoch] = sender();
             service_.end_epoch(end.epoch);
           },
+          [this](const CleanupPassed& passed) { service_.take_cleanup(passed.cleanup); },
           [this](const PeerFrames& frames) {
             collect();
             hear(frames);
@@ -158,7 +159,7 @@ void StoreActor::manage(const ManageRange& wanted) {
 
 void StoreActor::command(const OperatorCommand& wanted) {
   run_command(
-      service_, wanted.command,
+      service_, node_, wanted.command,
       [this, who = current_sender()->address(), id = wanted.requester](admin::Answer answer) {
         send(caf::actor_cast<caf::actor>(who), Commanded{id, std::move(answer)});
       });
@@ -241,6 +242,8 @@ void StoreActor::carry_out() {
   for (const Notice& notice : ready.notices) log(notice);
   tell_node(ready);
   tell_of_epochs(ready);
+  for (auto& [kind, cleanup] : ready.cleanups)
+    caf::anon_send(node_.stores[static_cast<std::size_t>(kind)], CleanupPassed{std::move(cleanup)});
   tell_loops(ready);
   ready.clear();
 }
@@ -261,9 +264,8 @@ void StoreActor::use_disks(stores::Ready& ready) {
   if (!ready.log.empty()) flush_barrier_.submit(std::move(ready.log), ready.commit, self());
   for (const range::LogFetch& fetch : ready.fetches) setup_->log.fetch(fetch, self());
   if (ready.flush) {
-    background.submit([&data = store_.data(), self = self()] {
-      caf::anon_send(self, DataFlushed{data.flush()});
-    });
+    flush_barrier_.flush(
+        [self = self()](const Status& status) { caf::anon_send(self, DataFlushed{status}); });
   }
   if (ready.tidy) {
     background.submit([&data = store_.data(), piece = std::move(*ready.tidy), self = self()] {

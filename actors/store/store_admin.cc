@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/operations/cleaning.h"
 #include "actors/operations/maintenance.h"
+#include "actors/state/known_tenants.h"
 #include "balancers/range_split.h"
 #include "config/base/hex.h"
 #include "kv/host/store_id.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/stores/cleanups.h"
 
 namespace skald::actors {
 
@@ -76,6 +79,28 @@ admin::Answer skip(host::Store& store, const admin::SkipEntry& command) {
                      ": this node's copy continues without the entry"};
 }
 
+/// Returns nullopt unless the command is a bulk deletion.
+std::optional<stores::CleanupOrder> cleanup_order_of(const admin::Question& command) {
+  using Order = stores::CleanupOrder;
+  if (const auto* end = command.get_if<admin::EndSessions>()) {
+    return Order{.selection = {.tenant = end->tenant,
+                               .prefix = end->prefix,
+                               .user = end->user,
+                               .offline_s = admin::seconds_in(end->offline)},
+                 .dry_run = end->dry_run};
+  }
+  if (const auto* clear = command.get_if<admin::ClearRetained>()) {
+    return Order{.selection = {.tenant = clear->tenant},
+                 .filter = clear->filter,
+                 .older_s = admin::seconds_in(clear->older).value_or(0),
+                 .dry_run = clear->dry_run};
+  }
+  const auto* purge = command.get_if<admin::PurgeTenant>();
+  if (purge == nullptr) return std::nullopt;
+  return Order{.selection = {inbox::Selection::Cause::tenant_purged, purge->tenant},
+               .dry_run = purge->dry_run};
+}
+
 }  // namespace
 
 RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted) {
@@ -113,11 +138,24 @@ RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted) {
   return info;
 }
 
-void run_command(stores::Service& service, const admin::Question& command,
+void run_command(stores::Service& service, const NodeState& node, const admin::Question& command,
                  std::function<void(admin::Answer)> done) {
   host::Store& store = service.store();
   if (store.host() == nullptr) return done(admin::Refused{kCannotWrite});
   store.wake();
+  if (const auto order = cleanup_order_of(command)) {
+    return service.cleanups()->run(
+        *order, [&node, done, order](Result<stores::CleanupCounts> counts) {
+          if (!counts) return done(admin::Refused{counts.error().message});
+          // An unknown name is no mistake if it has data: its tenant may have left the files.
+          if (!counts->more && counts->sessions + counts->messages + counts->retained == 0) {
+            const Status known = check_tenant_may_exist(order->selection.tenant, node);
+            if (!known) return done(admin::Refused{known.error().message});
+          }
+          done(admin::Deleted{order->selection.tenant, order->dry_run, counts->sessions,
+                              counts->messages, counts->retained, counts->more});
+        });
+  }
   if (const auto* raise = command.get_if<admin::RaiseLevel>()) {
     const auto level = static_cast<std::uint32_t>(raise->to);
     return service.levels().raise(level, [done, level](const Status& status) {

@@ -7,6 +7,7 @@
 
 #include "actors/operations/ranges.h"
 #include "actors/state/messages.h"
+#include "actors/state/node_state.h"
 #include "mqtt/stores/service.h"
 
 namespace skald::actors {
@@ -14,9 +15,9 @@ namespace skald::actors {
 /// Lists, in key order, all known ranges of the service's kind (dist, inbox or retain), including
 /// those that have no replica on this node.
 RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted);
-/// Runs an operator's command to transfer a range's leadership, split a range, skip a log entry or
-/// raise the level. `done` is called once, immediately or later.
-void run_command(stores::Service& service, const admin::Question& command,
+/// Runs an operator's command to transfer a range's leadership, split a range, skip a log entry,
+/// raise the level, or delete in bulk. `done` is called once, immediately or later.
+void run_command(stores::Service& service, const NodeState& node, const admin::Question& command,
                  std::function<void(admin::Answer)> done);
 /// Runs `skald ctl recover`.
 admin::Answer recover_range(host::Store& store, const admin::RecoverRange& command,

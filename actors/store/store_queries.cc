@@ -1,7 +1,8 @@
 // A store's answers to operators and the monitor: its replicas, the persistent sessions of the
-// ranges that it leads, pending requests, and stats. One call scans at most kAtOnce sessions.
+// ranges that it leads, pending requests, and stats. One call scans a bounded number of sessions.
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <utility>
 
 #include "actors/broker/loop_queries.h"
@@ -20,6 +21,7 @@ namespace skald::actors {
 namespace {
 
 constexpr std::size_t kAtOnce = 200;
+constexpr std::size_t kWeighedAtOnce = 1000;  // most of them need no row
 constexpr std::size_t kIdDigits = 16;
 constexpr std::uint64_t kLongWaitMs = 1000;
 constexpr std::uint32_t kFetchBytes = 1 << 20;
@@ -45,39 +47,72 @@ bool fits(const admin::ListClients& question, const admin::ClientInfo& info) {
          info.name > question.after;
 }
 
-/// Lists the clients that have a persistent session in the ranges that this node leads. The scan
-/// continues after `resume`, which holds a range id and the key of the last session visited there.
-admin::Part part(host::Store& store, const admin::ListClients& question,
-                 const std::string& resume) {
-  admin::Clients found;
-  // A search by address finds nothing here, because offline clients have no address.
-  if (!question.address.empty() || store.host() == nullptr) return {std::move(found), {}};
-  std::size_t visited = 0;
+/// Scans up to `left` sessions of the ranges that this node leads, after `resume`, and visits the
+/// persistent ones. Returns where to resume (a range id and a session's key), or empty at the end.
+std::string each_session(host::Store& store, const std::string& resume, std::size_t left,
+                         absl::FunctionRef<void(const inbox::Session&)> visit) {
+  if (store.host() == nullptr) return {};
   for (const auto& [id, range] : store.host()->ranges()) {
     const std::string number = hex_id(id.value);
     const bool goes_on = resume.starts_with(number);
     if (!goes_on && number < resume) continue;
     if (!range->initialised() || range->needs_rebuild() || !range->leads_up_to_date()) continue;
-    std::string last;
-    const std::string_view after =
-        goes_on ? std::string_view(resume).substr(kIdDigits) : std::string_view();
-    stores::inbox_of(*range).visit_sessions(after, [&](const inbox::Session& session) {
-      if (visited++ == kAtOnce) return false;
+    std::string_view last = goes_on ? std::string_view(resume).substr(kIdDigits) : "";
+    stores::inbox_of(*range).visit_sessions(last, [&](const inbox::Session& session) {
+      if (session.inbox != nullptr) visit(session);
       last = session.key();
-      if (session.inbox == nullptr || question.state == (session.online() ? "away" : "connected"))
-        return true;
-      admin::ClientInfo one = describe_stored(session);
-      // Normally the `connected` flag comes from the row that the client's event loop reports. That
-      // row has no queue size, so it may miss the page when the list is sorted by queue size. In
-      // that case, set the flag here too.
-      one.connected = session.online() && !question.sort.empty();
-      if (one.connected) one.node = session.epoch->epoch.node;
-      if (fits(question, one)) found.clients.push_back(std::move(one));
-      return true;
+      return --left > 0;
     });
-    if (visited > kAtOnce) return {std::move(found), number + last};
+    if (left == 0) return number + std::string(last);
   }
-  return {std::move(found), {}};
+  return {};
+}
+
+admin::Part part(host::Store& store, const admin::ListClients& question,
+                 const std::string& resume) {
+  admin::Clients found;
+  // A search by address finds nothing here, because offline clients have no address.
+  if (!question.address.empty()) return {std::move(found), {}};
+  std::string next = each_session(store, resume, kAtOnce, [&](const inbox::Session& session) {
+    if (question.state == (session.online() ? "away" : "connected")) return;
+    admin::ClientInfo one = describe_stored(session);
+    // Normally the `connected` flag comes from the row that the client's event loop reports. That
+    // row has no queue size, so it may miss the page when the list is sorted by queue size. In
+    // that case, set the flag here too.
+    one.connected = session.online() && !question.sort.empty();
+    if (one.connected) one.node = session.epoch->epoch.node;
+    if (fits(question, one)) found.clients.push_back(std::move(one));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+/// Scans the queues, and then the sessions. A position among the sessions begins with kAtSessions.
+admin::Part part(host::Store& store, const admin::ShowUsage& question, const std::string& resume) {
+  constexpr char kAtSessions = '/';
+  if (!resume.starts_with(kAtSessions)) {
+    admin::Part queues = holding_queues(store, question, resume);
+    if (queues.resume.empty()) queues.resume.push_back(kAtSessions);
+    return queues;
+  }
+  const std::uint64_t most = admin::rows_of(question.limit);
+  std::multimap<std::uint64_t, const inbox::Session*> largest;
+  const auto weigh = [&](const inbox::Session& session) {
+    const inbox::Traffic& traffic = session.inbox->traffic();
+    if (traffic.messages.empty() ||
+        (largest.size() == most && traffic.counted_bytes <= largest.begin()->first) ||
+        !question.includes(inbox::name_of(session.key()).tenant))
+      return;
+    largest.emplace(traffic.counted_bytes, &session);
+    if (largest.size() > most) largest.erase(largest.begin());
+  };
+  const std::string next = each_session(store, resume.substr(1), kWeighedAtOnce, weigh);
+  admin::RoomUsage found;
+  for (const auto& [bytes, session] : largest) {
+    const inbox::Name name = inbox::name_of(session->key());
+    found.holders.push_back({"session", name.tenant, name.client_id,
+                             session->inbox->traffic().messages.size(), bytes, session->online()});
+  }
+  return {std::move(found), next.empty() ? next : kAtSessions + next};
 }
 
 const inbox::Session* find_stored(host::Store& store, const admin::ClientName& name) {
@@ -216,6 +251,8 @@ StoreReport report_of(stores::Service& service) {
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,
                  .garbage = data.garbage_intervals};
+  if (const stores::Cleanups* cleanups = service.cleanups())
+    report.load.deletions = cleanups->size();
   if (!store.options().in_memory) {
     for (const store::ReplicaRecord& record : store.data().replicas()) {
       report.load.disk_bytes += store.data().approximate_bytes(record.extents);

@@ -23,7 +23,7 @@ class StoreEnvironment final : public stores::Node {
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   bool network_is_idle() const override { return node_.network->in_idle_mode(); }
-  bool disk_is_full() const override { return node_.state().disk_full; }
+  host::DiskRoom disk_room() const override { return node_.disk_room(); }
   std::vector<range::Descriptor> first_ranges() override {
     if (!node_.state().founds) return {};
     const range::Replica own{store_of(node_.epoch.node), ReplicaId{1},
@@ -51,9 +51,11 @@ class StoreEnvironment final : public stores::Node {
   void publish_retained(const std::shared_ptr<retain::Messages>& messages) override {
     node_.retained.changed(messages);
   }
+  std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() override {
+    return node_.expiry_limits.newest();
+  }
   inbox::InMemorySessions& in_memory_sessions() override { return node_.in_memory_sessions; }
-  void add_queue_memory(std::uint64_t bytes) override { node_.queue_memory.kept += bytes; }
-  bool wants_stored() const override { return node_.usage.wants_stored(); }
+  tenant::StorageBudgets& budgets() override { return node_.budgets; }
   void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
     node_.usage.stored(tenant, total, more);
   }
@@ -81,6 +83,7 @@ StoreSetup::StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::D
   options.store.name = store_name(kind);
   options.store.alone = node.network == nullptr;
   options.store.in_memory = in_memory;
+  options.store.flush_bytes = host::buffers_for(node.options.node.disk_reserve_bytes).log;
   options.store.seed = random_u64();
   service = stores::make_service(std::move(options), *data, *environment);
 }

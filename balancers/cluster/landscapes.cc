@@ -87,6 +87,11 @@ bool Landscapes::has_slow_disk(NodeId node) const {
   });
 }
 
+bool Landscapes::awaits_snapshot(NodeId node, StoreKind store, RangeId range) const {
+  const landscape::StoreView* seen = of(store).landscape.store(store_of(node));
+  return seen != nullptr && std::ranges::count(seen->last.empty, range) > 0;
+}
+
 bool Landscapes::has_caught_up(NodeId node) const {
   return std::ranges::all_of(kStoreKinds, [&](StoreKind kind) {
     const landscape::StoreView* store = of(kind).landscape.store(store_of(node));

@@ -42,6 +42,8 @@ class Landscapes {
   bool may_have_replicas(NodeId node) const;
   /// True if any of the node's stores reports a slow disk.
   bool has_slow_disk(NodeId node) const;
+  /// True if the node reports that its replica of `range` has no data.
+  bool awaits_snapshot(NodeId node, StoreKind store, RangeId range) const;
   /// True if all of the node's stores report that they have caught up.
   bool has_caught_up(NodeId node) const;
   /// True if this node is no longer a member of any range, and has deleted all its replicas.

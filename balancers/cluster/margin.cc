@@ -13,7 +13,8 @@ std::int64_t margin_of(const Landscapes& landscapes, const std::set<NodeId>& abl
     for (const auto& one : landscapes.ranges(store)) {
       const raft::Config config = config_of(one.second);
       const auto is_able = [&](ReplicaId voter) {
-        return able.contains(node_of(one.second.find(voter)->store));
+        const NodeId node = node_of(one.second.find(voter)->store);
+        return able.contains(node) && !landscapes.awaits_snapshot(node, store, one.first);
       };
       for (const std::vector<ReplicaId>* voters : {&config.voters, &config.outgoing}) {
         if (voters->empty()) continue;

@@ -25,9 +25,11 @@ class CatchUp {
     bool have_all = known.gaps().empty();
     for (const auto& [id, descriptor] : known.ranges()) {
       const range::Replica* named = descriptor.on(host.store());
-      if (named == nullptr || replicas_[id].caught_up == named->id) continue;
-      have_all = false;
       const range::Range* here = host.find(id);
+      if (named == nullptr) continue;
+      if (here != nullptr && !here->initialised()) replicas_[id].caught_up = {};
+      if (replicas_[id].caught_up == named->id) continue;
+      have_all = false;
       const bool can_ask = here != nullptr && here->id() == named->id && here->raft().leader();
       if (!can_ask || std::exchange(replicas_[id].asked, named->id) == named->id) continue;
       read(id, [&one = replicas_[id], replica = named->id](const range::Reply& reply) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
 
 namespace skald::host {
@@ -23,7 +24,7 @@ class Environment {
   /// True while all nodes answer and there is no traffic on the bulk connections. Called only in a
   /// cluster.
   virtual bool network_is_idle() const = 0;
-  virtual bool disk_is_full() const = 0;
+  virtual DiskRoom disk_room() const = 0;
   /// The initial ranges for a store with an empty disk. If there are none, the store waits for
   /// replicas from other nodes.
   virtual std::vector<range::Descriptor> first_ranges() = 0;

@@ -1,5 +1,5 @@
 // The safety checks of a store that a test build can switch off (config/base/guard.h). The numbers
-// 401 to 420 are reserved for them. The simulation `mqtt` tests them.
+// 401 to 420, 620 to 628, 630 and 631 are reserved for them. The simulation `mqtt` tests them.
 #pragma once
 
 #include "kv/raft/guards.h"
@@ -15,7 +15,18 @@ namespace skald::host {
   X(406, SilentGivenUp, "requests to a store that does not answer are asked again", "latency") \
   X(407, HandOverAsks, "a store that stops asks others to lead its ranges", "hand-over")       \
   X(408, HandOverWaits, "a hand-over lasts until the ranges have other leaders", "hand-over")  \
-  X(409, HandOverEnds, "a hand-over ends though no other store takes the ranges", "liveness")
+  X(409, HandOverEnds, "a hand-over ends though no other store takes the ranges", "liveness")  \
+  X(620, BallastGivenUp, "a write that the disk refuses gets room from the ballast", "P9")     \
+  X(621, BallastKept, "another program that fills the disk gets none of the ballast", "P9")    \
+  X(622, GarbageFits, "with little room, garbage is reclaimed sooner", "P9")                   \
+  X(623, PinnedAgain, "garbage that a snapshot has kept is compacted after its end", "P9")     \
+  X(624, HeldLogFits, "the log that is held for followers fits into the free room", "P9")      \
+  X(625, OldLogFits, "a replica takes no backlog of log that it has no room for", "P9")        \
+  X(626, SnapshotFits, "a replica takes no snapshot that it has no room for", "P9")            \
+  X(627, ReserveStandsIn, "a node's own garbage stops no tenant that holds little", "P9")      \
+  X(628, SnapshotSizeFirst, "a snapshot that is too large does not begin", "P9")               \
+  X(630, SnapshotLeavesRoom, "in the reserve, a snapshot leaves room to compact it", "P9")     \
+  X(631, BacklogDelays, "writes wait for compactions that would run out of room", "P9")
 
 SKALD_MAKE_GUARDS(SKALD_HOST_GUARDS)
 

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "kv/host/guards.h"
 #include "kv/timing.h"
 
 namespace skald::host {
@@ -25,17 +26,21 @@ constexpr std::uint64_t kCompactRewrites = 4;
 /// Expiry frees much and logs little. So a compaction is also due, even under load, if this many
 /// bytes have expired and it would rewrite at most kCompactRewrites times as much.
 constexpr std::uint64_t kCompactExpiredBytes = 4 << 20;
+/// The same holds for records that were erased in any other way, as by a purge, once no tick has
+/// erased this much for timing::kQuietMs.
+constexpr std::uint64_t kMuchErasedBytes = 256 << 10;
 /// Intervals are compacted together up to this size on disk.
 constexpr std::uint64_t kCompactPieceBytes = 48 << 20;
 /// Under load, compactions take at most 1/kCompactShare of the time.
 constexpr std::uint64_t kCompactShare = 10;
 /// Large records (see Replica::bulk_prefix()) are compacted away once the erased ones occupy
-/// kBulkFlushes * flush_bytes on disk.
+/// kBulkFlushes * flush_bytes on disk, or half of DiskRoom::garbage_max().
 constexpr std::uint64_t kBulkFlushes = 2;
 /// The maximum number of key prefixes for which we track erased large records. If the table is
 /// full, a new prefix is ignored; it gets another chance when its next record is erased.
 constexpr std::size_t kBulkPrefixes = 256;
 constexpr std::uint64_t kGarbageAtOnce = 1000;
+constexpr store::Space kLastSpace = UINT32_MAX - 1;
 /// Memory is returned to the OS after this many bytes of log have been freed. The first threshold
 /// applies when the store is quiet, the second under load.
 constexpr std::size_t kTrimQuietBytes = 1 << 20;
@@ -55,6 +60,7 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
   }
   auto step = data.collect_garbage(kGarbageAtOnce);
   if (!step) return step.error();
+  if (step->emptied) step->emptied->interval.begin.clear();  // with the keys of earlier steps
   return std::move(step->emptied);
 }
 
@@ -90,7 +96,15 @@ void Maintenance::logged(const store::WriteSet& set, std::uint64_t now_ms) {
 }
 
 void Maintenance::applied(const store::DataBatch& batch) {
-  for (const store::DataWrite& write : batch.writes) erased_ += write.value ? 0 : 1;
+  for (const store::DataWrite& write : batch.writes) {
+    if (write.is_new) continue;
+    erased_ += write.value ? 0 : 1;
+    Sampler& sampler = write.value ? overwrites_ : erases_;
+    if (++sampler.seen < sampler.next) continue;
+    tick_garbage_bytes_ += sampler.step * data_.stored_bytes(write.space, write.key);
+    sampler.step = 1 + sampler.seen / 4;
+    sampler.next += sampler.step;
+  }
 }
 
 /// Each prefix has a key interval that awaits compaction. This extends it to the key that was just
@@ -106,7 +120,9 @@ void Maintenance::erased_bulk(const store::DataWrite& write, std::string_view pr
 }
 
 bool Maintenance::is_large(const store::Garbage& erased) {
-  return data_.approximate_bytes({{erased.interval, erased.space}}) >= kBulkFlushes * flush_bytes_;
+  bulk_bytes_ = data_.approximate_bytes({{erased.interval, erased.space}});
+  return bulk_bytes_ >= kBulkFlushes * flush_bytes_ ||
+         std::min(bulk_bytes_, garbage_bytes_) >= room_.garbage_max() / 2;
 }
 
 /// Returns the next key interval whose erased large records should be compacted away. Left alone,
@@ -127,21 +143,27 @@ bool Maintenance::is_quiet(std::uint64_t now_ms) const {
   return now_ms >= logged_ms_ + timing::kQuietMs;
 }
 
-void Maintenance::tick(std::uint64_t now_ms, bool disk_is_full) {
+void Maintenance::tick(std::uint64_t now_ms, const DiskRoom& room) {
+  erases_ = overwrites_ = {};
+  if (tick_garbage_bytes_ >= kMuchErasedBytes) much_erased_ms_ = now_ms;
+  garbage_bytes_ += std::exchange(tick_garbage_bytes_, 0);
+  if (pinned_bytes_ > 0 && !data_.has_snapshots() && SKALD_GUARD(Guard::kPinnedAgain))
+    garbage_bytes_ += std::exchange(pinned_bytes_, 0);
   const std::uint64_t cancelled_before = std::exchange(cancelled_, data_.cancelled_deletes());
   erased_ -= std::min(erased_, cancelled_ - cancelled_before);
   const bool is_modest = now_ms - flushed_ms_ >= timing::kQuietMs;
-  const bool much = unflushed_bytes_ >= flush_bytes_ / (is_modest ? kModestShare : 1);
+  const bool much = unflushed_bytes_ >= flush_bytes_ / (is_modest ? kModestShare : 1) ||
+                    unflushed_bytes_ >= room.garbage_max();
   const bool long_ago = unflushed_bytes_ > 0 && now_ms - flushed_ms_ >= timing::kFlushAfterMs;
   const bool now_is_good =
-      unflushed_bytes_ >= kFlushQuietBytes && (is_quiet(now_ms) || disk_is_full);
+      unflushed_bytes_ >= kFlushQuietBytes && (is_quiet(now_ms) || room.is_full());
   if (!is_flushing_ && (much || long_ago || now_is_good)) {
     ready_.flush = is_flushing_ = true;
     flushed_ms_ = now_ms;
     freed_bytes_ += std::exchange(unflushed_bytes_, 0);
   }
   maybe_trim(now_ms);
-  tidy_more(now_ms, disk_is_full);
+  tidy_more(now_ms, room);
 }
 
 bool Maintenance::tick_in_memory(std::uint64_t now_ms) {
@@ -160,17 +182,34 @@ void Maintenance::maybe_trim(std::uint64_t now_ms) {
   ready_.trim_memory = true;
 }
 
-bool Maintenance::is_worth_compacting(std::uint64_t now_ms, bool disk_is_full) {
-  if (erased_ >= kCompactAfterErased) return true;
-  if (disk_is_full) return erased_ > 0;
-  std::uint64_t gain = expired_bytes_ >= kCompactExpiredBytes ? expired_bytes_ : 0;
-  if (is_quiet(now_ms) && erased_ >= kCompactQuietErased) gain = expired_bytes_ + logged_bytes_;
-  if (gain == 0) return false;
+std::uint64_t Maintenance::replica_bytes() {
   std::uint64_t bytes = 0;
   for (const store::ReplicaRecord& record : data_.replicas()) {
     bytes += data_.approximate_bytes(record.extents);
   }
-  return bytes <= kCompactRewrites * gain;
+  return bytes;
+}
+
+bool Maintenance::is_worth_compacting(std::uint64_t now_ms) {
+  if (garbage_bytes_ >= room_.garbage_max()) return now_ms >= urgent_not_before_ms_;
+  if (now_ms < compact_not_before_ms_) return false;
+  if (erased_ >= kCompactAfterErased) return true;
+  if (room_.is_full()) return erased_ > 0;
+  std::uint64_t gain = expired_bytes_ >= kCompactExpiredBytes ? expired_bytes_ : 0;
+  if (is_quiet(now_ms) && erased_ >= kCompactQuietErased) gain = expired_bytes_ + logged_bytes_;
+  if (garbage_bytes_ >= (is_quiet(now_ms) ? kMuchErasedBytes : kCompactExpiredBytes) &&
+      now_ms >= much_erased_ms_ + timing::kQuietMs) {
+    gain = std::max(gain, garbage_bytes_);
+  }
+  return gain > 0 && replica_bytes() <= kCompactRewrites * gain;
+}
+
+/// True if the data of former replicas and of abandoned snapshots should be deleted now.
+bool Maintenance::is_worth_collecting(std::uint64_t now_ms) {
+  if (data_.counters().garbage_intervals == 0) return false;
+  if (is_quiet(now_ms) || room_.is_full()) return true;
+  const std::uint64_t all = data_.approximate_bytes({store::kFirstSpace, {}}, {kLastSpace, {}});
+  return all >= room_.garbage_max() && all - room_.garbage_max() >= replica_bytes();
 }
 
 /// Joins neighbouring intervals into one piece, because LevelDB rewrites whole tables. Compacting
@@ -193,15 +232,16 @@ void Maintenance::plan_compaction() {
   }
 }
 
-void Maintenance::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
+void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
+  room_ = room;
   if (is_tidying_) return;
-  if (to_compact_.empty() && now_ms >= compact_not_before_ms_ &&
-      is_worth_compacting(now_ms, disk_is_full)) {
-    erased_ = expired_bytes_ = logged_bytes_ = compact_ms_ = 0;
+  bulk_under_way_ = next_bulk(now_ms);
+  if (!bulk_under_way_ && to_compact_.empty() && is_worth_compacting(now_ms)) {
+    if (data_.has_snapshots()) pinned_bytes_ += garbage_bytes_;
+    erased_ = garbage_bytes_ = expired_bytes_ = logged_bytes_ = compact_ms_ = 0;
     compact_not_before_ms_ = now_ms + timing::kQuietMs;
     plan_compaction();
   }
-  bulk_under_way_ = next_bulk(now_ms);
   if (bulk_under_way_) {
     ready_.tidy = Tidy{bulk_under_way_};
   } else if (!to_compact_.empty()) {
@@ -209,7 +249,7 @@ void Maintenance::tidy_more(std::uint64_t now_ms, bool disk_is_full) {
     to_compact_.pop_back();
   } else if (now_ms >= began_ms_ + timing::kQuietMs && data_.has_unverified()) {
     ready_.tidy = Tidy{.compact = {}, .verifies = true};
-  } else if (is_quiet(now_ms) && data_.counters().garbage_intervals > 0) {
+  } else if (is_worth_collecting(now_ms)) {
     ready_.tidy = Tidy{};
   } else {
     return;
@@ -223,14 +263,17 @@ void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_
   is_tidying_ = false;
   if (verifies_) return;
   if (bulk_under_way_) {
+    const std::uint64_t before = bulk_bytes_;
     // Pause longer if the interval is still large. That happens when a backup still reads the
     // erased records, or many live records lie between them.
     const std::uint64_t pauses = is_large(*bulk_under_way_) ? kCompactShare : 1;
+    garbage_bytes_ -= std::min(garbage_bytes_, before - std::min(before, bulk_bytes_));
     bulk_not_before_ms_ = now_ms + pauses * (now_ms - piece_began_ms_);
     return;
   }
   compact_ms_ += now_ms - piece_began_ms_;
   compact_not_before_ms_ = std::max(compact_not_before_ms_, now_ms + kCompactShare * compact_ms_);
+  urgent_not_before_ms_ = now_ms + std::min(compact_ms_, timing::kQuietMs);
   if (worth) to_compact_.push_back({std::move(worth)});
 }
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kv/host/disk_room.h"
 #include "kv/host/ready.h"
 #include "kv/range/store_host.h"
 #include "kv/store/data_store.h"
@@ -31,13 +32,16 @@ class Maintenance {
   /// Called when the store has opened its data. `host` has the log that must be replayed.
   void begin(const range::StoreHost& host, std::uint64_t now_ms);
   void logged(const store::WriteSet& set, std::uint64_t now_ms);
+  /// Records that a part of a snapshot was written to the data.
+  void staged(std::size_t bytes) { unflushed_bytes_ += bytes; }
+  /// Call it before the batch is written.
   void applied(const store::DataBatch& batch);
   /// Records that `write` has erased a large record. `prefix` is the result of
   /// Replica::bulk_prefix() for its key.
   void erased_bulk(const store::DataWrite& write, std::string_view prefix);
   /// Records that records of about this size were erased because they had expired.
   void expired(std::uint64_t bytes) { expired_bytes_ += bytes; }
-  void tick(std::uint64_t now_ms, bool disk_is_full);
+  void tick(std::uint64_t now_ms, const DiskRoom& room);
   /// Call this instead of tick() for an in-memory store. Returns true if the caller should flush
   /// now; in memory, a flush costs nothing.
   bool tick_in_memory(std::uint64_t now_ms);
@@ -46,8 +50,8 @@ class Maintenance {
   /// if any.
   void tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms);
   /// Starts the next piece of compaction, garbage collection or verification, if any. Pieces are
-  /// small, so that flushes can run between them.
-  void tidy_more(std::uint64_t now_ms, bool disk_is_full);
+  /// small, so that other stores get their turn.
+  void tidy_more(std::uint64_t now_ms, const DiskRoom& room);
 
   /// True while another thread flushes or tidies the data.
   bool is_under_way() const { return is_flushing_ || is_tidying_; }
@@ -61,9 +65,18 @@ class Maintenance {
   }
 
  private:
+  /// Chooses the writes of a tick whose old records are measured: the first ones, then ever fewer.
+  struct Sampler {
+    std::uint64_t seen = 0;
+    std::uint64_t next = 1;
+    std::uint64_t step = 1;  ///< the number of writes that the next sample stands for
+  };
+
   bool is_quiet(std::uint64_t now_ms) const;
   void maybe_trim(std::uint64_t now_ms);
-  bool is_worth_compacting(std::uint64_t now_ms, bool disk_is_full);
+  bool is_worth_compacting(std::uint64_t now_ms);
+  bool is_worth_collecting(std::uint64_t now_ms);
+  std::uint64_t replica_bytes();
   void plan_compaction();
   bool is_large(const store::Garbage& erased);
   std::optional<store::Garbage> next_bulk(std::uint64_t now_ms);
@@ -71,6 +84,7 @@ class Maintenance {
   store::DataStore& data_;
   Ready& ready_;
   const std::size_t flush_bytes_;
+  DiskRoom room_;
   bool is_flushing_ = false;
   bool is_tidying_ = false;
   bool verifies_ = false;
@@ -81,8 +95,16 @@ class Maintenance {
   std::uint64_t logged_ms_ = 0;  // time at which the last command was logged
   range::Rate log_rate_;
   std::uint64_t flushed_ms_ = 0;
-  std::uint64_t erased_ = 0;     // keys erased since the last compaction
-  std::uint64_t cancelled_ = 0;  // DataStore::cancelled_deletes() at the last tick
+  // Keys erased since the last compaction. An earlier process may have left some.
+  std::uint64_t erased_ = 1;
+  Sampler erases_;
+  Sampler overwrites_;
+  // The estimated size of the records that were erased or replaced since the last compaction.
+  std::uint64_t garbage_bytes_ = 0;
+  std::uint64_t tick_garbage_bytes_ = 0;  // the same since the last tick, which adds it
+  std::uint64_t much_erased_ms_ = 0;      // time of the last tick that added much
+  std::uint64_t pinned_bytes_ = 0;        // garbage that was compacted while a snapshot was open
+  std::uint64_t cancelled_ = 0;           // DataStore::cancelled_deletes() at the last tick
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
   // much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;
@@ -90,6 +112,7 @@ class Maintenance {
   std::vector<Tidy> to_compact_;
   std::uint64_t compact_ms_ = 0;  // time spent on the current compaction
   std::uint64_t compact_not_before_ms_ = 0;
+  std::uint64_t urgent_not_before_ms_ = 0;  // the same if there is too much garbage for the room
   std::uint64_t piece_began_ms_ = 0;
   // The key intervals in which large records have been erased, by Replica::bulk_prefix(). An
   // interval is removed when its size is measured, and added again when another record is erased.
@@ -97,6 +120,7 @@ class Maintenance {
   // The prefix whose size next_bulk() measured last. The next search continues after it.
   std::string bulk_measured_;
   std::optional<store::Garbage> bulk_under_way_;
+  std::uint64_t bulk_bytes_ = 0;  // the size of the interval that is_large() measured last
   std::uint64_t bulk_not_before_ms_ = 0;
 };
 

@@ -81,7 +81,7 @@ struct Ready {
   /// Run range::read_entries() for each on the log's thread, then call Store::fetched().
   std::vector<range::LogFetch> fetches;
 
-  // Slow work, for another thread.
+  // Slow work, for other threads. A flush must not wait for `tidy`.
   bool flush = false;        ///< call DataStore::flush(), then Store::flushed()
   std::optional<Tidy> tidy;  ///< call host::tidy(), then Store::tidied()
   bool trim_memory = false;  ///< return freed memory to the system

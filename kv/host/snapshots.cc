@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "kv/host/guards.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 
@@ -53,13 +54,38 @@ void Snapshots::hear(const range::Packet& packet) {
   }
 }
 
-Status Snapshots::write_chunk(std::uint64_t now_us) {
+bool Snapshots::has_room(const range::SnapshotChunk& chunk, std::size_t bytes, std::uint64_t now_us,
+                         const Fits& fits) {
+  std::erase_if(refused_until_us_, [now_us](const auto& one) { return one.second <= now_us; });
+  if (refused_until_us_.contains(chunk.range)) return false;
+  if (chunk.number > 0) {
+    // All chunks are about equally large, except for the last one.
+    if (chunk.number * bytes < kSmallCatchUpBytes || fits(bytes)) return true;
+    refused_until_us_[chunk.range] = now_us + timing::kSnapshotNoRoomUs;
+    return false;
+  }
+  const auto head = range::decode_head(chunk.head);
+  if (head && head->bytes >= kSmallCatchUpBytes && SKALD_GUARD(Guard::kSnapshotSizeFirst) &&
+      !fits(head->bytes)) {
+    const std::uint64_t since_us = too_large_since_us_.emplace(chunk.range, now_us).first->second;
+    if (now_us < since_us + timing::kSnapshotTrialUs) return false;
+  }
+  too_large_since_us_.erase(chunk.range);
+  return true;
+}
+
+Result<std::size_t> Snapshots::write_chunk(std::uint64_t now_us, const Fits& fits) {
   const auto [from, chunk] = std::move(chunks_.front());
   chunks_.pop_front();
-  const Result<range::SnapshotAck> ack = receivers_.on_chunk(chunk, host_, now_us);
+  std::size_t bytes = 0;
+  for (const store::KeyValue& item : chunk.items) bytes += item.key.size() + item.value.size();
+  const bool takes = has_room(chunk, bytes, now_us, fits);
+  const Result<range::SnapshotAck> ack =
+      takes ? receivers_.on_chunk(chunk, host_, now_us) : receivers_.refuse(chunk, host_);
   if (!ack) return ack.error();
   send(from, true, *ack);
-  return {};
+  written_us_ = now_us;
+  return written_bytes_ = takes ? bytes : 0;
 }
 
 }  // namespace skald::host

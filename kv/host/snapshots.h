@@ -9,13 +9,20 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
 #include <utility>
 
+#include "kv/host/disk_room.h"
 #include "kv/host/ready.h"
 #include "kv/range/snapshot_receiver.h"
 #include "kv/range/snapshot_sender.h"
 
 namespace skald::host {
+
+/// A replica takes a snapshot or a backlog of log below this size even without room, because it may
+/// hold the deletions that make room.
+inline constexpr std::size_t kSmallCatchUpBytes = 256 << 10;
 
 class Snapshots {
  public:
@@ -33,11 +40,20 @@ class Snapshots {
   /// Queues the packet's chunks for write_chunk().
   void hear(const range::Packet& packet);
   bool has_chunk() const { return !chunks_.empty(); }
-  /// Writes the oldest queued chunk to the data store, and answers its sender. Requires:
-  /// has_chunk().
-  Status write_chunk(std::uint64_t now_us);
+  /// False while the next chunk must wait for compactions, or for the flush of the store's
+  /// `unflushed` bytes. Those count against its room, so it might otherwise be refused.
+  bool may_write(std::uint64_t now_us, const DiskRoom& room, std::uint64_t unflushed) const {
+    return now_us >= written_us_ + room.delay_us(written_bytes_) && unflushed < room.garbage_max();
+  }
+  /// Writes the oldest queued chunk to the data store, answers its sender, and returns the bytes
+  /// written. Refuses a snapshot that is not small unless it `fits`: first as a whole, and then
+  /// chunk by chunk. Requires: has_chunk().
+  using Fits = std::function<bool(std::uint64_t bytes)>;
+  Result<std::size_t> write_chunk(std::uint64_t now_us, const Fits& fits);
 
  private:
+  bool has_room(const range::SnapshotChunk& chunk, std::size_t bytes, std::uint64_t now_us,
+                const Fits& fits);
   void send(range::StoreId to, bool control, range::Body body);
 
   range::StoreHost& host_;
@@ -45,6 +61,11 @@ class Snapshots {
   range::SnapshotSenders senders_;
   range::SnapshotReceivers receivers_;
   std::deque<std::pair<range::StoreId, range::SnapshotChunk>> chunks_;
+  std::map<RangeId, std::uint64_t> refused_until_us_;    // after room has run out on the way
+  std::map<RangeId, std::uint64_t> too_large_since_us_;  // by the sizes in their heads
+  // The last chunk:
+  std::uint64_t written_us_ = 0;
+  std::size_t written_bytes_ = 0;
 };
 
 }  // namespace skald::host

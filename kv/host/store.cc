@@ -24,6 +24,7 @@ Status check_logs(const range::HostStart& found, const store::DataStore& data,
     // Skip a range that was created by a split that never got flushed. It gets its data when its
     // parent range replays the split.
     if (!replica && log.log.base.index == 1 && range::decode_birth(log.log.meta).ok()) continue;
+    if (range::discard_of(log.log)) continue;
     if (Status s = store::check_replayable(log.key, name, log.log, applied); !s) return s;
   }
   return {};
@@ -39,6 +40,14 @@ void defer_alike(const range::StoreHost& host) {
   }
   if (latest == nullptr) return;
   for (const auto& [id, range] : host.ranges()) range->defer_like(*latest);
+}
+
+/// The size of the data that belongs to no replica: arriving snapshots, and garbage.
+std::uint64_t staged_bytes(store::DataStore& data) {
+  std::uint64_t staged = data.approximate_bytes({store::kFirstSpace, {}}, {UINT32_MAX - 1, {}});
+  for (const store::ReplicaRecord& record : data.replicas())
+    staged -= std::min(staged, data.approximate_bytes(record.extents));
+  return staged;
 }
 
 }  // namespace
@@ -78,6 +87,7 @@ void Store::start() {
   snapshots_.emplace(*host_, data_, ready_, environment_.wall_us());
   read_clocks();
   maintenance_.begin(*host_, now_ms_);
+  cut_ms_ = now_ms_;
   tick();
 }
 
@@ -120,7 +130,9 @@ void Store::tick() {
   tick_ranges();
   is_ticking_ = true;
   if (!options_.in_memory) {
-    maintenance_.tick(now_ms_, environment_.disk_is_full());
+    maintenance_.tick(now_ms_, environment_.disk_room());
+    // Free room and the followers' needs change between flushes, too.
+    if (!options_.alone && now_ms_ >= cut_ms_ + timing::kQuietMs) cut_logs({});
   } else if (maintenance_.tick_in_memory(now_ms_)) {
     cut_logs(data_.flush());
   }
@@ -208,7 +220,7 @@ void Store::request_here(wire::Request request, Done done) {
 
 void Store::propose(RangeId id, std::string bytes) {
   const range::Range* range = find(id);
-  if (range == nullptr) return;
+  if (range == nullptr || !range->initialised()) return;
   range::DataRequest command{.boundary_ver = range->epoch().boundary_ver,
                              .channel = {},
                              .bytes = std::move(bytes),
@@ -239,6 +251,7 @@ void Store::hear(NodeId from, wire::StoreFrame frame) {
     } else {
       wake();
       snapshots_->hear(*packet);
+      std::erase_if(packet->bodies, [this](const range::Body& body) { return !takes(body); });
     }
     return host_->receive(std::move(*packet));
   }
@@ -319,13 +332,58 @@ void Store::flushed(const Status& status) {
 
 void Store::cut_logs(const Status& flush) {
   if (fail(flush) || !host_) return;
+  cut_ms_ = now_ms_;
+  std::uint64_t left = environment_.disk_room().held_log_max();
   for (const store::ReplicaRecord& record : data_.replicas()) {
     const auto flushed = data_.flushed(record.range);
     const range::Range* range = host_->find(record.range);
-    if (range != nullptr && range->id() == record.replica && flushed) {
-      host_->flushed(record.range, *flushed, !environment_.disk_is_full());
-    }
+    if (range == nullptr || range->id() != record.replica || !flushed) continue;
+    range::HoldLimits limits{.bytes = left};
+    if (range->held_log_bytes() > kSmallCatchUpBytes / 4)
+      limits.unused_bytes = data_.approximate_bytes(record.extents);
+    host_->flushed(record.range, *flushed, limits);
+    left -= std::min(left, range->held_log_bytes());
   }
+}
+
+/// True if `bytes` more fit into `room`, together with all that awaits a flush.
+bool Store::can_catch_up(std::size_t bytes, std::uint64_t room) {
+  if (maintenance_.unflushed_bytes() + old_log_bytes_ + bytes <= room) return true;
+  if (now_ms_ >= warn_ms_) {
+    warn_ms_ = now_ms_ + timing::kWarnOfRoomMs;
+    notice(Notice::Level::warning,
+           "a replica stays behind, because the disk has no room for the data that it has missed; "
+           "free some space, or delete messages");
+  }
+  return false;
+}
+
+/// False for a backlog of log that would use up the disk, after which the node could not even
+/// delete. The leader sends it again. Uncommitted entries always pass: a quorum may need them.
+bool Store::takes(const range::Body& body) {
+  const auto* sent = std::get_if<range::RaftMessage>(&body);
+  const auto* append = sent == nullptr ? nullptr : std::get_if<raft::Append>(&sent->message.body);
+  if (append == nullptr || append->commit <= append->prev_index) return true;
+  std::size_t bytes = 0;
+  for (const raft::Entry& entry : append->entries)
+    bytes += entry.index <= append->commit ? entry.bytes() : 0;
+  if (bytes < kSmallCatchUpBytes || !SKALD_GUARD(Guard::kOldLogFits)) return true;
+  if (!can_catch_up(bytes, environment_.disk_room().for_old_log())) return false;
+  old_log_bytes_ += bytes;
+  return true;
+}
+
+Status Store::write_chunk() {
+  const std::uint64_t discarded = host_->counters().discarded;
+  const auto written = snapshots_->write_chunk(environment_.now_us(), [this](std::uint64_t bytes) {
+    return !SKALD_GUARD(Guard::kSnapshotFits) ||
+           can_catch_up(bytes, environment_.disk_room().for_snapshots(staged_bytes(data_)));
+  });
+  if (!written) return written.error();
+  maintenance_.staged(*written);
+  if (host_->counters().discarded > discarded)
+    notice(Notice::Level::warning, "a replica discards its outdated data, to make room for a copy");
+  return {};
 }
 
 void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
@@ -333,7 +391,7 @@ void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
   maintenance_.tidied(std::move(worth), now_ms);
   if (!status && maintenance_.verifies())
     return notice(Notice::Level::fatal, status.error().message);
-  if (!fail(status) && host_) maintenance_.tidy_more(now_ms, environment_.disk_is_full());
+  if (!fail(status) && host_) maintenance_.tidy_more(now_ms, environment_.disk_room());
 }
 
 bool Store::fail(const Status& status) {
@@ -382,8 +440,10 @@ void Store::reopened(Result<range::HostStart> found) {
 bool Store::gather() {
   if (std::exchange(is_ticking_, false) && host_) finish_tick();
   if (!host_) return false;
-  const bool has_chunk = snapshots_->has_chunk();
-  if (has_chunk && fail(snapshots_->write_chunk(environment_.now_us()))) return false;
+  const bool has_chunk = snapshots_->has_chunk() &&
+                         snapshots_->may_write(environment_.now_us(), environment_.disk_room(),
+                                               maintenance_.unflushed_bytes());
+  if (has_chunk && fail(write_chunk())) return false;
   range::HostReady from = host_->take_ready();
   if (from.empty()) return has_chunk || host_->has_inputs();
   take(from);
@@ -464,6 +524,7 @@ bool Store::apply() {
 }
 
 void Store::end_round() {
+  old_log_bytes_ = 0;
   application_.on_round_end();
   requests_.flush(ready_);
   if (has_started_ || !host_) return;

@@ -149,6 +149,9 @@ class Store {
   void finish_tick();
   void continue_hand_over();
   void cut_logs(const Status& flush);
+  bool can_catch_up(std::size_t bytes, std::uint64_t room);
+  bool takes(const range::Body& body);
+  Status write_chunk();
   void ask(wire::Request request, Requests::Origin origin, NodeId at);
   void answer(std::uint64_t id, NodeId from, range::Reply reply);
   void give_up(NodeId node, std::uint64_t age_ms);
@@ -178,6 +181,9 @@ class Store {
   std::map<RangeId, std::uint64_t> leases_us_;
   std::uint64_t serve_until_us_ = 0;  // the minimum of leases_us_
   std::uint64_t reopen_ms_ = 0;       // time of the next attempt to reopen the data
+  std::uint64_t cut_ms_ = 0;          // time of the last cut_logs()
+  std::uint64_t warn_ms_ = 0;         // no warning about room to catch up before this time
+  std::size_t old_log_bytes_ = 0;  // accepted by takes() in this round, and perhaps not logged yet
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
   bool has_started_ = false;

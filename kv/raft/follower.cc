@@ -45,6 +45,13 @@ void Raft::on_append(const Message& message, const Append& append) {
     return;
   }
   if (!follow(message.from)) return;
+  if (needs_snapshot_ && SKALD_GUARD(Guard::kNoStateNoAck)) {
+    return send(message.from, AppendResponse{.rejected = true,
+                                             .rejected_index = append.prev_index,
+                                             .hint_index = commit_,
+                                             .hint_term = log_.last_term(),
+                                             .needs_snapshot = true});
+  }
   if (append.prev_index < commit_) {
     // The append starts below our commit index. Ack that index, because committed entries match the
     // leader's log (5.4.3).
@@ -139,8 +146,10 @@ void Raft::on_install_snapshot(const Message& message, const InstallSnapshot& in
     return;
   }
   if (!follow(message.from)) return;
+  if (needs_snapshot_ && meta.index < commit_) return;  // it may lack entries that we have acked
   ack_owed_ = true;
-  if (meta.index <= commit_ && SKALD_GUARD(Guard::kOldSnapshotIgnored)) {
+  const bool has_state = !std::exchange(needs_snapshot_, false);
+  if (has_state && meta.index <= commit_ && SKALD_GUARD(Guard::kOldSnapshotIgnored)) {
     matched_ = std::max(matched_, commit_);
     return;
   }

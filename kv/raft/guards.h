@@ -63,7 +63,10 @@ namespace skald::raft {
   X(44, RemovedTold, "a removed replica that asks for votes is told so", "golden script")          \
   X(45, CommitQuorum, "an entry is committed when a quorum has it (5.3)", "committed never lost")  \
   X(46, AppliesUnsynced, "committed entries are applied before the own sync", "P8")                \
-  X(47, CommitAhead, "a follower hears of a commit before its own sync", "P8")
+  X(47, CommitAhead, "a follower hears of a commit before its own sync", "P8")                     \
+  X(48, NoStateNoAck, "a replica that has discarded its state takes no entries", "liveness")       \
+  X(49, VoidAcksForgotten, "a leader forgets the acks of such a replica", "liveness")              \
+  X(50, CommitLearned, "a leader learns from such a replica what is committed", "liveness")
 
 SKALD_MAKE_GUARDS(SKALD_RAFT_GUARDS)
 

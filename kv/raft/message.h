@@ -48,6 +48,9 @@ struct AppendResponse {
   Index rejected_index = 0;
   Index hint_index = 0;
   Term hint_term = 0;
+  /// With `rejected`: the follower has discarded its state, so its earlier acks are void. The hint
+  /// is then a committed entry, which its snapshot must include.
+  bool needs_snapshot = false;
 };
 
 /// A heartbeat with `round` 0 only carries the commit index and gets no answer.

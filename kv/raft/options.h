@@ -62,6 +62,10 @@ struct Restart {
   HardState hard_state;
   Index applied = 0;
   Config config;  ///< the configuration that is in force at index `applied`
+  /// True if the replica has discarded its state, to make room for the snapshot at index `applied`.
+  /// Its log is empty and begins there, and `config` is empty. It votes as if it had installed that
+  /// snapshot, which covers all that it has ever acked. It acks nothing until it gets one.
+  bool needs_snapshot = false;
 };
 
 }  // namespace skald::raft

@@ -38,6 +38,11 @@ void Progress::become_snapshot() {
   inflights.clear();
 }
 
+void Progress::forget() {
+  match = 0;
+  if (flow != Flow::kSnapshot) become_probe(1);
+}
+
 bool Progress::acked(Index index) {
   inflights.free_to(index);
   if (index <= match) return false;

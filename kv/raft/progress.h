@@ -68,6 +68,8 @@ struct Progress {
   void become_probe(Index next_index);
   void become_replicate();
   void become_snapshot();
+  /// Treats the follower as a new one with an empty log.
+  void forget();
 
   /// Records that the follower has acked all entries up to `index`. Returns true if `match` has
   /// advanced.

@@ -37,6 +37,7 @@ Raft::Raft(const Options& options, const LogView& view, const Restart& restart, 
       commit_(std::max(restart.hard_state.commit, restart.applied)),
       applied_(restart.applied),
       handed_to_apply_(restart.applied),
+      needs_snapshot_(restart.needs_snapshot),
       next_read_id_(random_.next()) {
   check(options_);
   SKALD_ASSERT(restart.applied + 1 >= log_.first_index());

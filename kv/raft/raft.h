@@ -267,6 +267,7 @@ class Raft {
   /// durable yet.
   Index matched_ = 0;
   bool ack_owed_ = false;
+  bool needs_snapshot_ = false;  ///< see Restart::needs_snapshot
   /// The last index acked to the leader. Used to avoid sending the same ack again while a sync is
   /// pending.
   Index last_ack_ = 0;

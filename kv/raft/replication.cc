@@ -165,6 +165,14 @@ void Raft::on_append_response(const Message& message, const AppendResponse& resp
     acked(message.from, progress, response.index);
     return;
   }
+  if (response.needs_snapshot) {
+    if (SKALD_GUARD(Guard::kVoidAcksForgotten)) progress.forget();
+    // A new leader may not know yet that this entry is committed. If its quorum needs this
+    // follower, it would never find out, and all its snapshots would be too old.
+    if (log_.matches(response.hint_index, response.hint_term) && SKALD_GUARD(Guard::kCommitLearned))
+      commit_to(response.hint_index);
+    return;
+  }
   // The hint is the follower's last entry that may match. Go further back, to our last entry whose
   // term is not above the hint's.
   const Index hint = log_.last_not_after(response.hint_index, response.hint_term);

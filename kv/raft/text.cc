@@ -37,6 +37,7 @@ struct BodyText {
   }
   std::string operator()(const AppendResponse& body) const {
     if (!body.rejected) return "AppendResponse index=" + text(body.index);
+    if (body.needs_snapshot) return "AppendResponse needs a snapshot";
     return "AppendResponse rejected=" + text(body.rejected_index) +
            " hint=" + place(body.hint_index, body.hint_term);
   }

@@ -1,5 +1,6 @@
 // Numbered safety checks of ranges, stores and leases. A test build can switch each one off to
-// prove that the simulator notices (kv/raft/guards.h). This file uses the numbers 101 to 199.
+// prove that the simulator notices (kv/raft/guards.h). This file uses the numbers 101 to 199,
+// and 629.
 #pragma once
 
 #include "kv/raft/guards.h"
@@ -36,7 +37,12 @@ namespace skald::range {
   X(134, ReadApplied, "a read is answered when its index is applied", "linearizable")              \
   X(135, SnapshotMoves, "only a snapshot that gets further is kept alive", "liveness")             \
   X(136, LogHeld, "the log is held while a snapshot is under way", "liveness")                     \
-  X(137, DeadLearnerGivenUp, "a change of members does not wait for a dead learner", "liveness")
+  X(137, DeadLearnerGivenUp, "a change of members does not wait for a dead learner", "liveness")   \
+  X(138, DiscardOnlyBehind, "a replica discards no entry that a snapshot lacks",                   \
+    "committed never lost")                                                                        \
+  X(139, ChildKeepsDiscard, "a late split does not undo a child's discard", "crash")               \
+  X(140, OldDataMakesRoom, "a snapshot needs no room beside the data that it replaces", "P9")      \
+  X(629, UnusedLogCut, "a follower that takes no log gets a snapshot, if that is smaller", "P9")
 
 SKALD_MAKE_GUARDS(SKALD_RANGE_GUARDS)
 

@@ -18,6 +18,12 @@ bool makes_a_replica(const raft::Message& message) {
          std::holds_alternative<raft::VoteRequest>(message.body);
 }
 
+/// A replica that has never had data belongs to no generation; its `conf_ver` is 0.
+bool is_other_generation(const Range& range, const Epoch& theirs) {
+  return range.epoch().conf_ver != 0 && theirs.conf_ver != 0 &&
+         theirs.generation() != range.epoch().generation();
+}
+
 }  // namespace
 
 void StoreHost::receive(Packet packet) {
@@ -44,15 +50,14 @@ void StoreHost::on(StoreId from, RaftMessage& body) {
     return;
   }
   const Epoch theirs{body.conf_ver, 0};
-  if (range->initialised() && body.conf_ver != 0 &&
-      theirs.generation() != range->epoch().generation()) {
+  if (is_other_generation(*range, theirs)) {
     ++counters_.strays;
-    if (theirs.generation() < range->epoch().generation()) {
-      post(from, true,
-           MembershipAnswer{body.range, body.message.from, range->descriptor(), 0, false});
-    } else {
+    if (theirs.generation() > range->epoch().generation()) {
       slots_.at(body.range).hints.insert(from);
       ask_membership(*range);
+    } else if (range->initialised()) {
+      post(from, true,
+           MembershipAnswer{body.range, body.message.from, range->descriptor(), 0, false});
     }
     return;
   }
@@ -192,6 +197,7 @@ SnapshotAck::Status StoreHost::judge_snapshot(const Descriptor& descriptor, Repl
   }
   if (descriptor.level > options_.range.level) return Status::kRefuse;
   const Range& range = *found->second;
+  if (descriptor.epoch.generation() < range.epoch().generation()) return Status::kRefuse;
   if (range.is_installing() || !range.replayed() || range.halted()) return Status::kLater;
   if (range.initialised() || term_of(to) != 0) return Status::kNext;
   if (ticks_ - slots_.at(descriptor.id).born >= timing::kAwaitSplitTicks) return Status::kNext;
@@ -217,20 +223,48 @@ void StoreHost::destroy(Range& range, const Descriptor& last_known) {
   touch(id);
 }
 
-/// Deletes the logs of destroyed replicas, and writes tombstones in their place. The data store
-/// must be flushed first. Otherwise a crash could undo a recent split of such a replica, and the
-/// log needed to repeat the split would be gone.
+void StoreHost::discard(RangeId id, ReplicaId to, raft::Term term, const raft::SnapshotMeta& meta) {
+  Range* range = find(id);
+  if (range == nullptr || range->id() != to || !range->initialised()) return;
+  if (options_.range.serve_lease_us != 0 || range->is_installing() || !range->replayed()) return;
+  const raft::Raft& raft = range->raft();
+  if (raft.term() != term || meta.term > term || range->halted()) return;
+  const bool has_it = meta.index <= raft.commit() || raft.log().matches(meta.index, meta.term);
+  if (has_it && SKALD_GUARD(Guard::kDiscardOnlyBehind)) return;
+  range->refuse_reads();
+  take(id, pending_);
+  Slot& slot = slots_.at(id);
+  if (std::exchange(slot.dying, true)) return;
+  RangeStart& next = slot.successor.emplace();
+  next.key = range->key();
+  next.hard_state = {term, raft.vote(), meta.index};
+  next.log = raft::MemoryLog(meta.index, meta.term);
+  next.discarded_conf_ver = range->epoch().conf_ver;
+  dying_.push_back(id);
+  ++counters_.discarded;
+}
+
+/// Deletes the logs of dying replicas, and writes a Tombstone or Discard in their place. The
+/// data store must be flushed first. Otherwise a crash could undo a recent split of such a replica,
+/// and the log needed to repeat the split would be gone.
 void StoreHost::finish_removals(HostReady& ready) {
   for (const RangeId id : std::exchange(dying_, {})) {
     const Range& range = *ranges_.at(id);
     if (SKALD_GUARD(Guard::kBuryFlushed)) ready.flush = true;
     store::ReplicaWrite write;
     write.who = range.key();
-    write.remove = true;
+    if (const std::optional<RangeStart>& next = slots_.at(id).successor) {
+      const raft::Index index = next->log.last_index();
+      write.restart_at = {index, *next->log.term(index)};
+      write.hard_state = next->hard_state;
+      write.meta = encode(Discard{index, next->discarded_conf_ver});
+    } else {
+      write.remove = true;
+      ready.log.records.push_back({options_.number, tombstone_key(id), encode(tombstones_.at(id))});
+    }
     std::erase_if(ready.log.replicas,
                   [&write](const store::ReplicaWrite& other) { return other.who == write.who; });
     ready.log.replicas.push_back(std::move(write));
-    ready.log.records.push_back({options_.number, tombstone_key(id), encode(tombstones_.at(id))});
     to_issue_.push_back({id, range.id(), slots_.at(id).instance, 0, true});
   }
 }

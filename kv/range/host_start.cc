@@ -75,7 +75,7 @@ Status StoreHost::start(HostStart found) {
   for (const auto& [key, log] : logs) {
     const std::optional<ReplicaId> dead = tombstone(key.range);
     if (dead && *dead >= key.replica) continue;
-    if (log->log.base.index == 0 || with_data.contains(key.range)) continue;
+    if (log->log.base.index == 0 || with_data.contains(key.range) || discard_of(log->log)) continue;
     const Result<Birth> birth = decode_birth(log->log.meta);
     if (!birth.ok())
       return Error{name(key) + " has a log but no data, and was not created by a split"};
@@ -96,7 +96,7 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
                              const HostStart::Log* found) {
   const store::ReplicaKey who = key(record.range, record.replica);
   const std::optional<ReplicaId> dead = tombstone(record.range);
-  if (dead && *dead >= record.replica) {
+  if ((dead && *dead >= record.replica) || (found && discard_of(found->log, applied.index))) {
     store::DataBatch batch;
     batch.destroy(record);
     pending_.data.push_back(std::move(batch));
@@ -141,8 +141,8 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
   return {};
 }
 
-/// Handles a Raft log that has no replica in the data store. Such a replica was destroyed, or never
-/// got a snapshot.
+/// Handles a Raft log that has no replica in the data store. Such a replica was destroyed, or
+/// waits for a snapshot.
 Status StoreHost::start_log(const HostStart::Log& found) {
   const std::optional<ReplicaId> dead = tombstone(found.key.range);
   if (dead && *dead >= found.key.replica) {
@@ -152,9 +152,13 @@ Status StoreHost::start_log(const HostStart::Log& found) {
     pending_.log.replicas.push_back(std::move(write));
     return {};
   }
-  if (found.log.base.index > 0 || ranges_.contains(found.key.range)) return {};
+  const std::optional<Discard> discard = discard_of(found.log);
+  const bool is_pending_child = found.log.base.index > 0 && !discard;
+  if (ranges_.contains(found.key.range) || is_pending_child) return {};
   RangeStart start;
   start.key = found.key;
+  start.log = log_of(found);
+  if (discard) start.discarded_conf_ver = discard->conf_ver;
   start.hard_state = found.log.hard_state;
   start.hard_state.commit = 0;
   add(std::move(start));

@@ -17,12 +17,16 @@ raft::Options with_id(raft::Options options, ReplicaId id) {
   return options;
 }
 
-raft::Restart restart_of(const RangeStart& start) {
+/// `last` is the last index of the log. Without a state, it is 0 except after StoreHost::discard().
+raft::Restart restart_of(const RangeStart& start, raft::Index last) {
   raft::Restart restart;
   restart.hard_state = {start.hard_state.term, start.hard_state.vote, start.hard_state.commit};
   if (start.state) {
     restart.applied = start.state->applied.index;
     restart.config = config_of(start.state->descriptor);
+  } else {
+    restart.applied = last;
+    restart.needs_snapshot = last > 0;
   }
   return restart;
 }
@@ -34,8 +38,10 @@ Range::Range(const RangeOptions& options, RangeStart start, std::unique_ptr<Mach
     : options_(options),
       key_(start.key),
       replay_to_(start.replay_to),
+      discarded_conf_ver_(start.discarded_conf_ver),
       view_(std::move(start.log)),
-      raft_(with_id(options.raft, key_.replica), view_, restart_of(start), random) {
+      raft_(with_id(options.raft, key_.replica), view_, restart_of(start, view_.last_index()),
+            random) {
   if (start.state) {
     SKALD_ASSERT(machine != nullptr);
     for (const Replica& replica : start.state->descriptor.replicas) {
@@ -231,6 +237,11 @@ void Range::read(const ReadRequest& request) {
   const raft::Refusal refused = raft_.read(context);
   if (refused != raft::Refusal::kNone) return reply(request.id, refusal(refused));
   reads_[context] = {request.id, request.channel};
+}
+
+void Range::refuse_reads() {
+  for (const auto& [context, read] : std::exchange(reads_, {})) reply(read.id, Outcome::kNoRange);
+  for (const auto& [index, read] : std::exchange(due_reads_, {})) reply(read.id, Outcome::kNoRange);
 }
 
 void Range::answer_reads() {

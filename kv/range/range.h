@@ -4,11 +4,11 @@
 // Owned by a StoreHost. A Range does no I/O: it takes inputs such as ticks and messages, and
 // returns a RangeReady that tells the caller what to do. A replica that was created by an incoming
 // Raft message is *uninitialised*. It has no data yet, but can vote while it waits for its first
-// snapshot.
+// snapshot. The same holds after StoreHost::discard().
 //
 // Bounds (see RangeOptions):
 // * log in memory: keep_entries before the flushed index, or hold_entries for a lagging follower
-// * older log on disk: hold_bytes
+// * older log on disk: hold_bytes and HoldLimits
 // * proposals: Raft's byte limits and unapplied_entries
 // * reads: raft::Options::reads_max
 #pragma once
@@ -69,6 +69,13 @@ struct RangeOptions {
   std::uint32_t level = kRelease.level;
 };
 
+/// Limits of the old log that a range keeps on disk, besides RangeOptions::hold_bytes.
+struct HoldLimits {
+  std::uint64_t bytes = UINT64_MAX;
+  /// Applies when no follower has used that log for timing::kUnusedLogTicks.
+  std::uint64_t unused_bytes = UINT64_MAX;
+};
+
 /// A snapshot that has arrived completely but is not installed yet. It holds the state at `meta`,
 /// in key spaces of the data store that nothing else uses.
 struct StagedSnapshot {
@@ -93,6 +100,7 @@ struct RangeStart {
   /// split. The replica accepts no snapshot until it has replayed its log this far, because the
   /// replay recreates the child range's data.
   raft::Index replay_to = 0;
+  std::uint64_t discarded_conf_ver = 0;  ///< see Discard (tombstone.h)
 };
 
 /// The work that a Range wants done. The caller carries it out in field order.
@@ -175,6 +183,8 @@ class Range {
                      std::unique_ptr<Machine> machine);
   void request(const DataRequest& request, std::uint64_t wall_us);
   void read(const ReadRequest& request);
+  /// Answers all open reads with kNoRange.
+  void refuse_reads();
   void manage(const ManageRequest& request, std::uint64_t wall_us);
   /// Makes the state machine emit its unfinished work for other ranges (its intents) again. Does
   /// nothing unless this replica is the leader.
@@ -185,9 +195,10 @@ class Range {
   std::optional<StoreId> successor() const;
   void store_disconnected(StoreId store);
   void written(std::uint64_t write_number);
-  /// Reports that the data store has flushed everything up to `applied`. `may_hold` says that the
-  /// disk has room for RangeOptions::hold_bytes.
-  void flushed(const store::Applied& applied, bool may_hold = true);
+  /// Reports that the data store has flushed everything up to `applied`. May be repeated.
+  void flushed(const store::Applied& applied, HoldLimits limits = {});
+  /// The size of the old entries that are only on disk.
+  std::uint64_t held_log_bytes() const { return view_.held_bytes(); }
   void fetched(std::vector<raft::Entry> entries) { view_.fetched(std::move(entries)); }
   void snapshot_progress(ReplicaId to) { raft_.snapshot_progress(to); }
   void snapshot_finished(ReplicaId to, raft::Index index, bool ok) {
@@ -239,7 +250,9 @@ class Range {
   const Descriptor& descriptor() const { return applier_->descriptor(); }
   const Applier& applier() const { return *applier_; }
   Machine& machine() { return applier_->machine(); }
-  Epoch epoch() const { return applier_ ? applier_->descriptor().epoch : Epoch{}; }
+  Epoch epoch() const {
+    return applier_ ? applier_->descriptor().epoch : Epoch{discarded_conf_ver_, 0};
+  }
   const raft::Raft& raft() const { return raft_; }
   bool leads() const { return raft_.leads(); }
   /// The time until which this replica may be used for topic matching (serve_lease.h).
@@ -326,10 +339,12 @@ class Range {
   bool try_voters();
   void maybe_truncate(const store::Applied& applied);
   void cut_held();
+  bool advances(ReplicaId replica);
 
   const RangeOptions options_;
   const store::ReplicaKey key_;
   const raft::Index replay_to_;
+  const std::uint64_t discarded_conf_ver_;
   ReplicaLog view_;
   std::unique_ptr<Applier> applier_;
   bool rebuild_begun_ = false;
@@ -365,11 +380,14 @@ class Range {
     std::uint64_t heard = 0;  ///< the tick of the follower's last message
     /// The snapshot sent to this follower reaches at least this log index.
     raft::Index copied_from = 0;
+    raft::Index match = 0;    ///< as advances() saw it last
+    std::uint64_t moved = 0;  ///< the tick at which `match` changed
   };
   /// The leader's record of each follower. Filled only while this replica leads.
   std::map<ReplicaId, Follower> followers_;
   std::uint64_t ticks_ = 0;
-  bool may_hold_ = true;
+  HoldLimits hold_limits_;
+  std::uint64_t held_used_ = 0;  // the last tick at which the held log was empty, cut or of use
   SlowDisk disk_;
   RangeReady pending_;
 

@@ -222,8 +222,8 @@ void Range::end_change(Reply outcome) {
   reply(id, std::move(outcome));
 }
 
-void Range::flushed(const store::Applied& applied, bool may_hold) {
-  may_hold_ = may_hold;
+void Range::flushed(const store::Applied& applied, HoldLimits limits) {
+  hold_limits_ = limits;
   if (initialised() && !halted_ && !installing_ && !staged_) maybe_truncate(applied);
 }
 
@@ -242,6 +242,7 @@ void Range::maybe_truncate(const store::Applied& applied) {
   }
   if (raft_.leads()) {
     for (const auto& [peer, progress] : raft_.progress()) {
+      if (options_.hold_bytes > 0 && !advances(peer)) continue;
       const bool near = progress.match + options_.hold_entries >= raft_.last_index();
       if (progress.recently_active && near && progress.match > 0) to = std::min(to, progress.match);
     }
@@ -252,11 +253,23 @@ void Range::maybe_truncate(const store::Applied& applied) {
     to = first_within(view_.memory(), to + 1, flushed, options_.raft.inflight_bytes_max) - 1;
   }
   if (to == 0 || to > view_.last_index()) return;
+  if (view_.held_bytes() == 0) held_used_ = ticks_;
   view_.move_to_disk(to);
   cut_held();
 }
 
-/// Deletes old log entries from disk once no follower needs them, or they exceed hold_bytes. A
+/// True if the follower has taken entries lately, or is taking a snapshot.
+bool Range::advances(ReplicaId replica) {
+  const auto found = followers_.find(replica);
+  if (found == followers_.end()) return false;
+  Follower& follower = found->second;
+  const raft::Index match = raft_.progress().at(replica).match;
+  if (std::exchange(follower.match, match) != match || follower.copied_from > match)
+    follower.moved = ticks_;
+  return ticks_ - follower.moved < timing::kUnusedLogTicks;
+}
+
+/// Deletes old log entries from disk once no follower needs them, or they exceed a limit. A
 /// follower that is receiving a snapshot needs all entries written during the transfer. If they
 /// were deleted, it would need another snapshot, and might never catch up.
 void Range::cut_held() {
@@ -267,12 +280,21 @@ void Range::cut_held() {
   });
   raft::Index needed_after =
       view_.last_index() - std::min(view_.last_index(), options_.keep_entries);
+  // Entries that no follower lacks are kept only for a change of leader, and get less of the room.
+  std::uint64_t room = hold_limits_.bytes / 8;
   for (const auto& [replica, follower] : followers_) {
     const raft::Index has = std::max(raft_.progress().at(replica).match, follower.copied_from);
-    if (has + 1 >= view_.first_index()) needed_after = std::min(needed_after, has);
+    if (has + 1 < view_.first_index()) continue;
+    needed_after = std::min(needed_after, has);
+    if (has + 1 >= view_.memory().first_index()) continue;
+    room = hold_limits_.bytes;
+    if (advances(replica)) held_used_ = std::max(held_used_, follower.moved);
   }
-  const bool holds = may_hold_ && SKALD_GUARD(Guard::kLogHeld);
-  if (!view_.cut(needed_after, holds ? options_.hold_bytes : 0)) return;
+  std::uint64_t most = std::min(options_.hold_bytes, room);
+  if (ticks_ - held_used_ >= timing::kUnusedLogTicks && SKALD_GUARD(Guard::kUnusedLogCut))
+    most = std::min(most, hold_limits_.unused_bytes);
+  if (!view_.cut(needed_after, SKALD_GUARD(Guard::kLogHeld) ? most : 0)) return;
+  held_used_ = ticks_;
   truncate_ = {view_.first_index() - 1, *view_.term(view_.first_index() - 1)};
 }
 

@@ -30,8 +30,8 @@ bool SnapshotReceivers::is_of(const Staging& staging, const SnapshotChunk& chunk
 Result<SnapshotAck> SnapshotReceivers::begin(const SnapshotChunk& chunk, const StoreHost& host,
                                              std::uint64_t now_us) {
   auto head = decode_head(chunk.head);
-  if (!head.ok() || head->second.id != chunk.range) return ack(chunk, Answer::kRefuse, 0);
-  const Answer judged = host.judge_snapshot(head->second, chunk.to);
+  if (!head.ok() || head->descriptor.id != chunk.range) return ack(chunk, Answer::kRefuse, 0);
+  const Answer judged = host.judge_snapshot(head->descriptor, chunk.to);
   if (judged != Answer::kNext) return ack(chunk, judged, 0);
   const auto old = staging_.find(chunk.range);
   if (old != staging_.end()) {
@@ -44,8 +44,8 @@ Result<SnapshotAck> SnapshotReceivers::begin(const SnapshotChunk& chunk, const S
   staging.to = chunk.to;
   staging.from = chunk.from;
   staging.id = chunk.id;
-  staging.meta = std::move(head->first);
-  staging.descriptor = std::move(head->second);
+  staging.meta = std::move(head->meta);
+  staging.descriptor = std::move(head->descriptor);
   staging.space = data_.allocate_space();
   staging.local_space = data_.allocate_space();
   staging.heard_us = now_us;
@@ -86,6 +86,23 @@ Result<SnapshotAck> SnapshotReceivers::on_chunk(const SnapshotChunk& chunk, Stor
   staging_.erase(found);
   host.snapshot_arrived(chunk.range, chunk.to, chunk.from, chunk.term, std::move(whole));
   return ack(chunk, Answer::kDone, chunk.number + 1);
+}
+
+Result<SnapshotAck> SnapshotReceivers::refuse(const SnapshotChunk& chunk, StoreHost& host) {
+  const auto make_room = [&](const raft::SnapshotMeta& meta, const Descriptor& descriptor) {
+    const bool is_wanted = host.judge_snapshot(descriptor, chunk.to) == Answer::kNext;
+    if (is_wanted && descriptor.level >= kDiscardLevel && SKALD_GUARD(Guard::kOldDataMakesRoom))
+      host.discard(descriptor.id, chunk.to, chunk.term, meta);
+  };
+  const auto found = staging_.find(chunk.range);
+  if (found != staging_.end() && is_of(found->second, chunk)) {
+    make_room(found->second.meta, found->second.descriptor);
+    if (Status s = abandon(found->second); !s.ok()) return s.error();
+    staging_.erase(found);
+  } else if (const auto head = decode_head(chunk.head); head && checksum(chunk) == chunk.checksum) {
+    make_room(head->meta, head->descriptor);
+  }
+  return ack(chunk, Answer::kRefuse, 0);
 }
 
 Status SnapshotReceivers::drop_idle(std::uint64_t now_us) {

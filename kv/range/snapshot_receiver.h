@@ -24,6 +24,9 @@ class SnapshotReceivers {
   /// Handles one chunk and returns the ack for its sender. Passes the snapshot to `host` once it is
   /// complete. An Error means that the data store has failed, and the store must stop.
   Result<SnapshotAck> on_chunk(const SnapshotChunk& chunk, StoreHost& host, std::uint64_t now_us);
+  /// Like on_chunk(), for a store without room. Refuses the chunk's snapshot, and drops the part
+  /// that has arrived. The replica discards its old data, so that the next snapshot may fit.
+  Result<SnapshotAck> refuse(const SnapshotChunk& chunk, StoreHost& host);
   Status drop_idle(std::uint64_t now_us);
 
   std::uint64_t damaged() const { return damaged_; }

@@ -15,16 +15,6 @@ constexpr Format kHeadFormat{1, "snapshot head"};
 /// speed.
 constexpr std::uint64_t kBytesPerUs = 8;
 
-struct SnapshotHead {
-  raft::SnapshotMeta meta;
-  Descriptor descriptor;
-
-  void fields(auto& f) {
-    f(meta.index, meta.term);
-    embedded_descriptor(f, descriptor);
-  }
-};
-
 }  // namespace
 
 std::uint32_t checksum(const SnapshotChunk& chunk) {
@@ -35,15 +25,14 @@ std::uint32_t checksum(const SnapshotChunk& chunk) {
   return store::crc32c(bytes);
 }
 
-std::string encode_head(const raft::SnapshotMeta& meta, const Descriptor& descriptor) {
-  return kHeadFormat.encode(descriptor.level, SnapshotHead{meta, descriptor});
+std::string encode(const SnapshotHead& head) {
+  return kHeadFormat.encode(head.descriptor.level, head);
 }
 
-Result<std::pair<raft::SnapshotMeta, Descriptor>> decode_head(std::string_view bytes) {
-  SnapshotHead head;
-  if (Status read = kHeadFormat.read(bytes, head); !read) return read.error();
-  head.meta.config = config_of(head.descriptor);
-  return std::pair(std::move(head.meta), std::move(head.descriptor));
+Result<SnapshotHead> decode_head(std::string_view bytes) {
+  Result<SnapshotHead> head = kHeadFormat.decode<SnapshotHead>(bytes);
+  if (head) head->meta.config = config_of(head->descriptor);
+  return head;
 }
 
 void SnapshotSenders::start(const HostReady::Snapshot& request, std::uint64_t now_us) {
@@ -163,7 +152,8 @@ Result<SnapshotChunk> SnapshotSenders::make(Running& running, const Position& at
     Result<Descriptor> descriptor = decode_descriptor(snapshot.record().config);
     if (!descriptor.ok()) return descriptor.error();
     const raft::SnapshotMeta meta{snapshot.applied().index, snapshot.applied().term, {}};
-    chunk.head = encode_head(meta, *descriptor);
+    chunk.head =
+        encode(SnapshotHead{meta, *descriptor, data_.approximate_bytes(snapshot.record().extents)});
     after = at;
     return chunk;
   }

@@ -89,7 +89,21 @@ class SnapshotSenders {
 /// The checksum over the parts of a chunk that must arrive unchanged.
 std::uint32_t checksum(const SnapshotChunk& chunk);
 
-std::string encode_head(const raft::SnapshotMeta& meta, const Descriptor& descriptor);
-Result<std::pair<raft::SnapshotMeta, Descriptor>> decode_head(std::string_view bytes);
+/// The content of a snapshot's chunk 0.
+struct SnapshotHead {
+  raft::SnapshotMeta meta;
+  Descriptor descriptor;
+  /// The size on the sender's disk: with its garbage, and without its unflushed writes. 0: unknown.
+  std::uint64_t bytes = 0;
+
+  void fields(auto& f) {
+    f(meta.index, meta.term);
+    embedded_descriptor(f, descriptor);
+    if (f.since(kDiscardLevel)) f(bytes);
+  }
+};
+
+std::string encode(const SnapshotHead& head);
+Result<SnapshotHead> decode_head(std::string_view bytes);
 
 }  // namespace skald::range

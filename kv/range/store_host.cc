@@ -122,18 +122,24 @@ void StoreHost::logged(std::uint64_t commit) {
       batch.destroy(range.applier().record());
       pending_.data.push_back(std::move(batch));
     }
-    ++counters_.destroyed;
     std::erase_if(queries_, [&issued](const auto& item) {
       return item.second.range == issued.range;  // the range can no longer answer
     });
+    if (slot->second.successor) {
+      Slot old = std::move(slot->second);
+      add(std::move(*old.successor));
+      for (Input& input : old.inputs) address(issued.range, std::move(input));
+      continue;
+    }
+    ++counters_.destroyed;
     ranges_.erase(issued.range);
     slots_.erase(slot);
   }
 }
 
-void StoreHost::flushed(RangeId id, const store::Applied& applied, bool may_hold) {
+void StoreHost::flushed(RangeId id, const store::Applied& applied, HoldLimits limits) {
   if (Range* range = find(id)) {
-    range->flushed(applied, may_hold);
+    range->flushed(applied, limits);
     touch(id);
   }
 }
@@ -223,8 +229,8 @@ store::DataBatch StoreHost::apply(RangeId id, std::size_t bytes_max,
   return split(range, std::move(*result.split), std::move(result.batch), allocate);
 }
 
-/// True if a split should create the child's replica on this store. False if that replica already
-/// got its data from a snapshot, or has been destroyed or replaced; in that case the caller
+/// True if a split should create the child's replica on this store. False if that replica has
+/// or has had data from a snapshot, or has been destroyed or replaced; in that case the caller
 /// discards the child's half of the parent's data.
 bool StoreHost::wants_child(RangeId child, ReplicaId replica) {
   const auto grave = tombstones_.find(child);
@@ -234,8 +240,10 @@ bool StoreHost::wants_child(RangeId child, ReplicaId replica) {
   }
   const auto there = ranges_.find(child);
   if (there == ranges_.end()) return true;
-  return there->second->id() == replica && !there->second->initialised() &&
-         !there->second->is_installing() && !slots_.at(child).dying;
+  const Range& waiting = *there->second;
+  if (waiting.raft().last_index() > 0 && SKALD_GUARD(Guard::kChildKeepsDiscard)) return false;
+  return waiting.id() == replica && !waiting.initialised() && !waiting.is_installing() &&
+         !slots_.at(child).dying;
 }
 
 store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatch batch,

@@ -16,6 +16,7 @@
 //  - A replica is destroyed only on proof that it was removed, in three steps. First the data store
 //    is flushed, because a child may depend on an unflushed split of this replica. Then one commit
 //    deletes the log and writes the tombstone. The replica's data is deleted last.
+//  - A replica discards its data in the same three steps. Its commit restarts the log and marks it.
 //
 // Bounds: incoming messages can create at most kMaxUninitialised replicas that have no data yet.
 #pragma once
@@ -120,6 +121,7 @@ struct HostReady {
 struct HostCounters {
   std::uint64_t created = 0;  ///< uninitialised replicas created
   std::uint64_t destroyed = 0;
+  std::uint64_t discarded = 0;
   std::uint64_t splits = 0;  ///< child replicas created here by splits
   /// Splits that created no replica here, because the child's replica already existed or had been
   /// destroyed.
@@ -168,13 +170,19 @@ class StoreHost {
   /// Reports that topic matching now sees the range's entries up to `index`. Only stores that use
   /// serve leases need to call this; see Range::published.
   void published(RangeId range, raft::Index index);
-  void flushed(RangeId range, const store::Applied& applied, bool may_hold = true);
+  void flushed(RangeId range, const store::Applied& applied, HoldLimits limits = {});
   void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
   /// Gives up the serve leases of all local replicas. Call it when the process is shutting down.
   void surrender();
   void repeat_intents();
   void snapshot_arrived(RangeId range, ReplicaId to, ReplicaId from, raft::Term term,
                         StagedSnapshot staged);
+  /// Deletes the data and the log of replica `to`, because the snapshot `meta` from the leader of
+  /// `term` does not fit beside them. The replica becomes uninitialised, but keeps its vote
+  /// (raft::Restart::needs_snapshot). Does nothing unless the replica lacks that snapshot's last
+  /// entry: only then does a quorum without it hold all that it has. Replicas with serve leases
+  /// keep their data, because the node reads it.
+  void discard(RangeId range, ReplicaId to, raft::Term term, const raft::SnapshotMeta& meta);
   void snapshot_progress(RangeId range, ReplicaId to);
   void snapshot_finished(RangeId range, ReplicaId to, raft::Index index, bool ok);
   /// Recovers a range that has permanently lost its quorum, by making the local replica its only
@@ -231,6 +239,7 @@ class StoreHost {
     StoreId maker;            ///< the store whose message created the replica
     std::set<StoreId> hints;  ///< stores that may know if the replica is still a member
     Inputs inputs;
+    std::optional<RangeStart> successor{};  ///< set if it is dying only to discard its data
   };
 
   store::ReplicaKey key(RangeId range, ReplicaId replica) const {

@@ -7,6 +7,8 @@ namespace {
 
 constexpr Format kTombstoneFormat{1, "tombstone"};
 constexpr Format kBirthFormat{1, "birth of a replica"};
+constexpr Format kDiscardFormat{128,
+                                "discard of a replica"};  // so that it is never read as a Birth
 constexpr std::string_view kPrefix = "tombstone/";
 
 }  // namespace
@@ -33,5 +35,13 @@ Result<Tombstone> decode_tombstone(std::string_view bytes) {
 
 std::string encode(const Birth& birth) { return kBirthFormat.encode(kNoLevel, birth); }
 Result<Birth> decode_birth(std::string_view bytes) { return kBirthFormat.decode<Birth>(bytes); }
+
+std::string encode(const Discard& discard) { return kDiscardFormat.encode(kNoLevel, discard); }
+
+std::optional<Discard> discard_of(const store::ReplicaLog& log, raft::Index applied) {
+  const Result<Discard> found = kDiscardFormat.decode<Discard>(log.meta);
+  if (!found || found->index != log.last_index || applied >= found->index) return std::nullopt;
+  return *found;
+}
 
 }  // namespace skald::range

@@ -1,13 +1,15 @@
-// Two small records in the log store. A Tombstone marks a replica that was destroyed, and a Birth
-// marks one that was created by a split.
+// Small records in the log store. A Tombstone marks a replica that was destroyed, a Birth one that
+// was created by a split, and a Discard one that has given up its data.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "config/base/result.h"
 #include "kv/raft/types.h"
 #include "kv/range/descriptor.h"
+#include "kv/store/log_types.h"
 
 namespace skald::range {
 
@@ -43,5 +45,21 @@ struct Birth {
 
 std::string encode(const Birth& birth);
 Result<Birth> decode_birth(std::string_view bytes);
+
+/// The level from which a replica may discard its data (StoreHost::discard()).
+inline constexpr std::uint32_t kDiscardLevel = 2;
+
+/// Replaces the Birth of a replica whose log restarts at `index`, although it has no snapshot yet.
+struct Discard {
+  raft::Index index = 0;
+  std::uint64_t conf_ver = 0;  ///< of the discarded data, so that the replica keeps its generation
+
+  void fields(auto& f) { f(index, conf_ver); }
+};
+
+std::string encode(const Discard& discard);
+/// Returns nullopt unless the replica has discarded its data, and has installed no snapshot since.
+/// `applied` is the index of the data that is on disk, or 0.
+std::optional<Discard> discard_of(const store::ReplicaLog& log, raft::Index applied = 0);
 
 }  // namespace skald::range

@@ -9,6 +9,7 @@
 //   COUNTERS          how far this directory and those of the other nodes have come
 //   CLOCK             by how many ms the wall clock was ahead of node time; absent: by none
 //   CHECKED           empty; no format here is older than Skald 1.0.0 (actors/store/open_stores.h)
+//   BALLAST           holds free space for a full disk (actors/store/ballasted_disk.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
 //

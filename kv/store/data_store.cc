@@ -191,6 +191,15 @@ std::uint64_t DataStore::approximate_bytes(const Garbage& first, const Garbage& 
                                     physical_end(last.space, last.interval.end));
 }
 
+std::uint64_t DataStore::stored_bytes(Space space, std::string_view key) {
+  return engine_->stored_bytes(physical_key(space, key));
+}
+
+bool DataStore::has_snapshots() const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(snapshots_, [](const auto& one) { return !one.expired(); });
+}
+
 Result<std::shared_ptr<DataSnapshot>> DataStore::snapshot(RangeId range) {
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s.error();

@@ -130,12 +130,16 @@ class DataStore {
 
   /// Takes a snapshot of the data of the range's replica. Returns null if there is no such replica.
   Result<std::shared_ptr<DataSnapshot>> snapshot(RangeId range);
+  /// True while a snapshot is open. Compactions keep the records that it can read.
+  bool has_snapshots() const;
 
   std::uint64_t memory_bytes() { return engine_->memory_bytes(); }
   /// Approximate size on disk; may leave out data that is not flushed yet.
   std::uint64_t approximate_bytes(const Extents& extents);
   /// The same for all that compact(first, last) covers.
   std::uint64_t approximate_bytes(const Garbage& first, const Garbage& last);
+  /// See Engine::stored_bytes().
+  std::uint64_t stored_bytes(Space space, std::string_view key);
 
   struct GarbageStep {
     bool more = false;

@@ -7,12 +7,16 @@
 #include <leveldb/table.h>
 #include <leveldb/write_batch.h>
 
+#include <charconv>
 #include <cstdlib>
+#include <map>
+#include <sstream>
 #include <utility>
 #include <vector>
 
 #include "kv/store/disk_env.h"
 #include "kv/store/files.h"
+#include "kv/store/manifest.h"
 #include "kv/store/record_log.h"
 
 namespace skald::store {
@@ -62,6 +66,50 @@ leveldb::Status verify_table(leveldb::Env& env, const std::string& path) {
   return at->status();
 }
 
+/// A manual compaction goes in slices of about this many tables. LevelDB would rewrite the whole
+/// interval before it deletes any input, which needs as much free space as the interval has data.
+constexpr std::uint64_t kSliceTables = 6;
+
+/// Undoes LevelDB's escapes of the form \xff. They are ambiguous, but any key can end a slice.
+std::string unescaped_key(std::string_view text) {
+  std::string key;
+  while (!text.empty()) {
+    auto byte = static_cast<unsigned char>(text.front());
+    const bool is_escape = text.size() >= 4 && text.starts_with("\\x");
+    if (is_escape) std::from_chars(text.data() + 2, text.data() + 4, byte, 16);
+    key.push_back(static_cast<char>(byte));
+    text.remove_prefix(is_escape ? 4 : 1);
+  }
+  return key;
+}
+
+/// The ascending keys that divide an interval into slices of about `bytes`. The last one is `end`.
+std::vector<std::string> slice_ends(leveldb::DB& db, std::string_view begin, std::string_view end,
+                                    std::uint64_t bytes) {
+  std::string text;
+  db.GetProperty("leveldb.sstables", &text);
+  std::istringstream lines(text);
+  std::map<std::string, std::uint64_t> sizes;  // by a key just behind each table
+  // A table's line is: number:size['first' @ 1 : 1 .. 'last' @ 2 : 1]
+  for (std::string line; std::getline(lines, line);) {
+    const std::size_t dots = line.find(" .. '");
+    if (dots == std::string::npos) continue;
+    const std::string key =
+        unescaped_key(line.substr(dots + 5, line.rfind("' @ ") - dots - 5)) + '\1';
+    if (key > begin && (end.empty() || key < end))
+      sizes[key] += std::strtoull(line.c_str() + line.find(':') + 1, nullptr, 10);
+  }
+  std::vector<std::string> ends;
+  std::uint64_t sum = 0;
+  for (const auto& [key, size] : sizes) {
+    if ((sum += size) < bytes) continue;
+    ends.push_back(key);
+    sum = 0;
+  }
+  ends.emplace_back(end);
+  return ends;
+}
+
 }  // namespace
 
 Database::Database(FileSystem& files, DatabaseOptions options)
@@ -75,6 +123,7 @@ Database::Database(FileSystem& files, DatabaseOptions options)
 Database::~Database() { close(); }
 
 void Database::close() {
+  backlog_.watch(nullptr);
   if (db_ != nullptr) {
     const DiskEnv::Release release(*env_);
     db_.reset();
@@ -88,7 +137,11 @@ Status Database::open() {
                  " iterators or snapshots are open"};
   }
   close();
-  const Status opened = open_clean();
+  Status opened = open_clean();
+  if (!opened && is_refusal_of_disk(opened.error())) {
+    close();
+    if (remove_unfinished_tables(files_, options_.path)) opened = open_clean();
+  }
   const std::lock_guard lock(mutex_);
   status_ = opened;
   return opened;
@@ -98,13 +151,15 @@ Status Database::open_clean() {
   const std::string current = options_.path + "/CURRENT";
   if (Status s = ensure_directory(files_, options_.path); !s) return s;
   if (files_.exists(current)) {
-    if (Status s = mend_record_logs(files_, options_.path); !s) return with_choices(s.error());
+    if (Status s = mend_record_logs(files_, options_.path); !s)
+      return is_refusal_of_disk(s.error()) ? s.error() : with_choices(s.error());
   } else if (options_.must_exist) {
     return with_choices(Error{current + ": missing, in a data directory that has been in use"});
   }
   env_ = std::make_unique<DiskEnv>(files_,
                                    DiskEnvOptions{.discard_logs = options_.discard_logs,
-                                                  .hold_background = options_.hold_background});
+                                                  .hold_background = options_.hold_background,
+                                                  .after_job = [this] { backlog_.measure(); }});
   leveldb::Options options;
   options.create_if_missing = true;
   options.paranoid_checks = true;
@@ -126,6 +181,7 @@ Status Database::open_clean() {
     const leveldb::Status status = leveldb::DB::Open(options, options_.path, &db);
     db_.reset(db);
     if (!status.ok()) return explain("open", status);
+    backlog_.watch(db);
     if (options_.verify_tables && !verified_ && !may_verify_later()) damaged = damaged_tables();
   }
   settle();
@@ -230,6 +286,11 @@ Status Database::write(leveldb::WriteBatch& batch, bool sync) {
   if (Status s = env_->status(); !s) {
     return poison(Error{options_.path + ": write failed: " + s.error().message});
   }
+  // Level 0 also grows during a long compaction, which flushes memtables in between.
+  if ((unmeasured_bytes_ += batch.ApproximateSize()) >= options_.write_buffer_bytes / 2) {
+    unmeasured_bytes_ = 0;
+    backlog_.measure();
+  }
   settle();
   return {};
 }
@@ -272,17 +333,21 @@ Status Database::span(std::string_view begin, std::string_view end) {
 
 Status Database::compact(std::string_view begin, std::string_view end) {
   if (Status s = flush(); !s) return s;
-  {
+  const auto ends = slice_ends(*db_, begin, end, kSliceTables * options_.file_bytes_max);
+  for (const std::string& until : ends) {
     // Begin before span(), whose write waits for any other. So no earlier failure is on its way.
     const DiskEnv::Compaction compaction(*env_);
-    if (Status s = span(begin, end); !s) return s;
+    if (Status s = span(begin, until); !s) return s;
     const DiskEnv::Release release(*env_);
     const leveldb::Slice first(begin.data(), begin.size());
-    const leveldb::Slice last(end.data(), end.size());
-    db_->CompactRange(&first, end.empty() ? nullptr : &last);
+    const leveldb::Slice last(until);
+    db_->CompactRange(&first, until.empty() ? nullptr : &last);
     settle();
+    begin = until;
   }
-  return probe();
+  // LevelDB keeps replaced tables that a reader was using until its next flush.
+  if (Status s = probe(); !s) return s;
+  return flush();
 }
 
 void Database::settle() {

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "kv/store/compaction_backlog.h"
 #include "kv/store/file_system.h"
 
 namespace leveldb {
@@ -126,10 +127,12 @@ class Database {
   std::unique_ptr<leveldb::Logger> no_log_;
   std::unique_ptr<const leveldb::FilterPolicy> filter_;
   std::unique_ptr<leveldb::Cache> cache_;
+  CompactionBacklog backlog_{files_};
   std::unique_ptr<DiskEnv> env_;
   std::unique_ptr<leveldb::DB> db_;
   // Blocks other writers while span() checks that a key is absent and then deletes it.
   std::recursive_mutex writing_;
+  std::size_t unmeasured_bytes_ = 0;  // written since the backlog was measured; guarded by writing_
   mutable std::mutex mutex_;
   Status status_;
   // An earlier `open` has verified the tables, or left them to `verify_next`.

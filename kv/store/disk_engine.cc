@@ -66,7 +66,7 @@ class DiskEngine final : public Engine {
                           .write_buffer_bytes = options.write_buffer_bytes,
                           .block_bytes = 4 << 10,
                           .cache_bytes = options.cache_bytes,
-                          .file_bytes_max = 16 << 20,
+                          .file_bytes_max = options.table_bytes,
                           .open_files_max = 512,
                           .bloom_filter = true,
                           .compress = true,
@@ -126,6 +126,13 @@ class DiskEngine final : public Engine {
     std::uint64_t bytes = 0;
     database_.db().GetApproximateSizes(&range, 1, &bytes);
     return bytes;
+  }
+  std::uint64_t stored_bytes(std::string_view key) override {
+    {
+      const std::lock_guard lock(mutex_);
+      if (cache_.find(key)) return 0;
+    }
+    return Engine::stored_bytes(key);
   }
   std::uint64_t memory_bytes() override {
     const std::lock_guard lock(mutex_);

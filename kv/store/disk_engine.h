@@ -17,6 +17,7 @@ struct DiskEngineOptions {
   bool verify_tables = true;
   bool hold_background = false;
   std::uint64_t verify_at_open_bytes = 4 << 20;  // see DatabaseOptions
+  std::size_t table_bytes = 16 << 20;
 };
 
 Result<std::unique_ptr<Engine>> open_disk_engine(FileSystem& files, const DiskEngineOptions& o);

@@ -8,12 +8,15 @@
 #include <condition_variable>
 #include <cstring>
 #include <deque>
+#include <functional>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
 #include "config/base/assert.h"
 #include "kv/store/files.h"
+#include "kv/store/manifest.h"
 #include "kv/store/write_failure.h"
 
 namespace skald::store {
@@ -22,6 +25,8 @@ namespace {
 using LStatus = leveldb::Status;
 
 constexpr std::size_t kWriteBuffer = 64 * 1024;
+/// A MANIFEST is compacted whenever it has doubled, from this size on.
+constexpr std::uint64_t kLeastManifestBytes = 256 << 10;
 /// The longest time for which `hold_background` delays a job. Without a limit, a write that waits
 /// for a compaction would block for ever.
 constexpr auto kLongestHold = std::chrono::milliseconds(50);
@@ -32,6 +37,17 @@ LStatus to_status(const std::string& path, std::int64_t code) {
   if (code >= 0) return LStatus::OK();
   const char* reason = std::strerror(static_cast<int>(-code));
   return code == -ENOENT ? LStatus::NotFound(path, reason) : LStatus::IOError(path, reason);
+}
+
+/// The bytes that this thread's background job has written, less those that it has removed. Empty
+/// outside of such a job.
+thread_local std::optional<std::int64_t> job_bytes;
+
+void count_for_job(FileSystem& files, std::int64_t bytes) {
+  if (!job_bytes) return;
+  bytes = std::max(bytes, -*job_bytes);
+  *job_bytes += bytes;
+  files.count_temporary(bytes);
 }
 
 class SequentialDiskFile final : public leveldb::SequentialFile {
@@ -97,6 +113,8 @@ class WritableDiskFile final : public leveldb::WritableFile {
   WritableDiskFile(FileSystem& files, WriteFailure& failure, std::string path)
       : files_(files), failure_(failure), path_(std::move(path)) {
     attempt([this] { return file_ = files_.create(path_); });
+    if (path_.substr(path_.rfind('/') + 1).starts_with("MANIFEST-"))
+      compact_at_ = kLeastManifestBytes;
   }
   ~WritableDiskFile() override { close(); }
 
@@ -110,6 +128,7 @@ class WritableDiskFile final : public leveldb::WritableFile {
     if (!status_.ok() || buffer_.empty()) return status_;
     if (attempt([this] { return write_fully(files_, file_, buffer_); })) {
       size_ += buffer_.size();
+      count_for_job(files_, std::ssize(buffer_));
     } else if (status_.ok()) {
       failure_.keep(path_, size_, buffer_);
     }
@@ -120,7 +139,8 @@ class WritableDiskFile final : public leveldb::WritableFile {
     if (!Flush().ok()) return status_;
     if (!name_durable_)
       name_durable_ = attempt([this] { return files_.sync_directory(directory_of(path_)); });
-    if (status_.ok()) attempt([this] { return files_.sync(file_); });
+    if (status_.ok() && attempt([this] { return files_.sync(file_); }) && size_ >= compact_at_)
+      compact();
     return status_;
   }
   LStatus Close() override {
@@ -137,6 +157,24 @@ class WritableDiskFile final : public leveldb::WritableFile {
     if (!result.ok() && !failure_.hide(result)) status_ = result;
     return result.ok();
   }
+  /// Replaces this synced MANIFEST by a shorter one. Either may survive a crash until the next
+  /// Sync(). Without room for the copy, that Sync() tries again.
+  void compact() {
+    const Result<std::string> all = read_file(files_, path_);
+    const auto shorter = all && all->size() == size_ ? compact_manifest(*all) : std::nullopt;
+    if (!shorter) return;
+    const std::string copy = directory_of(path_) + "/000000.dbtmp";  // LevelDB deletes a leftover
+    int file = files_.create(copy);
+    if (file < 0) return;
+    if (write_fully(files_, file, *shorter) == 0 && files_.sync(file) == 0 &&
+        attempt([&] { return files_.rename(copy, path_); })) {
+      std::swap(file, file_);
+      name_durable_ = false;
+      size_ = shorter->size();
+      compact_at_ = std::max(2 * size_, kLeastManifestBytes);
+    }
+    files_.close(file);
+  }
   void close() {
     static_cast<void>(Flush());
     if (file_ >= 0) files_.close(std::exchange(file_, -1));
@@ -146,7 +184,8 @@ class WritableDiskFile final : public leveldb::WritableFile {
   WriteFailure& failure_;
   const std::string path_;
   int file_ = -1;
-  std::uint64_t size_ = 0;  // on disk
+  std::uint64_t size_ = 0;                 // on disk
+  std::uint64_t compact_at_ = UINT64_MAX;  // lower only for a MANIFEST
   std::string buffer_;
   LStatus status_;
   bool name_durable_ = false;
@@ -183,10 +222,10 @@ class BackgroundThread {
     thread_.join();
   }
 
-  void schedule(void (*function)(void*), void* argument) {
+  void schedule(std::function<void()> job) {
     {
       const std::lock_guard lock(mutex_);
-      jobs_.emplace_back(function, argument);
+      jobs_.push_back(std::move(job));
     }
     changed_.notify_all();
   }
@@ -224,11 +263,11 @@ class BackgroundThread {
       changed_.wait(lock, [this] { return holds_ == 0; });
       changed_.wait_until(lock, held_ ? std::chrono::steady_clock::now() + kLongestHold : begins_,
                           [this] { return stopping_ || released_ > 0; });
-      const auto [function, argument] = jobs_.front();
+      const std::function<void()> job = std::move(jobs_.front());
       jobs_.pop_front();
       running_ = true;
       lock.unlock();
-      function(argument);
+      job();
       lock.lock();
       running_ = false;
       changed_.notify_all();
@@ -239,7 +278,7 @@ class BackgroundThread {
   const std::chrono::steady_clock::time_point begins_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<std::pair<void (*)(void*), void*>> jobs_;
+  std::deque<std::function<void()>> jobs_;
   int released_ = 0;
   int holds_ = 0;
   bool running_ = false;
@@ -258,7 +297,8 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
         background(options.hold_background,
                    options.discard_logs ? kReadAtStart : std::chrono::seconds(0)),
         files_(files),
-        discard_logs_(options.discard_logs) {}
+        discard_logs_(options.discard_logs),
+        after_job_(options.after_job) {}
 
   LStatus NewSequentialFile(const std::string& path, leveldb::SequentialFile** result) override {
     *result = nullptr;
@@ -298,7 +338,10 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   }
   LStatus RemoveFile(const std::string& path) override {
     if (const LStatus broken = failure.status(); !broken.ok()) return broken;
-    return to_status(path, files_.remove(path));
+    const std::int64_t bytes = job_bytes ? files_.size(path) : 0;
+    const int removed = files_.remove(path);
+    if (removed == 0 && bytes > 0) count_for_job(files_, -bytes);
+    return to_status(path, removed);
   }
   LStatus CreateDir(const std::string& path) override {
     const int made = files_.make_directory(path);
@@ -338,7 +381,12 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     return LStatus::OK();
   }
   void Schedule(void (*function)(void*), void* argument) override {
-    background.schedule(function, argument);
+    background.schedule([&files = files_, after_job = after_job_, function, argument] {
+      job_bytes = 0;
+      function(argument);
+      files.count_temporary(-*std::exchange(job_bytes, std::nullopt));
+      after_job();
+    });
   }
   LStatus NewLogger(const std::string& path, leveldb::Logger** result) override {
     *result = nullptr;
@@ -351,6 +399,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
  private:
   FileSystem& files_;
   const bool discard_logs_;
+  const std::function<void()> after_job_;
 };
 
 DiskEnv::DiskEnv(FileSystem& files, DiskEnvOptions options)

@@ -4,7 +4,8 @@
 // LevelDB's default Env shares one background thread among all databases of a process, mistakes a
 // short read for the end of a file (LevelDB #1285), creates 0644 files, loses the error of a failed
 // write, and does not sync names of new files. This Env avoids all that. A file that has failed
-// stays failed. The first sync of a new file, and each rename, also sync the directory.
+// stays failed. The first sync of a new file, and each rename, also sync the directory. It
+// also keeps the MANIFEST short (manifest.h).
 //
 // With `discard_logs`, the write-ahead log is not written: the state on disk is the last flushed
 // memtable (design.md section 6).
@@ -12,6 +13,7 @@
 // Owned by one Database, and must outlive its leveldb::DB.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "config/base/result.h"
@@ -27,6 +29,8 @@ struct DiskEnvOptions {
   bool discard_logs = false;
   /// For deterministic tests: background work waits for `settle`.
   bool hold_background = false;
+  /// Called on the background thread after each flush and compaction, without LevelDB's lock.
+  std::function<void()> after_job = [] {};
 };
 
 class DiskEnv {

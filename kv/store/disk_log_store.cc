@@ -65,6 +65,15 @@ class DiskLogStore final : public LogStore {
     const leveldb::Range all("", "\xff");
     Size size{.memory_bytes = database_->memory_bytes()};
     database_->db().GetApproximateSizes(&all, 1, &size.disk_bytes);
+    size.truncated_bytes = size.disk_bytes;
+    for (const auto& [who, stored] : logs_) {
+      const std::string first = log_codec::entry_key(who, stored.log.base.index + 1);
+      const std::string end = log_codec::entry_key(who, kNoIndex);
+      const leveldb::Range live(first, end);
+      std::uint64_t bytes = 0;
+      database_->db().GetApproximateSizes(&live, 1, &bytes);
+      size.truncated_bytes -= std::min(size.truncated_bytes, bytes);
+    }
     return size;
   }
   LogCounters counters() const override {
@@ -108,7 +117,7 @@ Status DiskLogStore::reopen() {
                                 .write_buffer_bytes = options_.write_buffer_bytes,
                                 .block_bytes = 16 << 10,
                                 .cache_bytes = 8 << 20,
-                                .file_bytes_max = 32 << 20,
+                                .file_bytes_max = options_.table_bytes,
                                 .open_files_max = 256,
                                 .verify_tables = options_.verify_tables,
                                 .hold_background = options_.hold_background});

@@ -26,6 +26,7 @@ struct DiskLogOptions {
   std::uint64_t deletes_per_commit = 512;
   bool verify_tables = true;
   bool hold_background = false;
+  std::size_t table_bytes = 32 << 20;
 };
 
 Result<std::unique_ptr<LogStore>> open_disk_log(FileSystem& files, DiskLogOptions options);

@@ -75,6 +75,12 @@ class Engine {
   virtual Status compact(std::string_view begin, std::string_view end) = 0;
   /// Bytes on disk in [begin, end), roughly; data that is not flushed yet may be left out.
   virtual std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) = 0;
+  /// The size of the record that a write of `key` would turn into garbage on disk. 0 if there is
+  /// none, or it cannot be read.
+  virtual std::uint64_t stored_bytes(std::string_view key) {
+    const auto value = get(key);
+    return value.ok() && value->has_value() ? key.size() + (*value)->size() : 0;
+  }
 
   /// Memory used by unflushed data and caches. For MemoryEngine, the size of all keys and values.
   virtual std::uint64_t memory_bytes() = 0;

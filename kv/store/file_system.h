@@ -49,6 +49,12 @@ class FileSystem {
   /// Takes a lock that excludes all others, in this process and elsewhere. Returns a handle, which
   /// `close` releases, or -EWOULDBLOCK.
   virtual int lock(const std::string& path) = 0;
+
+  /// Reports a change in the bytes that running compactions have written, and not yet won back by
+  /// removing their input.
+  virtual void count_temporary(std::int64_t /*bytes*/) {}
+  /// Reports a change in the bytes that due compactions must rewrite; see compaction_backlog.h.
+  virtual void count_backlog(std::int64_t /*bytes*/) {}
 };
 
 /// The real file system. Has no state.

@@ -67,6 +67,7 @@ Status replace_file(FileSystem& files, const std::string& path, std::string_view
   int result = write_fully(files, file, content);
   if (result == 0) result = files.sync(file);
   files.close(file);
+  if (result < 0) files.remove(temporary);  // it may have taken the last free bytes
   if (result == 0) result = files.rename(temporary, path);
   if (result == 0) result = files.sync_directory(directory_of(path));
   if (result < 0) return io_error(path, "write", result);

@@ -68,6 +68,7 @@ class LogStore {
   struct Size {
     std::uint64_t memory_bytes = 0;
     std::uint64_t disk_bytes = 0;
+    std::uint64_t truncated_bytes = 0;  ///< the part of disk_bytes that no log needs
   };
   virtual Size size() = 0;
 };

@@ -67,8 +67,8 @@ struct ReplicaLog {
   HardState hard_state;
   LogBase base;
   std::uint64_t last_index = 0;
-  // The caller's own record, which the store does not interpret. It holds the range::Birth of a
-  // replica that a split created, and is empty until written.
+  // The caller's own record, which the store does not interpret. It holds a mark of
+  // kv/range/tombstone.h, and is empty until written.
   std::string meta;
 
   bool operator==(const ReplicaLog&) const = default;

@@ -25,6 +25,11 @@ std::uint64_t little_endian(std::string_view bytes) {
   return v;
 }
 
+std::uint32_t masked_crc(std::string_view bytes) {
+  const std::uint32_t crc = crc32c(bytes);
+  return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
+}
+
 struct Fragment {
   unsigned type = 0;
   std::string_view payload;
@@ -39,9 +44,8 @@ std::optional<Fragment> fragment_at(std::string_view log, std::size_t at) {
   const std::size_t length = little_endian(log.substr(at + 4, 2));
   const unsigned type = static_cast<unsigned char>(log[at + 6]);
   if (type < kFull || type > kLast || at + kHeader + length > block_end) return std::nullopt;
-  const std::uint32_t crc = crc32c(log.substr(at + 6, 1 + length));
-  const std::uint32_t masked = ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
-  if (masked != little_endian(log.substr(at, 4))) return std::nullopt;
+  if (masked_crc(log.substr(at + 6, 1 + length)) != little_endian(log.substr(at, 4)))
+    return std::nullopt;
   return Fragment{type, log.substr(at + kHeader, length), at + kHeader + length};
 }
 
@@ -90,6 +94,10 @@ Status mend(FileSystem& files, const std::string& path, RecordLogKind kind) {
   }
   return Error{path + ": damaged after byte " + std::to_string(state.good_bytes) +
                ", in records that had been acknowledged (later ones are intact)"};
+}
+
+void put_little_endian(std::string& out, std::uint64_t value, std::size_t bytes) {
+  for (; bytes > 0; --bytes, value >>= 8) out.push_back(static_cast<char>(value));
 }
 
 }  // namespace
@@ -142,6 +150,38 @@ Status mend_record_logs(FileSystem& files, const std::string& database) {
   const std::string path = database + "/" + manifest->substr(0, manifest->size() - 1);
   if (!files.exists(path)) return Error{path + ": missing (" + current + " names it)"};
   return mend(files, path, RecordLogKind::kManifest);
+}
+
+std::vector<std::string> records_of(std::string_view log) {
+  std::vector<std::string> records;
+  for (std::size_t at = 0; at < log.size();) {
+    const std::optional<Fragment> found = fragment_at(log, at);
+    if (found && starts_record(*found)) records.emplace_back();
+    if (found) records.back() += found->payload;
+    at = found ? found->end : at + 1;  // the end of a block is padded
+  }
+  return records;
+}
+
+void append_record(std::string& log, std::string_view record) {
+  for (bool is_first = true; is_first || !record.empty(); is_first = false) {
+    if (const std::size_t left = kBlock - log.size() % kBlock; left < kHeader) log.append(left, 0);
+    const std::string_view part = record.substr(0, kBlock - log.size() % kBlock - kHeader);
+    record.remove_prefix(part.size());
+    const unsigned type =
+        record.empty() ? (is_first ? kFull : kLast) : (is_first ? kFirst : kMiddle);
+    const std::string checked = static_cast<char>(type) + std::string(part);
+    put_little_endian(log, masked_crc(checked), 4);
+    put_little_endian(log, part.size(), 2);
+    log += checked;
+  }
+}
+
+std::optional<std::size_t> padding_to(std::size_t size, std::size_t other_size) {
+  const std::size_t from = size % kBlock, to = (other_size + kBlock - 1) % kBlock + 1;
+  if (to <= kHeader) return std::nullopt;
+  if (to > from + kHeader) return to - from - kHeader;
+  return kBlock - std::min(kBlock, from + kHeader) + to - kHeader;
 }
 
 }  // namespace skald::store

@@ -13,8 +13,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 #include "kv/store/file_system.h"
@@ -39,5 +41,12 @@ RecordLogState inspect_record_log(std::string_view content, RecordLogKind kind);
 /// Inspects the newest write-ahead log and the current MANIFEST of a closed database, and cuts off
 /// a torn tail, durably. Damage is an Error that names the file.
 Status mend_record_logs(FileSystem& files, const std::string& database);
+
+/// Requires: `log` has only good bytes (RecordLogState).
+std::vector<std::string> records_of(std::string_view log);
+void append_record(std::string& log, std::string_view record);
+/// The size of the record with which a log of `size` bytes ends at the same place in a block as one
+/// of `other_size`. Absent if only an empty fragment can end there.
+std::optional<std::size_t> padding_to(std::size_t size, std::size_t other_size);
 
 }  // namespace skald::store

@@ -63,6 +63,7 @@ void put(schema::RaftMessage::Builder to, const raft::Body& body) {
                    response.setRejectedIndex(one.rejected_index);
                    response.setHintIndex(one.hint_index);
                    response.setHintTerm(one.hint_term);
+                   response.setNeedsSnapshot(one.needs_snapshot);
                  },
                  [&](const raft::Heartbeat& one) {
                    auto heartbeat = to.initHeartbeat();

@@ -68,8 +68,8 @@ class Reader {
         return append(from.getAppend());
       case schema::RaftMessage::APPEND_RESPONSE: {
         const auto one = from.getAppendResponse();
-        return raft::AppendResponse{one.getRejected(), one.getIndex(), one.getRejectedIndex(),
-                                    one.getHintIndex(), one.getHintTerm()};
+        return raft::AppendResponse{one.getRejected(),  one.getIndex(),    one.getRejectedIndex(),
+                                    one.getHintIndex(), one.getHintTerm(), one.getNeedsSnapshot()};
       }
       case schema::RaftMessage::HEARTBEAT:
         return raft::Heartbeat{from.getHeartbeat().getRound(), from.getHeartbeat().getCommit()};

@@ -8,6 +8,8 @@
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/role.h"
+#include "mqtt/records/state.h"
+#include "mqtt/tenant/share.h"
 
 namespace skald::auth {
 
@@ -87,8 +89,8 @@ Status AccountEditor::needs_level_2(std::string_view feature) const {
 /// free (dynamic thresholds: Choudhury and Hahne, 1998). So it leaves room to others.
 Status AccountEditor::check_share(Kind kind) {
   const records::KindInfo& info = records::kKinds[static_cast<std::size_t>(kind)];
-  const std::size_t threshold = 4 * (info.most - std::min(info.most, table_.count(kind)));
-  if (only_tenant_.empty() || table_.count(kind) < threshold) return {};
+  const std::size_t free = info.most - std::min(info.most, table_.count(kind));
+  if (only_tenant_.empty() || tenant::may_grow(table_.count(kind), free)) return {};
   if (!held_) {
     held_ = 0;
     table_.scan(kind == Kind::user ? stored_user_key(only_tenant_, "") : records::key_of(kind), {},
@@ -97,7 +99,7 @@ Status AccountEditor::check_share(Kind kind) {
                   return true;
                 });
   }
-  if (*held_ < threshold) return {};
+  if (tenant::may_grow(*held_, free)) return {};
   return about("tenant", only_tenant_, std::string("has its share of the cluster's ") + info.name);
 }
 
@@ -267,7 +269,14 @@ Status AccountEditor::add_tenant(const std::string& name) {
   }
   const std::string key = records::key_of(Kind::tenant, name);
   const std::string_view state = table_.find(key);
-  if (state != kTenantDeleted && (is_tenant_of_files(name) || !state.empty())) {
+  if (awaits_purge(state)) {
+    if (Status level = needs_level_2("purging a deleted tenant, so that it can be added again,");
+        !level)
+      return level;
+    return about("tenant", name,
+                 "is still being purged; try again when `tenants --deleted` shows it as purged");
+  }
+  if (state != kTenantPurged && (is_tenant_of_files(name) || !state.empty())) {
     return about("tenant", name, "exists already");
   }
   replace(key, std::string(kTenantEnabled));
@@ -279,7 +288,7 @@ Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
   if (table_.find(key).empty()) {
     return about("tenant", name, is_tenant_of_files(name) ? kOfFiles : "was not added");
   }
-  if (table_.find(key) == kTenantDeleted)
+  if (is_deleted_tenant(table_.find(key)))
     return about("tenant", name, "is deleted; `tenant add` makes it again");
   replace(key, std::string(enabled ? kTenantEnabled : kTenantDisabled));
   return {};
@@ -288,8 +297,15 @@ Status AccountEditor::enable_tenant(const std::string& name, bool enabled) {
 Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   if (is_tenant_of_files(name)) return about("tenant", name, kOfFiles);
   const std::string key = records::key_of(Kind::tenant, name);
-  if (table_.find(key).empty() || (table_.find(key) == kTenantDeleted && !forgets))
+  if (table_.find(key).empty() || (is_deleted_tenant(table_.find(key)) && !forgets))
     return about("tenant", name, "does not exist");
+  if (Status level = needs_level_2("forgetting a tenant"); forgets && !level) return level;
+  const auto names_it = [&name](const auto& tables) {
+    return std::ranges::any_of(tables, [&name](const auto& one) { return one.tenant == name; });
+  };
+  if (names_it(files_.queues) || names_it(files_.sinks) || names_it(files_.bridges))
+    return about("tenant", name,
+                 "still has a [[queue]], [[sink]] or [[bridge]] in the configuration");
   bool has_users = false;
   table_.scan(stored_user_key(name, ""), {}, [&](auto, std::string_view value) {
     has_users = !StoredUser::decode(value).is_deleted();
@@ -301,7 +317,9 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
     changes_.push_back({records::key_of(Kind::limit, limit)});
     return true;
   });
-  changes_.push_back({key, std::string(forgets ? "" : kTenantDeleted)});
+  std::string mark(kTenantDeleted);
+  if (level_ >= 2) mark.append(" ").append(std::to_string(records::version_of(table_)));
+  replace(key, mark.append(forgets ? kTenantForgets : ""));
   return {};
 }
 

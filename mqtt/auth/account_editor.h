@@ -67,7 +67,8 @@ class AccountEditor {
   Status delete_role(const std::string& name);
   Status add_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
-  /// Deletes the tenant and its limits, like delete_user(). Fails while the tenant has users.
+  /// Deletes the tenant and its limits, like delete_user(), and marks it for the cluster to purge
+  /// (mqtt/stores/cleanups.h). Fails while the tenant has users.
   Status delete_tenant(const std::string& name, bool forgets = false);
   /// `tenant` and `topics` restrict the token (config/api_token.h), and may be empty.
   Status add_token(const std::string& name, const std::string& role, const std::string& hash,

@@ -78,4 +78,17 @@ bool is_client_banned(const records::Table& table, std::string_view tenant, std:
           has_ban(table, ban_key("user", tenant, user), now_ms));
 }
 
+std::vector<std::string> ban_keys_of(const records::Table& table, std::string_view tenant,
+                                     std::size_t most) {
+  std::vector<std::string> keys;
+  for (const char* kind : {"client", "user"}) {
+    table.scan(ban_key(kind, tenant, ""), {}, [&](std::string_view name, std::string_view) {
+      if (keys.size() == most) return false;
+      keys.push_back(records::key_of(records::Kind::ban, name));
+      return true;
+    });
+  }
+  return keys;
+}
+
 }  // namespace skald::auth

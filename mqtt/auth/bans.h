@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 #include "mqtt/records/table.h"
@@ -38,5 +39,8 @@ struct Ban {
 bool is_address_banned(const records::Table& table, std::string_view address, std::uint64_t now_ms);
 bool is_client_banned(const records::Table& table, std::string_view tenant, std::string_view user,
                       std::string_view client_id, std::uint64_t now_ms);
+/// The keys of at most `most` bans of the tenant's client ids and users.
+std::vector<std::string> ban_keys_of(const records::Table& table, std::string_view tenant,
+                                     std::size_t most);
 
 }  // namespace skald::auth

@@ -206,9 +206,32 @@ std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
 
 bool Directory::has_tenant(std::string_view tenant) const {
   if (const std::string_view state = tenant_state(tenant); !state.empty())
-    return state != kTenantDeleted;
+    return !is_deleted_tenant(state);
   return files_->tenants.contains(tenant) ||
          (is_tenant_name(tenant) && records_->has_prefix(stored_user_key(tenant, "")));
+}
+
+std::set<std::string> Directory::some_tenants(std::size_t most) const {
+  std::set<std::string> names;
+  if (knows(kDefaultTenant, "") || unrestricted_) names.emplace(kDefaultTenant);
+  const auto add = [&](std::string_view tenant, std::string_view = {}) {
+    if (names.size() < most && has_tenant(tenant)) names.emplace(tenant);
+    return names.size() < most;
+  };
+  for (const std::string& tenant : files_->tenants) {
+    if (!add(tenant)) return names;
+  }
+  records_->scan(records::key_of(records::Kind::tenant), {}, add);
+  // Visit one stored user of each tenant. Names are "tenant/user", and '0' follows '/'.
+  for (std::string from;;) {
+    std::string tenant;
+    records_->scan(records::key_of(records::Kind::user), from, [&](std::string_view name, auto) {
+      tenant = name.substr(0, name.find('/'));
+      return false;
+    });
+    if (tenant.empty() || !add(tenant)) return names;
+    from = records::key_of(records::Kind::user, tenant + '0');
+  }
 }
 
 std::string_view Directory::tenant_state(std::string_view tenant) const {
@@ -217,7 +240,7 @@ std::string_view Directory::tenant_state(std::string_view tenant) const {
 }
 
 bool Directory::is_deleted(std::string_view tenant, std::string_view user) const {
-  if (tenant_state(tenant) == kTenantDeleted) return true;
+  if (is_deleted_tenant(tenant_state(tenant))) return true;
   const std::optional<StoredUser> found = find_user(*records_, tenant, user);
   const bool is_marked =
       found ? found->is_deleted()
@@ -229,7 +252,7 @@ bool Directory::is_deleted(std::string_view tenant, std::string_view user) const
 const char* Directory::why_barred(const Identity& identity, std::string_view client_id) const {
   if (const std::string_view state = tenant_state(identity.tenant);
       !state.empty() && state != kTenantEnabled) {
-    return state == kTenantDeleted ? "the tenant is deleted" : "the tenant is disabled";
+    return is_deleted_tenant(state) ? "the tenant is deleted" : "the tenant is disabled";
   }
   const Policy policy = policy_of_user(identity);
   if (policy.why_none != nullptr) return policy.why_none;

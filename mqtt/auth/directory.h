@@ -123,6 +123,9 @@ class Directory {
   std::string_view tenant_state(std::string_view tenant) const;
   /// True if some user belongs to this tenant, or an operator has added it.
   bool has_tenant(std::string_view tenant) const;
+  /// The names of up to `most` tenants: those of has_tenant(), and that of anonymous clients if any
+  /// are admitted.
+  std::set<std::string> some_tenants(std::size_t most) const;
   const std::set<std::string, std::less<>>& tenants_of_files() const { return files_->tenants; }
   const std::vector<Account>& accounts() const { return files_->source.accounts; }
   bool has_accounts() const { return !files_->source.accounts.empty(); }

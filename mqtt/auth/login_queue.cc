@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/tenant/fair_queue.h"
 
 namespace skald::auth {
 
@@ -46,12 +47,11 @@ Login LoginQueue::take(const Place& place) {
 }
 
 std::optional<Login> LoginQueue::pop() {
-  if (tenant_queues_.empty()) {
-    if (late_.empty()) return std::nullopt;
+  const auto turn = tenant::next_turn(tenant_queues_, last_, running_);
+  if (turn == tenant_queues_.end()) {
+    if (late_.empty() || running_.of(late_.front().tenant).room() == 0) return std::nullopt;
     return take({.late = true, .login = late_.begin()});
   }
-  auto turn = tenant_queues_.upper_bound(last_);
-  if (turn == tenant_queues_.end()) turn = tenant_queues_.begin();
   last_ = turn->first;
   return take({.late = false, .login = turn->second.begin()});
 }

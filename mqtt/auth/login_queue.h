@@ -16,6 +16,7 @@
 
 #include "mqtt/auth/failure_limiter.h"
 #include "mqtt/auth/password.h"
+#include "mqtt/tenant/budget.h"
 
 namespace skald::auth {
 
@@ -47,7 +48,10 @@ class LoginQueue {
   /// Adds the login. If the queue is full, returns the login that is dropped, which may be `login`
   /// itself.
   std::optional<Login> push(Login login, std::size_t max);
+  /// Returns the next login of a tenant that has room in running().
   std::optional<Login> pop();
+  /// The logins that are being checked. The caller keeps this count, if it needs a limit.
+  tenant::Budget& running() { return running_; }
   /// Removes the login from the queue, if it is still there.
   void drop(std::uint64_t id);
   void postpone(std::uint64_t id);
@@ -66,6 +70,7 @@ class LoginQueue {
   std::map<std::string, TenantQueue> tenant_queues_;
   TenantQueue late_;  // postponed logins
   absl::flat_hash_map<std::uint64_t, Place> places_;
+  tenant::Budget running_;
   std::string last_;  // the tenant that was served last
 };
 

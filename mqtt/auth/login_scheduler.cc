@@ -15,6 +15,7 @@ LoginScheduler::LoginScheduler(const Options& options, std::uint64_t seed,
 
 void LoginScheduler::set_options(const Options& options) {
   options_ = options;
+  service_queue_.running().resize(options.questions_max);
   limiter_.set_limits(options.max_failures_user, options.max_failures_address);
   right_.set_period(options.remember_ms);
   wrong_.set_period(options.remember_ms);
@@ -122,14 +123,13 @@ void LoginScheduler::postpone(std::uint64_t id) {
 std::optional<Login> LoginScheduler::next(std::uint64_t now_ms) { return next_of(queue_, now_ms); }
 
 std::optional<Login> LoginScheduler::next_question(std::uint64_t now_ms) {
-  if (questions_ >= options_.questions_max) return std::nullopt;
   std::optional<Login> login = next_of(service_queue_, now_ms);
-  if (login) ++questions_;
+  if (login) service_queue_.running().of(login->tenant).add(1);
   return login;
 }
 
 bool LoginScheduler::told(const Login& login, ServiceResult result, std::uint64_t now_ms) {
-  --questions_;
+  service_queue_.running().of(login.tenant).remove(1);
   if (result == ServiceResult::allow) {
     limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint,
                        !login.password.empty());

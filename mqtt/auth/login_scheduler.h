@@ -45,7 +45,7 @@ class LoginScheduler {
     std::uint64_t remember_ms = 0;
     // A login that has been queued for this long is answered with `busy` when its turn comes.
     std::uint64_t timeout_ms = 0;
-    std::size_t questions_max = 1;  // limit on requests in flight to the HTTP service
+    std::size_t questions_max = 1;  // requests in flight to the HTTP service; tenants share them
   };
   /// True if the tenant accepts connections now.
   using TenantOpen = std::function<bool(std::string_view tenant)>;
@@ -105,7 +105,6 @@ class LoginScheduler {
   LoginMemory wrong_;
   LoginQueue queue_;
   LoginQueue service_queue_;
-  std::size_t questions_ = 0;
   std::vector<Answer> answers_;
   std::uint64_t remembered_ = 0;
 };

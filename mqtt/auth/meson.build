@@ -15,6 +15,6 @@ auth_lib = static_library('skald_auth',
         'stored_user.cc', 'account_editor.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
-    rhonabwy, records, xcrypt])
+    rhonabwy, records, xcrypt, budget])
 auth = declare_dependency(link_with: auth_lib, 
-  dependencies: [config, codec, topic, absl_map, absl_hash, records])
+  dependencies: [config, codec, topic, absl_map, absl_hash, records, budget])

@@ -45,7 +45,16 @@ std::string digest_of(std::string_view secret);
 /// The values of a tenant's record. Any other one counts as disabled.
 inline constexpr std::string_view kTenantEnabled = "enabled";
 inline constexpr std::string_view kTenantDisabled = "disabled";
+/// The mark of a deleted tenant whose data the cluster has yet to purge. From level 2 on, a number
+/// follows that tells it from earlier deletions, and then kTenantForgets if no record is to stay.
 inline constexpr std::string_view kTenantDeleted = "deleted";
+inline constexpr std::string_view kTenantForgets = " forget";
+inline constexpr std::string_view kTenantPurged = "purged";
+
+constexpr bool awaits_purge(std::string_view state) { return state.starts_with(kTenantDeleted); }
+constexpr bool is_deleted_tenant(std::string_view state) {
+  return awaits_purge(state) || state == kTenantPurged;
+}
 
 /// Splits `text` at `separator`, trims each piece, and drops empty pieces.
 std::vector<std::string_view> pieces_of(std::string_view text, char separator);

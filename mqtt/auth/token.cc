@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "mqtt/auth/base64.h"
 #include "mqtt/auth/json.h"
 
 namespace skald::auth {
@@ -26,6 +27,15 @@ bool names_audience(const json_t* audience, std::string_view wanted) {
 bool TokenRules::looks_like_token(std::string_view password) {
   // A token's header begins with `{"`, which base64 turns into "eyJ".
   return password.starts_with("eyJ") && std::count(password.begin(), password.end(), '.') == 2;
+}
+
+std::string TokenRules::claimed_tenant(std::string_view token) const {
+  token.remove_prefix(token.find('.') + 1);
+  std::string payload(token.substr(0, token.find('.')));
+  std::ranges::replace(payload, '-', '+');
+  std::ranges::replace(payload, '_', '/');
+  const Json json = parse_json(from_base64(payload).value_or(""));
+  return std::string(text_of(member_of(json.get(), options_.tenant_claim.c_str())));
 }
 
 LoginAnswer TokenRules::check(const std::string& token, const KeySet& fetched,

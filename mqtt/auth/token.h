@@ -29,6 +29,8 @@ class TokenRules {
 
   /// True if a password is probably meant as a token.
   static bool looks_like_token(std::string_view password);
+  /// The tenant that the token names, *unverified*; empty if it names none. Any thread may call it.
+  std::string claimed_tenant(std::string_view token) const;
   /// Verifies the token and reads its claims. The result is `ignore` if the token's key is neither
   /// among the configured keys nor among `fetched`. `now_ms` is wall-clock time.
   LoginAnswer check(const std::string& token, const KeySet& fetched, std::uint64_t now_ms) const;

@@ -66,7 +66,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       stored_limits_(loop_),
       sys_(loop_),
       inbox_(loop_),
-      feeds_(loop_, inbox_),
+      feeds_(loop_, inbox_, stored_limits_),
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
       sessions_(loop_, inbox_, feeds_),
@@ -110,6 +110,7 @@ void Broker::tick(std::uint64_t now_us) {
   loop_.dispatch.release_snapshot();
   tick_lease();
   connections_.advance_wheel();
+  if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.tick_traces();
   loop_.tick_route_requests();
@@ -121,6 +122,7 @@ void Broker::tick(std::uint64_t now_us) {
   connections_.wake_rested();
   feeds_.tick();
   inserts_.tick();
+  admission_.tick();
   appends_.tick();
   consumers_.tick();
   attachments_.tick();
@@ -185,9 +187,16 @@ Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
 void Broker::add(Connection& connection) {
   idle_mode_.end();
   connections_.add(connection);
+  if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
   wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
   if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
+}
+
+ReasonCode Broker::enter_tenant(Connection& connection) {
+  const ReasonCode reason = tenant_limits_.enter(connection);
+  if (connection.counted) connections_.set_placed(connection, true);
+  return reason;
 }
 
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
@@ -212,6 +221,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
 void Broker::set_users(const auth::DirectoryRef& users) {
   loop_.authority.set_directory(users);
   loop_.rights.set_rules(users);
+  tenant_limits_.count_tenants();
   loop_.dispatch.authorize_inboxes(users->restricts() ? &loop_.rights : nullptr);
 }
 
@@ -282,6 +292,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
       .response_information = response,
       .authentication_data = connection.proof()};
   loop_.stats.count_in(session, tenant);
+  connections_.set_placed(connection, true);  // a takeover may have got its place only now
   if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;
   if (state == nullptr) {
     session.accept(identity, loop_.now_ms);
@@ -331,6 +342,7 @@ void Broker::session_over(Connection& connection) {
   loop_.node.journal.ended(loop_.now_ms, connection);
   if (session.is_traced()) trace_end(connection, loop_.authority.directory());
   tenant_limits_.leave(connection);
+  connections_.set_placed(connection, false);
   if (loop_.dispatch.find(connection.session_id) == &session) {
     TenantStats& stats = loop_.stats.of(session.tenant());
     --stats.clients;
@@ -376,21 +388,29 @@ void Broker::publish(Connection& from) {
     open_.refuse(session, ReasonCode::quota_exceeded, "a rate limit of the tenant is reached");
     return;
   }
-  if (publishes_.is_refused_by_disk(session)) return publishes_.refuse_by_disk(session);
+  // Most publishes go straight to their receivers, so admission and dispatch share one match.
+  const bool is_plain =
+      !publication.info.retain && !from.peer().queue && !session.limits().sparkplug;
+  const dispatch::MatchEntry* const matched =
+      is_plain ? &loop_.dispatch.match(publication.tenant, publication.topic) : nullptr;
+  const PublishAdmission::Verdict verdict = admission_.judge(from, matched);
+  if (verdict == PublishAdmission::Verdict::refuse) return;
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);
   }
   if (session.limits().sparkplug && !from.peer().queue) [[unlikely]]
     held_.copy_birth(session);
-  if (held_.must_hold(session)) {
+  if (verdict != PublishAdmission::Verdict::admit) return admission_.postpone(from, verdict);
+  if (held_.must_hold(session, publication.info)) {
     held_.hold(from);
     return;
   }
   if (session.persistent() && session.accepted_before()) return publishes_.hand_out_again(session);
   const dispatch::PublishResult result =
-      from.peer().queue ? loop_.dispatch.put_into(from.peer().queue, publication)
-                        : loop_.dispatch.publish(publication, &session, loop_.now_ms);
+      matched != nullptr  ? loop_.dispatch.publish(*matched, publication, &session, loop_.now_ms)
+      : from.peer().queue ? loop_.dispatch.put_into(from.peer().queue, publication)
+                          : loop_.dispatch.publish(publication, &session, loop_.now_ms);
   if (!result.pending && !result.awaits_nodes) {
     session.acknowledge(result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
   } else {
@@ -578,7 +598,10 @@ LoopReport Broker::report() {
   report.unnamed = loop_.workspace.counters;
   report.dispatch = loop_.dispatch.counters();
   report.load = load();
+  report.delivery_memory = loop_.workspace.delivery_memory.use();
+  report.transit_memory = loop_.transit_memory.use();
   report.connections = connections_.size();
+  report.shares_connections = tenant_limits_.shares_connections();
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
   loop_.stats.report(report);
   return report;

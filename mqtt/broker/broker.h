@@ -28,6 +28,7 @@
 #include "mqtt/broker/publishing/inbox_inserts.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
 #include "mqtt/broker/publishing/node_deliveries.h"
+#include "mqtt/broker/publishing/publish_admission.h"
 #include "mqtt/broker/publishing/remote_holds.h"
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/queues/declared_queues.h"
@@ -62,13 +63,8 @@ class Broker {
   /// Loads the newest users, roles and bans that operators have stored. Clients that have lost
   /// their access are closed at the end of the round.
   void take_records();
-  /// Sets whether the queues have reached their memory limit. If so, offline clients miss messages.
-  void set_queues_full(bool full) { loop_.queues_full = full; }
-  /// Passes on node::State::disk_full and node::State::cannot_commit.
-  void set_disk(bool full, bool cannot_commit) {
-    loop_.disk_full = full;
-    loop_.cannot_commit = cannot_commit;
-  }
+  /// Passes on node::State::cannot_commit.
+  void set_cannot_commit(bool cannot_commit) { loop_.cannot_commit = cannot_commit; }
 
   /// Starts or ends a drain: see Drain::set(). The node's own clients are still admitted, and may
   /// stay.
@@ -91,6 +87,7 @@ class Broker {
   // -- for the connections of this loop -----------------------------------------------------------
 
   mqtt::TimeMs now_ms() const { return loop_.now_ms; }
+  tenant::Pool& input_aside() { return loop_.input_aside; }
   session::Workspace& workspace() { return loop_.workspace; }
   dispatch::Dispatch& dispatch() { return loop_.dispatch; }
   TimingWheel& wheel() { return connections_.wheel(); }
@@ -113,9 +110,7 @@ class Broker {
   /// Handles the SUBSCRIBE or UNSUBSCRIBE that was just received.
   void subscribe(Connection& from);
   void attach_session(Connection& connection) { attachments_.attach(connection); }
-  codec::ReasonCode enter_tenant(Connection& connection) {
-    return tenant_limits_.enter(connection);
-  }
+  codec::ReasonCode enter_tenant(Connection& connection);
   /// Sends CONNACK, once the connection has become the owner of its client id.
   void accept_session(Connection& connection, const inbox::SessionState* state);
   /// Call this when the client has read bytes or sent acks. Resumes the publishers and deliveries
@@ -197,6 +192,7 @@ class Broker {
   /// Accessors for the queries of operators.
   Connections& connections() { return connections_; }
   Subscriptions& subscriptions() { return subscriptions_; }
+  StorageAccounts& accounts() { return loop_.accounts; }
   QueueCalls& queues() { return queues_; }
   DeclaredQueues& declared_queues() { return declared_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
@@ -256,6 +252,7 @@ class Broker {
   Consumers consumers_{loop_, queues_, departures_};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
+  PublishAdmission admission_{loop_, {stored_limits_, inbox_, open_, inserts_, appends_, held_}};
   PresenceEvents presence_{loop_, lease_, held_};
   Subscriptions subscriptions_;
 

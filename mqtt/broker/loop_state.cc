@@ -14,6 +14,10 @@ using session::Session;
 
 namespace {
 
+/// More copies than this could not be stored before their publishes time out.
+constexpr std::uint64_t kTransitBytesMax = 400 << 20;
+constexpr std::uint64_t kAllowanceBytesMax = 8 << 20;
+
 dispatch::Dispatch::Options dispatch_options(const Node& node, std::uint16_t loop) {
   const config::MqttOptions& mqtt = node.options.mqtt;
   return {.loop = loop,
@@ -39,6 +43,13 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       rights(*this),
       tracer(now_ms) {
   workspace.receive_rights = &rights;
+  // The allowance covers the messages that a loop's publishers have under way when they are paused.
+  const auto allowance = std::min<std::uint64_t>(
+      dispatch::BackPressure::kCreditsOfLoop * node.options.mqtt.publisher_credit,
+      kAllowanceBytesMax);
+  const std::uint64_t bytes = node.queue_memory_bytes / node.loops;
+  workspace.delivery_memory.resize(bytes, allowance);
+  transit_memory.resize(std::min(bytes / 2, kTransitBytesMax), allowance);
 }
 
 std::vector<Session*> LoopState::flush_pressed() {

@@ -8,6 +8,7 @@
 
 #include "mqtt/broker/access/loop_authority.h"
 #include "mqtt/broker/access/loop_rights.h"
+#include "mqtt/broker/access/storage_accounts.h"
 #include "mqtt/broker/linger.h"
 #include "mqtt/broker/monitoring/loop_stats.h"
 #include "mqtt/broker/node.h"
@@ -61,12 +62,16 @@ class LoopState {
         {.what = what, .message = message, .reason = reason, .tenant = tenant, .client = client});
   }
 
+  /// The number of loops in the cluster, if all nodes are like this one.
+  std::uint64_t all_loops() const { return std::uint64_t{node.loops} * node.shared.nodes(); }
+
   const Node node;
   const std::uint16_t index;
   mqtt::TimeMs now_ms;         // the time of the current input
-  bool disk_full = false;      // refuse everything that would have to be stored
   bool cannot_commit = false;  // the disk is failing, or a stopping node has given up on commits
-  bool queues_full = false;    // the queues of all sessions together are at their limit
+  StorageAccounts accounts{node.budgets, now_ms};
+  tenant::Budget transit_memory;  // bytes of copies on their way to ranges and other nodes
+  tenant::Pool input_aside{transit_memory};  // input of paused clients that owe acks
   session::Workspace workspace;
   dispatch::Dispatch dispatch;
   Ready ready;  // output since the last take_ready()

@@ -185,12 +185,14 @@ struct TokenCheck {
   std::string token;
   auth::TokenRulesRef rules;
   mqtt::TimeMs until_ms = 0;  // the client's deadline
+  std::string tenant{};       // selects the queue to wait in; empty for unknown tenants
 };
 /// Broker -> authenticator: asks the HTTP service whether a client may use a topic.
 struct ServiceQuestion {
   std::uint64_t id = 0;  // made by question_id()
   std::string body;
   auth::TopicUse use;
+  std::string tenant{};
 };
 /// Token checker or authenticator -> broker: what a token or the HTTP service says about a login.
 struct LoginVerdict {

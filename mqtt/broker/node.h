@@ -25,6 +25,7 @@
 #include "mqtt/inbox/types.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
+#include "mqtt/tenant/storage_budgets.h"
 #include "mqtt/tenant/totals.h"
 #include "mqtt/wire/delivery_channel.h"
 
@@ -77,6 +78,8 @@ class Shared {
   /// Records that the client has disconnected once more without acking message `seq`. Pass 0 if
   /// there is no such message.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
+  /// See sink::list_of_others().
+  virtual std::string sinks_elsewhere() const { return {}; }
   /// The number of connected nodes, including this one.
   virtual std::uint32_t nodes() const { return 1; }
   /// The time since another node was last heard from; ~0 if it is not connected.
@@ -94,7 +97,7 @@ struct Node {
   LivenessEpoch epoch;
   std::uint64_t seed = 0;
   std::uint16_t loops = 1;
-  // Memory limit for the queues of all connections of the node.
+  // Memory for the queues of all connections of the node. Copies on their way get half as much.
   std::uint64_t queue_memory_bytes = ~std::uint64_t{0};
   auth::DirectoryRef users;  // the initial users; on_rules() brings updates
   /// The ranges at the time when the node began to serve. Command channels learn of later ones from
@@ -103,6 +106,7 @@ struct Node {
   std::vector<range::Descriptor> retain_ranges;
   dispatch::NodeReceivers& receivers;  // shared by all loops
   tenant::Totals& usage;
+  tenant::StorageBudgets& budgets;
   Shared& shared;
   Journal& journal;  // not shared: each loop has its own journal
   /// The sessions that have no record in an inbox range, shared by all loops. Null in a cluster,

@@ -7,6 +7,8 @@
 #include "config/base/random.h"
 #include "config/filters.h"
 #include "mqtt/sink/envelope.h"
+#include "mqtt/sink/sink_list.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::dispatch {
 
@@ -34,6 +36,18 @@ void Dispatch::authorize_inboxes(InboxRights* rights) {
   inbox_rights_ = rights;
   cache_.clear();  // cached matches reflect the old rights
   forget_last();
+}
+
+void Dispatch::set_sinks(std::string list) {
+  if (sinks_ == list) return;
+  sinks_ = std::move(list);
+  cache_.clear();  // cached matches reflect the old sinks
+  forget_last();
+}
+
+bool Dispatch::is_of_removed_sink(std::string_view tenant, std::string_view queue) const {
+  return sink::is_sink_queue(queue) && sinks_ &&
+         !sink::lists(*sinks_, tenant, topic::parse_filter(queue).group);
 }
 
 void Dispatch::add(Session& session, std::uint64_t number) {
@@ -187,6 +201,7 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   find_receivers(entry, tenant, topic);
   merge_local(entry);
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {
+    if (is_of_removed_sink(tenant, group.id)) continue;
     const auto& members = group.group->members;
     entry.groups.push_back(
         {group.id, group.group, group_hash(tenant, group.id),
@@ -269,13 +284,12 @@ void Dispatch::merge_local(MatchEntry& entry) {
   }
 }
 
-PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* publisher,
-                                mqtt::TimeMs now_ms) {
+PublishResult Dispatch::publish(const MatchEntry& entry, mqtt::PublicationView& publication,
+                                Session* publisher, mqtt::TimeMs now_ms) {
   ++counters_.publications;
-  MatchEntry& entry = match(publication.tenant, publication.topic);
   if (workspace_.tracer != nullptr) [[unlikely]]
     trace_match(entry, publication, publisher);
-  const bool inboxes_or_groups = entry.routes.inboxes != nullptr || !entry.groups.empty();
+  const bool inboxes_or_groups = entry.has_inboxes_or_groups();
   const bool elsewhere = !entry.routes.nodes.empty();
   if (entry.receivers.empty() && entry.other_loops == 0 && !inboxes_or_groups && !elsewhere) {
     ++counters_.no_subscribers;
@@ -290,6 +304,7 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
     to_nodes_.add(entry.routes.nodes, publication, publisher == nullptr ? 0 : publisher->number);
   const bool awaits_nodes = elsewhere && publication.info.qos != QoS::at_most_once;
   if (!inboxes_or_groups) return {.matched = true, .awaits_nodes = awaits_nodes};
+  const std::size_t unlogged = unlogged_.size();
   if (entry.routes.inboxes) deliver_to_inboxes(entry.routes.inboxes, publication);
   for (const SharedTarget& target : entry.groups) deliver_shared(target, publication, publisher);
   if (entry.groups_left_out != 0) [[unlikely]] {
@@ -299,8 +314,8 @@ PublishResult Dispatch::publish(mqtt::PublicationView& publication, Session* pub
   return {.matched = true,
           .pending = !inserts_.empty() || !queues_.empty(),
           .awaits_nodes = awaits_nodes,
-          .only_queues = entry.receivers.empty() && entry.other_loops == 0 && !elsewhere &&
-                         !entry.routes.inboxes};
+          .only_stored = entry.receivers.empty() && entry.other_loops == 0 && !elsewhere &&
+                         unlogged_.size() == unlogged};
 }
 
 void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,

@@ -63,9 +63,9 @@ struct PublishResult {
   bool pending = false;
   /// The publication goes to other nodes at QoS 1 or 2; see to_nodes().
   bool awaits_nodes = false;
-  /// True if only shared groups or declared queues have matched. `matched` may then be wrong,
-  /// because a route can outlive its queue.
-  bool only_queues = false;
+  /// True if it goes only to inserts() and queues(). Their answers then tell whether anybody has
+  /// got it.
+  bool only_stored = false;
 };
 
 class Dispatch {
@@ -143,7 +143,13 @@ class Dispatch {
   /// for all other receivers. `publisher` is null for wills, for the broker's own publications, and
   /// if the session is gone.
   PublishResult publish(mqtt::PublicationView& publication, session::Session* publisher,
-                        mqtt::TimeMs now_ms);
+                        mqtt::TimeMs now_ms) {
+    return publish(match(publication.tenant, publication.topic), publication, publisher, now_ms);
+  }
+  /// The same in two steps. The entry is valid until another topic is matched, or the round ends.
+  MatchEntry& match(std::string_view tenant, std::string_view topic);
+  PublishResult publish(const MatchEntry& entry, mqtt::PublicationView& publication,
+                        session::Session* publisher, mqtt::TimeMs now_ms);
   /// Sends the publication to one inbox, regardless of its subscriptions. `inbox`: from
   /// InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
@@ -152,8 +158,13 @@ class Dispatch {
   /// InboxMatches::of). The deliveries appear in inserts() and take_unlogged().
   void deliver_slice(const mqtt::PublicationRef& publication,
                      std::vector<const dist::InboxRoute*> routes);
-  /// True if the topic's receivers include persistent sessions or groups.
-  bool reaches_inboxes(std::string_view tenant, std::string_view topic);
+  /// The persistent sessions and groups that would store a publish of QoS 1 or 2. Valid until the
+  /// next match.
+  struct StoredReceivers {
+    const dist::InboxMatches* inboxes = nullptr;
+    std::span<const SharedTarget> groups{};
+  };
+  StoredReceivers stored_receivers(std::string_view tenant, std::string_view topic);
   /// The queues to which publish() would send the publication. Valid until the next match.
   std::vector<const dist::QueueReceiver*> queues_for(const mqtt::PublicationView& publication);
   bool reaches_fleet(std::string_view tenant, std::string_view topic);
@@ -169,6 +180,8 @@ class Dispatch {
   void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher, mqtt::TimeMs now_ms);
   /// Sets the unresponsive nodes. Members of shared groups on them are chosen last.
   void set_silent(std::vector<NodeId> nodes) { silent_nodes_ = std::move(nodes); }
+  /// Sets the cluster's sinks (mqtt/sink/sink_list.h). The queues of others get no publishes.
+  void set_sinks(std::string list);
 
   // -- deliveries to store: take them after each publish
 
@@ -256,7 +269,6 @@ class Dispatch {
   static bool still_behind(const session::Session& session) {
     return session.state() == session::Session::State::connected && session.behind();
   }
-  MatchEntry& match(std::string_view tenant, std::string_view topic);
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
   void changed_here(std::string_view tenant, bool in_tries);
   void refresh();
@@ -300,6 +312,7 @@ class Dispatch {
   std::size_t list_deliveries(const std::shared_ptr<const dist::InboxMatches>& matches,
                               mqtt::PublicationView& publication);
   void batch(std::uint16_t loop, LoopItem item);
+  bool is_of_removed_sink(std::string_view tenant, std::string_view queue) const;
   void no_member_for(const mqtt::PublicationView& publication, std::string_view why);
 
   // These report events to operators who trace a topic (traced.cc).
@@ -337,6 +350,7 @@ class Dispatch {
   LoopMask batched_ = 0;            // loops with something in batches_
   ToNodes to_nodes_;
   std::vector<NodeId> silent_nodes_;
+  std::optional<std::string> sinks_;  // see set_sinks()
   // This loop's members of `$share` groups, by session number and hash of the group.
   absl::flat_hash_map<std::pair<std::uint64_t, std::uint64_t>, Member> members_;
   std::vector<const dist::QueueReceiver*> queues_;

@@ -60,6 +60,8 @@ struct MatchEntry {
   std::uint32_t groups_left_out = 0;  // matching groups skipped because of FanOut::max_groups
   dist::Matches routes;
   std::size_t weight = 0;  // bytes that this entry's lists added to the cache's size in weigh()
+
+  bool has_inboxes_or_groups() const { return routes.inboxes != nullptr || !groups.empty(); }
 };
 
 /// The cache of one loop. It is limited in bytes as well as in entries, because an entry with a

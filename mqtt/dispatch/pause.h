@@ -29,6 +29,7 @@ enum class PauseReason : std::uint8_t {
   no_credit,
   earlier_publishes,
   authorization,
+  room,
 };
 
 /// The reason as a sentence about the client, for `skald ctl waits`.

@@ -11,7 +11,9 @@ void ToNodes::add(std::span<const LivenessEpoch> nodes, const mqtt::PublicationV
                          bytes_.size() - runs_.back().begin + publication.size_bytes() <= kRunBytes;
   if (!continues) {
     writer_.restart();
-    for (const LivenessEpoch node : nodes) runs_.push_back({.to = node, .begin = bytes_.size()});
+    for (const LivenessEpoch node : nodes)
+      runs_.push_back(
+          {.to = node, .begin = bytes_.size(), .tenant = std::string(publication.tenant)});
     open_ = nodes.size();
   }
   writer_.put(bytes_, publication, sender, member);

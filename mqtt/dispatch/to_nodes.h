@@ -25,6 +25,7 @@ class ToNodes {
     std::uint32_t count = 0;  ///< publications
     std::size_t begin = 0;    ///< the offset of their bytes; see items()
     std::size_t end = 0;
+    std::string tenant{};  ///< of the first publication; a burst has only one tenant
   };
 
   /// For `sender` and `member`, see wire::DeliveryItemView.

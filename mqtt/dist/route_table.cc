@@ -52,6 +52,15 @@ InboxReceiver receiver_of(const InboxRoute& route) {
           .user = std::string(route.tail())};
 }
 
+tenant::Amount cost_of(const Route& route) {
+  std::size_t name = 0;
+  if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) name = inbox->inbox.size();
+  if (const auto* group = std::get_if<GroupReceiver>(&route.receiver)) name = group->group.size();
+  if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver))
+    name = 2 * queue->queue.size();
+  return tenant::cost_of_path(route.filter) + tenant::kResidentByte * name;
+}
+
 }  // namespace
 
 std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver) {
@@ -133,10 +142,15 @@ void RouteTable::index(const Route& route, std::optional<LivenessEpoch> before,
   if (at->second.empty()) keys_by_epoch_.erase(at);
 }
 
+void RouteTable::count(const Route& route) {
+  ++size_;
+  ledger_.add(route.tenant, cost_of(route));
+}
+
 void RouteTable::put(const Route& route) {
   if (is_home(route)) {
     const LivenessEpoch epoch = std::get<NodeReceiver>(route.receiver).epoch;
-    if (keys_by_epoch_[epoch].emplace(route_key(route)).second) ++size_;
+    if (keys_by_epoch_[epoch].emplace(route_key(route)).second) count(route);
     return;
   }
   RouteSet& set = own(route);
@@ -164,13 +178,14 @@ void RouteTable::put(const Route& route) {
     const auto at = lower_bound(members, member);
     members.insert(added ? at : members.erase(at), member);
   }
-  if (added) ++size_;
+  if (added) count(route);
   index(route, before, liveness_epoch_of(route.receiver));
 }
 
 void RouteTable::remove(const Route& route) {
+  --size_;
+  ledger_.remove(route.tenant, cost_of(route));
   if (is_home(route)) {
-    --size_;
     index(route, std::get<NodeReceiver>(route.receiver).epoch, std::nullopt);
     return;
   }
@@ -196,7 +211,6 @@ void RouteTable::remove(const Route& route) {
     if (group->empty()) set.others().groups.erase(hashed(id));
   }
   if (set.empty()) tries_.erase(route.tenant, route.filter);
-  --size_;
   index(route, before, std::nullopt);
 }
 
@@ -252,6 +266,7 @@ void RouteTable::clear() {
   tries_.clear();
   keys_by_epoch_.clear();
   size_ = 0;
+  ledger_ = {};
 }
 
 }  // namespace skald::dist

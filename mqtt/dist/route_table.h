@@ -20,6 +20,7 @@
 #include "config/base/packed_string.h"
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/dist/types.h"
+#include "mqtt/tenant/cost.h"
 
 namespace skald::dist {
 
@@ -71,6 +72,7 @@ class RouteTable {
   std::vector<Route> routes() const;
 
   std::size_t size() const { return size_; }
+  const tenant::Ledger& ledger() const { return ledger_; }
   std::uint64_t last_version() const { return tries_.last_version(); }
 
   /// Removes all routes, but does not reset the versions.
@@ -83,6 +85,7 @@ class RouteTable {
   void index(const Route& route, std::optional<LivenessEpoch> before,
              std::optional<LivenessEpoch> now);
 
+  void count(const Route& route);
   bool is_home(const Route& route) const;
 
   topic::SeededHash hash_;
@@ -92,6 +95,7 @@ class RouteTable {
   bool is_new_ = true;
   std::map<LivenessEpoch, absl::btree_set<PackedString, PackedString::Less>> keys_by_epoch_;
   std::size_t size_ = 0;
+  tenant::Ledger ledger_;
 };
 
 }  // namespace skald::dist

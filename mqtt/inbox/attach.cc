@@ -122,6 +122,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   session.will = {};
   if (was_online) {
     --usage_of(session).online;
+    session.has_fenced = work.context.level >= kCleanupLevel;
     session.reason = resumes ? EndReason::takenover : EndReason::discarded;
     if (SKALD_GUARD(presence::Guard::kForcedTold)) tell_disconnected(work, session, resumes, {});
   }

@@ -226,7 +226,7 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
   head.done_below = options.done_below;
   head.retained_feed = options.retained_feed;
   head.has_room = options.has_room;
-  head.only_passing = options.only_passing;
+  head.share = options.share;
   head.shares = options.shares || publication->size_bytes() >= kSharedFromBytes;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {

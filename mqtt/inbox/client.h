@@ -80,13 +80,15 @@ class Client {
     std::uint64_t done_below = 0;
     bool retained_feed = false;
     bool has_room = true;
-    bool only_passing = false;
+    queue::Share share{};
     InsertThrottle::Quota queue{};  // the limits of a target's queue
     bool shares = false;            // store the payload in a shared record even if it is small
   };
 
-  explicit Client(range::CommandChannelId channel, const InsertThrottle::Options& throttle = {})
-      : router_(channel, {}), throttle_(throttle) {}
+  /// Messages that are held back count in `memory`, which must outlive this object.
+  Client(range::CommandChannelId channel, tenant::Budget& memory,
+         const InsertThrottle::Options& throttle = {})
+      : router_(channel, {}), throttle_(memory, throttle), order_(memory) {}
 
   void learn(const range::Descriptor& descriptor) { router_.learn(descriptor); }
   /// Returns the range that holds this inbox according to the router's table, or 0 if that is

@@ -19,4 +19,13 @@ std::string encode_reply(const Reply& reply, std::uint32_t level) {
 }
 skald::Result<Reply> decode_reply(std::string_view bytes) { return kReply.decode<Reply>(bytes); }
 
+constexpr Format kCleaned{1, "answer to a bulk deletion"};
+
+std::string encode_cleaned(const Cleaned& cleaned, std::uint32_t level) {
+  return kCleaned.encode(level, cleaned);
+}
+skald::Result<Cleaned> decode_cleaned(std::string_view bytes) {
+  return kCleaned.decode<Cleaned>(bytes);
+}
+
 }  // namespace skald::inbox

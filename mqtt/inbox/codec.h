@@ -20,4 +20,7 @@ skald::Result<Command> decode_command(std::string_view bytes);
 std::string encode_reply(const Reply& reply, std::uint32_t level);
 skald::Result<Reply> decode_reply(std::string_view bytes);
 
+std::string encode_cleaned(const Cleaned& cleaned, std::uint32_t level);
+skald::Result<Cleaned> decode_cleaned(std::string_view bytes);
+
 }  // namespace skald::inbox

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/cleanup_guards.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/process_guards.h"
@@ -102,7 +103,9 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
                            inbox.traffic().publishers.size();
   if (!routes.empty()) {
     const std::uint64_t id = next_number(work);
-    add_intent(work, prefix, id, RemoveRoutes{id, name_of(prefix), std::move(routes)});
+    const bool may_be_added = session.has_fenced && SKALD_GUARD(cleanup::Guard::kLateRouteRefused);
+    add_intent(work, prefix, id,
+               RemoveRoutes{id, name_of(prefix), std::move(routes), may_be_added});
   }
   inbox.usage.dropped_with_end += inbox.traffic().messages.size();
   uncount_inbox(session);
@@ -118,7 +121,7 @@ std::size_t StateMachine::end_session(Work& work, Session& session) {
   std::size_t cost = 1;
   if (session.inbox != nullptr) cost += end_inbox(work, session);
   if (SKALD_GUARD(presence::Guard::kStateEnds)) clear_state(work, session);
-  --usage_of(session).sessions;
+  uncount_session(session);
   work.erase(session_key(session.key()));
   if (!unsettled_.contains(session.key())) forgotten_.emplace_back(session.key());
   table_.remove(session);
@@ -157,6 +160,7 @@ void StateMachine::run(Work& work, const EndEpoch& end) {
 }
 
 void StateMachine::detach_ended(Work& work, Session& session, std::uint64_t ended_us) {
+  session.has_fenced = work.context.level >= kCleanupLevel;  // dist may end the epoch later
   detach(work, session,
          {.why = Detach::Why::broken, .stamp_us = ended_us, .sent_up_to = std::nullopt});
 }

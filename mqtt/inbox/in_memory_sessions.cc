@@ -85,6 +85,8 @@ void InMemorySessions::forgotten(std::string_view prefix) {
   if (mark == marks_.end()) return;
   mark->second.recorded = false;
   if (mark->second.claims == 0) marks_.erase(mark);
+  // The table never shrinks by itself.
+  if (marks_.capacity() > 8 * marks_.size() + 1024) marks_.rehash(0);
 }
 
 }  // namespace skald::inbox

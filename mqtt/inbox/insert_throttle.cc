@@ -34,8 +34,14 @@ bool InsertThrottle::enter(Key key, const Quota& quota, std::size_t bytes) {
 }
 
 bool InsertThrottle::keep(Key key, Item item) {
-  const std::size_t bytes = item.publication->size_bytes() + kItemBytes;
-  if (bytes_ + bytes > options_.bytes_max) return false;
+  tenant::Pool::Holder& memory = memory_.of(item.publication->tenant());
+  // If another inbox's insert has brought the payload here, its size must not keep this one out.
+  const std::size_t bytes = payloads_.add(*item.publication) + kItemBytes;
+  if (bytes > kItemBytes && memory.room() == 0) {
+    payloads_.remove(*item.publication);
+    return false;
+  }
+  memory.add(bytes);
   bytes_ += bytes;
   ++waiting_;
   if (item.token != 0) ++tokens_[item.token];
@@ -79,7 +85,9 @@ void InsertThrottle::let_through(Key key, Inbox& inbox) {
   ++inbox.on_way;
   inbox.bytes_on_way += item.publication->size_bytes();
   --waiting_;
-  bytes_ -= item.publication->size_bytes() + kItemBytes;
+  const std::size_t bytes = payloads_.remove(*item.publication) + kItemBytes;
+  memory_.of(item.publication->tenant()).remove(bytes);
+  bytes_ -= bytes;
   if (const auto token = tokens_.find(item.token); token != tokens_.end() && --token->second == 0) {
     tokens_.erase(token);
   }

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "mqtt/inbox/types.h"
+#include "mqtt/tenant/budget.h"
 
 namespace skald::inbox {
 
@@ -36,7 +37,6 @@ class InsertThrottle {
   struct Options {
     std::uint32_t loops = 1;
     std::uint64_t wait_us = 2'000'000;
-    std::size_t bytes_max = 64 << 20;  // maximum total size of the inserts that are held back
   };
   /// An insert for one target.
   struct Item {
@@ -47,7 +47,9 @@ class InsertThrottle {
   /// Call tick() at this interval while inserts are held back.
   static constexpr std::uint64_t kTickUs = 5000;
 
-  explicit InsertThrottle(const Options& options) : options_(options), shares_(options.loops) {}
+  /// Inserts that are held back count in `memory`, which must outlive this object.
+  InsertThrottle(tenant::Budget& memory, const Options& options)
+      : options_(options), shares_(options.loops), memory_(memory) {}
 
   /// Sets the number of loops in the cluster, so that their in-flight inserts together fill at most
   /// half of a queue. Each loop may use 1 / (4 * shares_) of the queue's capacity.
@@ -63,8 +65,8 @@ class InsertThrottle {
   /// Returns true if a message of `bytes` may be sent to this inbox now. The message then counts as
   /// in flight until answered().
   bool enter(Key inbox, const Quota& quota, std::size_t bytes);
-  /// Holds back an insert that enter() has refused. Returns false, without keeping it, if that
-  /// would exceed `bytes_max`.
+  /// Holds back an insert that enter() has refused. Returns false, without keeping it, if its
+  /// tenant has no room.
   bool keep(Key inbox, Item item);
   enum class Answer : std::uint8_t { room, pressed };
   /// Takes the inbox's answer to an in-flight message of `bytes`.
@@ -120,6 +122,8 @@ class InsertThrottle {
 
   const Options options_;
   std::uint32_t shares_;
+  tenant::Pool memory_;
+  tenant::SharedPayloads payloads_;
   std::uint64_t now_us_ = 0;
   absl::flat_hash_map<Key, Inbox> inboxes_;
   std::vector<Key> watched_;

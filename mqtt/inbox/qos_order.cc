@@ -8,17 +8,19 @@
 
 namespace skald::inbox {
 
+/// Overhead of a waiting message beyond its publication.
+constexpr std::size_t kUnloggedBytes = 200;
+
 QosOrder::Link QosOrder::link_of(const Name& inbox, const mqtt::Publisher& publisher) {
   return absl::HashOf(inbox.tenant, inbox.client_id, publisher.epoch.node.value, publisher.session);
 }
 
-std::size_t QosOrder::bytes_of(const Unlogged& message) {
-  constexpr std::size_t kNames = 200;
-  return message.publication->size_bytes() + kNames;
-}
-
 std::vector<Unlogged> QosOrder::take_behind(OnWay& on_way) {
-  for (const Unlogged& message : on_way.behind) bytes_ -= bytes_of(message);
+  for (const Unlogged& message : on_way.behind) {
+    const std::size_t bytes = payloads_.remove(*message.publication) + kUnloggedBytes;
+    memory_.of(message.publication->tenant()).remove(bytes);
+    bytes_ -= bytes;
+  }
   return std::exchange(on_way.behind, {});
 }
 
@@ -44,8 +46,10 @@ bool QosOrder::pass(Link link, Unlogged message) {
     ready_.push_back(std::move(message));
     return true;
   }
-  const std::size_t bytes = bytes_of(message);
-  if (bytes_ + bytes > kMaxBytes) return false;
+  tenant::Pool::Holder& memory = memory_.of(message.publication->tenant());
+  if (memory.room() == 0) return false;
+  const std::size_t bytes = payloads_.add(*message.publication) + kUnloggedBytes;
+  memory.add(bytes);
   bytes_ += bytes;
   found->second.behind.push_back(std::move(message));
   return true;

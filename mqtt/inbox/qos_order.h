@@ -6,8 +6,8 @@
 // another insert meanwhile, the waiting messages go through the log ahead of it.
 //
 // Owned by the loop's Client, and does no I/O. A *link* is a pair of a publisher and an inbox,
-// identified by a hash. A collision only makes two links wait for each other. At most kMaxBytes of
-// messages wait here, and further QoS 0 messages are dropped.
+// identified by a hash. A collision only makes two links wait for each other. A message that would
+// have to wait is dropped if its tenant has no room.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -17,13 +17,16 @@
 #include <vector>
 
 #include "mqtt/inbox/types.h"
+#include "mqtt/tenant/budget.h"
 
 namespace skald::inbox {
 
 class QosOrder {
  public:
   using Link = std::uint64_t;
-  static constexpr std::size_t kMaxBytes = 16 << 20;
+
+  /// Waiting messages count in `memory`, which must outlive this object.
+  explicit QosOrder(tenant::Budget& memory) : memory_(memory) {}
 
   static Link link_of(const Name& inbox, const mqtt::Publisher& publisher);
 
@@ -46,9 +49,10 @@ class QosOrder {
     std::vector<Unlogged> behind;
   };
 
-  static std::size_t bytes_of(const Unlogged& message);
   std::vector<Unlogged> take_behind(OnWay& on_way);
 
+  tenant::Pool memory_;
+  tenant::SharedPayloads payloads_;
   absl::flat_hash_map<Link, OnWay> links_;
   std::vector<Unlogged> ready_;
   std::size_t bytes_ = 0;

@@ -7,6 +7,7 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/tenant/cost.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
@@ -106,6 +107,7 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
     ++usage.persistent;
     touch(session);
   }
+  count_record(session);
   table_.set_owner(session, record->owner);
   table_.set_deadlines(session, record->will_due_us, record->end_due_us);
   return true;
@@ -125,6 +127,8 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
       const auto subscription = read_subscription(value);
       if (!subscription) return false;
       ++inbox.usage.subscriptions;
+      inbox.usage.record_bytes += rest.size();
+      inbox.usage.key_bytes += tenant::key_bytes(rebuilt_->key());
       if (topic::is_shared(rest)) ++inbox.usage.shared;
       inbox.subscriptions.put(rest, *subscription);
       return true;
@@ -134,13 +138,11 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
       const auto queued = read_queued(value);
       if (!queued || !reader.done()) return false;
       inbox.last = std::max(inbox.last, seq);
-      if (queued->payload != 0) ++payloads_[{hash_byte(rebuilt_->hash), queued->payload}];
       if (queued->counts) {
         ++inbox.edit_traffic().counted_messages;
         inbox.edit_traffic().counted_bytes += queued->bytes;
       }
-      ++inbox.usage.messages;
-      inbox.usage.bytes += queued->bytes;
+      count_message(*rebuilt_, *queued);
       if (queued->expiry_ms != 0) index_expiry(*rebuilt_, seq, queued->expiry_ms);
       return inbox.edit_traffic().messages.emplace(seq, *queued).second;
     }
@@ -176,19 +178,19 @@ void StateMachine::uncount_inbox(const Session& session) {
   Inbox& inbox = *session.inbox;
   touch(session);
   --inbox.usage.persistent;
+  inbox.usage.key_bytes -= inbox.subscriptions.size() * tenant::key_bytes(session.key());
   inbox.subscriptions.for_each([&inbox](std::string_view filter, const Subscription&) {
     --inbox.usage.subscriptions;
+    inbox.usage.record_bytes -= filter.size();
     if (topic::is_shared(filter)) --inbox.usage.shared;
   });
-  inbox.usage.messages -= inbox.traffic().messages.size();
-  for (const auto& [seq, queued] : inbox.traffic().messages) inbox.usage.bytes -= queued.bytes;
+  for (const auto& [seq, queued] : inbox.traffic().messages) uncount_message(session, queued);
 }
 
 void StateMachine::free_split_off() {
   table_.free_aside(1000, [this](const Session& session) {
-    Usage& usage = usage_of(session);
-    --usage.sessions;
-    if (session.online()) --usage.online;
+    uncount_session(session);
+    if (session.online()) --usage_of(session).online;
     if (session.inbox != nullptr) uncount_inbox(session);
   });
 }
@@ -207,8 +209,11 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   if (!all.empty() && (leaves(all.begin()->hash) || leaves(all.rbegin()->hash)))
     table_.set_aside(leaves);
   free_split_off();
-  absl::erase_if(payloads_,
-                 [&](const auto& one) { return !boundary.contains(payload_key(one.first)); });
+  absl::erase_if(payloads_, [&](const auto& one) {
+    if (boundary.contains(payload_key(one.first))) return false;
+    one.second.usage->content_bytes -= one.second.bytes;
+    return true;
+  });
   std::erase_if(ended_, [&boundary](const auto& ended) {
     return !boundary.contains(ended_epoch_key(ended.first.second, ended.first.first));
   });

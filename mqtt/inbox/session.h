@@ -30,6 +30,9 @@ struct Usage {
   std::uint64_t shared = 0;          // shared subscriptions
   std::uint64_t messages = 0;        // messages in the queues of all sessions
   std::uint64_t bytes = 0;           // size of the queued messages
+  std::uint64_t content_bytes = 0;   // the same, with each shared payload only once
+  std::uint64_t record_bytes = 0;    // size of names, wills and filters
+  std::uint64_t key_bytes = 0;       // tenant::key_bytes() of messages and subscriptions
   std::uint64_t presence_bytes = 0;  // size of the pending presence events
 
   std::uint64_t inserted = 0;
@@ -169,6 +172,9 @@ struct SessionBase {
   // The connection does not see the unsent messages that had expired when it attached. Only from
   // queue::kSweepLevel on.
   bool hides_expired : 1 = false;
+  // A connection has lost this session without a Detach, which follows its changes of routes. So
+  // those may still be on their way. Only from kCleanupLevel on.
+  bool has_fenced : 1 = false;
   EndReason reason = EndReason::unknown;  // the reason for the last (or pending) disconnect
 };
 
@@ -195,6 +201,9 @@ struct SessionRecord : SessionBase {
     if (has_will) f(will_due_us, will_delay_s, will);
     if (has_reason) f(reason, left_ms);
     if (origin) f(*origin);
+    bool fenced_bit = has_fenced;
+    if (f.since(kCleanupLevel)) f(fenced_bit);
+    if (f.reads()) has_fenced = fenced_bit;
   }
 };
 
@@ -220,6 +229,7 @@ struct Session : SessionBase {
   std::uint64_t will_due_us = 0;  // time at which an offline session's will is published
 
   // Maintained by the state machine:
+  std::size_t record_bytes = 0;  // its names and will, as counted in Usage::record_bytes
   std::unique_ptr<Inbox> inbox;  // null: not persistent
   // The connection's Presence::origin, kept until its "disconnected" event is emitted.
   std::unique_ptr<std::string> origin;

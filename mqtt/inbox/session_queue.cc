@@ -11,6 +11,8 @@
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/tenant/budget_guards.h"
+#include "mqtt/tenant/cost.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
@@ -26,9 +28,20 @@ bool is_expired(mqtt::TimeMs expiry_ms, const range::ApplyContext& context) {
 constexpr std::uint64_t kNumbersOfInserts =
     (std::uint64_t{1} << kIncarnationBits) - 3 * (kMaxLifecycleOperations + 2);
 
-/// While the node's queues are full, a connected session still accepts messages if it has fewer
-/// than this many queued.
-constexpr std::uint64_t kPassing = 1000;
+/// True if the client is connected and keeps up, so that a message will not stay long.
+bool passes_through(const Session& session, std::uint32_t level) {
+  constexpr std::uint64_t kPassingMessages = 1000;
+  const Traffic& traffic = session.inbox->traffic();
+  return session.online() && traffic.counted_messages < kPassingMessages &&
+         (traffic.counted_bytes < queue::kPassingBytes || level < queue::kShareLevel);
+}
+
+/// True if the session holds less than one `part` of its share.
+bool is_within(const queue::Share& share, const Inbox& inbox, std::uint64_t part = 1) {
+  return share.exceeds(part * inbox.traffic().counted_bytes,
+                       part * inbox.traffic().counted_messages) ||
+         !SKALD_GUARD(budget::Guard::kSessionShare);
+}
 
 bool is_half_full(const Inbox& inbox) {
   return inbox.traffic().counted_messages > inbox.quota->max_messages / 2 ||
@@ -84,19 +97,26 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   }
   const std::uint32_t bytes = message_bytes(publication);
   const bool counts = !insert.retained_feed;
-  // When all queues together are at their limit (only_passing), only connected sessions with a
-  // short queue take the message. So offline sessions cannot starve connected ones by filling the
-  // node's memory.
-  const bool kept_out =
-      !insert.has_room ||
-      (insert.only_passing && (!session.online() || inbox.traffic().counted_messages >= kPassing));
+  const bool kept_out = !insert.has_room || (!is_within(insert.share, inbox) &&
+                                             !passes_through(session, work.context.level));
   if (counts && (kept_out || !make_room(work, session, bytes))) {
     ++inbox.usage.dropped_full;
     return Result::full;
   }
   const Seq seq = enqueue(work, session, target, content, counts);
   if (insert.once) remember(work, session, publisher, info.sequence, insert.done_below);
-  return deliver(work, session, seq, shared, target, insert.retained_feed);
+  const Result result = deliver(work, session, seq, shared, target, insert.retained_feed);
+  const bool nears_share =
+      session.online() && insert.share != queue::kNoShare && !is_within(insert.share, inbox, 2);
+  return nears_share ? Result::pressed : result;
+}
+
+void StateMachine::run(Work& work, const Probe& probe) {
+  const Found found = find(probe.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  if (found.session != nullptr && found.session->inbox != nullptr &&
+      !passes_through(*found.session, work.context.level))
+    refuse(work, Result::full);
 }
 
 void StateMachine::run(Work& work, const HandOver& hand_over) {
@@ -142,7 +162,7 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
   work.list(Result::done).incarnation = seq;
 }
 
-/// Stores the payload once for the sessions of hash bucket `hash`, or adds a reference if it is
+/// Stores the payload once for the sessions of hash bucket `hash`, unless it is
 /// stored already. Returns its number; 0 if the bucket has run out of payload numbers.
 std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content& content) {
   std::uint32_t& number = content.payloads[hash];
@@ -152,8 +172,31 @@ std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content
     if (number == 0) return 0;
     work.put(payload_key({hash, number}), payload_value(content.encoded));
   }
-  ++payloads_[{hash, number}];
   return number;
+}
+
+/// Adds a message to its tenant's usage, and to the references of its payload.
+void StateMachine::count_message(const Session& session, const Queued& queued) {
+  Usage& usage = session.inbox->usage;
+  ++usage.messages;
+  usage.key_bytes += tenant::key_bytes(session.key());
+  usage.bytes += queued.bytes;
+  if (queued.payload != 0) {
+    const auto [payload, is_new] = payloads_.try_emplace(
+        PayloadId{hash_byte(session.hash), queued.payload}, Payload{0, queued.bytes, &usage});
+    ++payload->second.references;
+    if (!is_new) return;
+  }
+  usage.content_bytes += queued.bytes;
+}
+
+/// The content of a shared payload leaves the usage with the payload's entry.
+void StateMachine::uncount_message(const Session& session, const Queued& queued) {
+  Usage& usage = session.inbox->usage;
+  --usage.messages;
+  usage.key_bytes -= tenant::key_bytes(session.key());
+  usage.bytes -= queued.bytes;
+  if (queued.payload == 0) usage.content_bytes -= queued.bytes;
 }
 
 /// Erases the message from the store, but not from the queue in memory.
@@ -163,7 +206,8 @@ void StateMachine::erase_message(Work& work, const Session& session, Seq seq,
   if (queued.payload == 0) return;
   const auto payload = payloads_.find({hash_byte(session.hash), queued.payload});
   SKALD_ASSERT(payload != payloads_.end());
-  if (--payload->second > 0) return;
+  if (--payload->second.references > 0) return;
+  payload->second.usage->content_bytes -= payload->second.bytes;
   work.erase(payload_key(payload->first));
   payloads_.erase(payload);
 }
@@ -189,8 +233,7 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
     traffic.counted_bytes += bytes;
   }
   ++inbox.usage.inserted;
-  ++inbox.usage.messages;
-  inbox.usage.bytes += bytes;
+  count_message(session, queued);
   touch(session);
   work.put(message_key(session.key(), seq),
            message_value(target, queued, content.encoded, work.context.level),
@@ -262,8 +305,7 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
     --inbox.edit_traffic().counted_messages;
     inbox.edit_traffic().counted_bytes -= queued.bytes;
   }
-  --inbox.usage.messages;
-  inbox.usage.bytes -= queued.bytes;
+  uncount_message(session, queued);
   touch(session);
   erase_message(work, session, seq, queued);
   if (seq == inbox.last) {

@@ -129,7 +129,21 @@ std::vector<std::string> StateMachine::take_touched() {
   return std::exchange(touched_, {});
 }
 
-void StateMachine::put_session(Work& work, const Session& session, bool is_new) const {
+void StateMachine::count_record(Session& session) {
+  const std::size_t bytes =
+      session.key_size + session.user_size + (session.will ? session.will->size_bytes() : 0);
+  if (bytes == session.record_bytes) return;
+  usage_of(session).record_bytes += bytes - std::exchange(session.record_bytes, bytes);
+}
+
+void StateMachine::uncount_session(const Session& session) {
+  Usage& usage = usage_of(session);
+  --usage.sessions;
+  usage.record_bytes -= session.record_bytes;
+}
+
+void StateMachine::put_session(Work& work, Session& session, bool is_new) {
+  count_record(session);
   work.put(session_key(session.key()),
            session_value(session, table_.owner_of(session), work.context.level), is_new);
 }

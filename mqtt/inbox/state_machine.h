@@ -7,6 +7,7 @@
 // * subscriptions.cc, queue.cc: the contents of a persistent session
 // * deadlines.cc: when wills are published and sessions end
 // * message_expiry.cc: when expired messages leave a session
+// * cleanup.cc: bulk deletion
 // * outbox.cc: work to be carried out in other ranges
 // * presence.cc: events about connections
 // * rebuild.cc: restoring all of that from the records
@@ -124,7 +125,7 @@ class StateMachine {
   static constexpr std::size_t kToldLost = 1000;
   /// The messages that the range has dropped because they had expired.
   struct Swept {
-    std::uint64_t bytes = 0;       ///< their approximate size in the store, for queues too
+    std::uint64_t bytes = 0;       ///< their approximate size in the store, with queues and Clean
     std::vector<Name> sessions{};  ///< kToldLost at most
   };
   /// Returns those since the last call.
@@ -216,8 +217,11 @@ class StateMachine {
   void run(Work& work, const OutboxDone& done);
   void run(Work& work, const Fed& fed);
   void run(Work& work, const SetQuota& set);
+  void run(Work& work, const Probe& probe);
   void run(Work& work, const QueueCall& call);
   void run(Work& work, const HandOver& hand_over);
+  void run(Work& work, const Clean& clean);
+  void run(Work& work, const LimitExpiry& limit);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -238,7 +242,12 @@ class StateMachine {
   /// Marks the usage of the session's tenant as changed, for take_touched(). Requires: the session
   /// is persistent.
   void touch(const Session& session);
-  void put_session(Work& work, const Session& session, bool is_new = false) const;
+  void put_session(Work& work, Session& session, bool is_new = false);
+  /// Brings the session's names and will up to date in Usage::record_bytes.
+  void count_record(Session& session);
+  void uncount_session(const Session& session);
+  void count_message(const Session& session, const Queued& queued);
+  static void uncount_message(const Session& session, const Queued& queued);
 
   // attach.cc
   static bool is_valid(const Work& work, const Attach& attach);
@@ -278,6 +287,12 @@ class StateMachine {
   void drop_expired(Work& work, Session& session, Seq seq);
   void sweep_session(Work& work, Session& session, absl::FunctionRef<bool()> is_enough);
   void sweep_messages(Work& work, std::size_t limit);
+
+  // cleanup.cc
+  bool clean_sessions(Work& work, const Clean& clean, Cleaned& done);
+  bool clean_queues(Work& work, const Clean& clean, Cleaned& done);
+  void discard(Work& work, Session& session);
+  bool has_intents(const std::string& tenant) const;
 
   // outbox.cc
   void publish_will(Work& work, Session& session);
@@ -327,7 +342,12 @@ class StateMachine {
 
   SessionTable table_;
   queue::Machine queues_;
-  absl::btree_map<PayloadId, std::uint32_t> payloads_;  // reference counts of shared payloads
+  struct Payload {
+    std::uint32_t references = 0;
+    std::uint32_t bytes = 0;
+    Usage* usage = nullptr;
+  };
+  absl::btree_map<PayloadId, Payload> payloads_;  // the shared ones
   std::set<Quota> quotas_;      // each distinct quota once; inboxes point to the elements
   Session* rebuilt_ = nullptr;  // the persistent session whose records a rebuild is reading
   std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/tenant/cost.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
@@ -43,6 +44,8 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   inbox.subscriptions.put(subscribe.filter, subscription);
   if (is_new) {
     ++inbox.usage.subscriptions;
+    inbox.usage.record_bytes += subscribe.filter.size();
+    inbox.usage.key_bytes += tenant::key_bytes(found.key);
     if (topic::is_shared(subscribe.filter)) ++inbox.usage.shared;
     touch(*found.session);
   }
@@ -69,6 +72,8 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
   }
   inbox.subscriptions.erase(unsubscribe.filter);
   --inbox.usage.subscriptions;
+  inbox.usage.record_bytes -= unsubscribe.filter.size();
+  inbox.usage.key_bytes -= tenant::key_bytes(found.key);
   if (topic::is_shared(unsubscribe.filter)) --inbox.usage.shared;
   touch(*found.session);
   work.erase(subscription_key(found.key, unsubscribe.filter));

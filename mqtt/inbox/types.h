@@ -257,20 +257,22 @@ struct Insert {
   bool retained_feed = false;
   // False: drop the message, because the tenant's queues or the InsertThrottle are full.
   bool has_room = true;
-  // Set when all queues together have reached their limit. Then only connected sessions with a
-  // short queue take the message.
-  bool only_passing = false;
+  /// A session that holds more takes the message only if it passes through (queue::kPassingBytes).
+  /// Below queue::kShareLevel, any share but queue::kNoShare is unlimited.
+  queue::Share share{};
   std::vector<Target> targets;
   /// Store the publication once per hash bucket of sessions (keys.h) instead of once per queue. The
   /// queues refer to that copy.
   bool shares = false;
 
   void fields(auto& f) {
-    unsigned room = !has_room ? 0 : only_passing ? 2 : 1;
+    unsigned room = !has_room ? 0 : share == queue::kNoShare ? 2 : 1;
+    if (room == 1 && share != queue::Share{} && f.since(queue::kShareLevel)) room = 3;
     f(publication, once, done_below, retained_feed, room, shares, targets);
-    f.check(room <= 2);
+    f.check(room <= 2 || (room == 3 && f.since(queue::kShareLevel)));
+    if (room == 3) f(share);
     if (f.reads()) has_room = room != 0;
-    if (f.reads()) only_passing = room == 2;
+    if (f.reads() && room == 2) share = queue::kNoShare;
   }
 };
 
@@ -388,10 +390,84 @@ struct SetQuota {
   void fields(auto& f) { f(name, incarnation, quota); }
 };
 
+/// Asks whether a message would pass through the session (queue::kPassingBytes). Result::full means
+/// no. It changes nothing, and needs queue::kShareLevel.
+struct Probe {
+  Name name;
+
+  void fields(auto& f) {
+    f.check(f.since(queue::kShareLevel));
+    f(name);
+  }
+};
+
+/// The level that Clean, LimitExpiry and retain::Clear need.
+inline constexpr std::uint32_t kCleanupLevel = 2;
+/// Equals auth::kOwnClientIds. Cleaning up spares these sessions, unless their tenant is deleted.
+inline constexpr std::string_view kOwnClientIds = "$bridge/";
+
+/// The sessions that a bulk deletion ends. All conditions must hold.
+struct Selection {
+  enum class Cause : std::uint8_t {
+    ended,           // wills are published; connected transient sessions stay
+    tenant_purged,   // likewise, but wills are dropped
+    tenant_deleted,  // wills are dropped, queues undeclared, and connected sessions only counted
+  };
+  friend constexpr Cause highest(Cause) { return Cause::tenant_deleted; }
+
+  Cause cause = Cause::ended;
+  std::string tenant{};
+  std::string prefix{};                      // of the client id
+  std::string user{};                        // empty: any
+  std::optional<std::uint32_t> offline_s{};  // the least time offline
+
+  bool operator==(const Selection&) const = default;
+  void fields(auto& f) { f(cause, tenant, prefix, user, offline_s); }
+};
+
+/// One bounded step of a bulk deletion. Its result has an encoded Cleaned as its answer.
+struct Clean {
+  /// The last session or queue that a step has visited; empty at the start of a range.
+  struct Cursor {
+    std::uint64_t hash = 0;
+    std::string key{};
+
+    void fields(auto& f) { f(hash, key); }
+  };
+
+  Selection selection;
+  bool of_queues = false;  // it purges the tenant's queues instead of ending sessions
+  // Sessions and queues that began at this stamp or later are only counted. So 0 is a dry run.
+  std::uint64_t born_before_us = 0;
+  Cursor after{};
+
+  void fields(auto& f) { f(selection, of_queues, born_before_us, after); }
+};
+
+struct Cleaned {
+  std::uint64_t stamp_us = 0;  // of the command
+  Clean::Cursor after{};
+  std::uint64_t found = 0;     // sessions or queues
+  std::uint64_t messages = 0;  // in those
+  bool at_end = false;
+  bool is_busy = false;       // the outbox is long, so the next step should wait
+  bool is_unsettled = false;  // with at_end: intents or presence events of the tenant are pending
+
+  void fields(auto& f) { f(stamp_us, after, found, messages, at_end, is_busy, is_unsettled); }
+};
+
+/// Shortens the expiry of an offline session, counted from its disconnect. Proposed by the range.
+struct LimitExpiry {
+  Name name;
+  std::uint32_t expiry_s = 0;
+
+  void fields(auto& f) { f(name, expiry_s); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation =
-    std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release, Insert, Finish,
-                 Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall, HandOver, SetQuota>;
+using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
+                               Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall,
+                               HandOver, SetQuota, Clean, LimitExpiry, Probe>;
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {
@@ -455,7 +531,7 @@ struct OperationResult {
   /// Set by Attach if wills or route removals of earlier connections are still pending. A Settled
   /// effect follows.
   bool unsettled = false;
-  std::string answer{};  // QueueCall: an encoded queue::Answer
+  std::string answer{};  // QueueCall: an encoded queue::Answer; Clean: an encoded Cleaned
 
   bool operator==(const OperationResult&) const = default;
   void fields(auto& f) {
@@ -569,8 +645,13 @@ struct RemoveRoutes {
   std::uint64_t intent = 0;
   Name name;
   std::vector<Route> routes;
+  /// A fenced connection may still be adding these routes; see dist::RouteChange.
+  bool leaves_tombstones = false;
 
-  void fields(auto& f) { f(routes); }
+  void fields(auto& f) {
+    f(routes);
+    if (f.since(kCleanupLevel)) f(leaves_tombstones);
+  }
 };
 
 /// A client's connect or disconnect event, stored until it is published. Events are numbered and

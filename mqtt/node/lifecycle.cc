@@ -21,7 +21,8 @@ constexpr std::uint32_t kLeaveRateAll = 100'000'000;
 
 std::vector<std::string> why_not_ready(const State& state) {
   std::vector<std::string> why;
-  if (state.disk_full) why.emplace_back("the disk is full");
+  // A full node stays ready, because consumers must get in to make room.
+  if (state.disk_full && state.cannot_commit) why.emplace_back("the disk refuses writes");
   if (state.is_drained()) {
     why.emplace_back(state.is_leaving ? "this node is stopping"
                                       : "an operator is draining this node");

@@ -47,7 +47,7 @@ struct State {
   /// If true, an empty store creates the cluster's first ranges. If false, it waits to receive
   /// replicas from other nodes.
   bool founds : 1 = false;
-  /// The disk refuses writes or is nearly full, so the node accepts nothing that must be stored.
+  /// The disk refuses writes or has reached its reserve.
   bool disk_full : 1 = false;
   /// True if nothing should wait for a commit. That is the case while the disk refuses writes. It
   /// is also the case while a cluster node closes its clients, once its liveness epoch has ended or
@@ -64,6 +64,8 @@ struct State {
   /// node is addressed to an earlier epoch.
   bool has_epoch() const { return phase >= Phase::ending_last_epoch; }
   bool is_drained() const { return drain_rate != broker::Drain::kOff; }
+  /// True if the other nodes store only what this one has room for (tenant::StorageBudgets).
+  bool limits_room() const { return !is_drained() && !cannot_commit && phase != Phase::removed; }
 };
 
 /// The reasons why the node should not get new clients, worded for operators. Empty if the node is

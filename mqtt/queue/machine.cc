@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "mqtt/queue/names.h"
+#include "mqtt/tenant/cost.h"
 
 namespace skald::queue {
 namespace {
@@ -78,12 +79,13 @@ void Machine::index(Entry& entry) {
   const Queue& queue = entry.queue;
   const Segments& segments = queue.backlog().segments();
   entry.counted = {queue.is_alive() ? 1U : 0U, segments.present(), segments.bytes(),
-                   queue.header().counters};
+                   queue.header().counters, segments.present() * tenant::key_bytes(queue.prefix())};
   Usage& usage = usages_[entry.tenant];
   changed_.insert(entry.tenant);
   usage.queues += entry.counted.queues;
   usage.messages += entry.counted.messages;
   usage.bytes += entry.counted.bytes;
+  usage.key_bytes += entry.counted.key_bytes;
   entry.due_ms = queue.next_due_ms();
   if (entry.due_ms) due_.emplace(*entry.due_ms, queue.prefix());
   if (std::ranges::any_of(queue.consumers(),
@@ -100,6 +102,7 @@ void Machine::unindex(Entry& entry) {
   usage.queues -= entry.counted.queues;
   usage.messages -= entry.counted.messages;
   usage.bytes -= entry.counted.bytes;
+  usage.key_bytes -= entry.counted.key_bytes;
   for (const Counter counter : kCounters) {
     usage.counters.*counter +=
         entry.queue.header().counters.*counter - entry.counted.counters.*counter;

@@ -24,6 +24,7 @@ struct Usage {
   std::uint64_t messages = 0;  ///< waiting or claimed
   std::uint64_t bytes = 0;     ///< size of those messages
   Counters counters{};
+  std::uint64_t key_bytes = 0;  ///< tenant::key_bytes(), as if each message had its own block
 };
 
 class Machine {

@@ -8,6 +8,7 @@
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/sink/envelope.h"
+#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::queue {
 namespace {
@@ -90,13 +91,19 @@ Answer Queue::run(Step& step, const Append& append) {
   }
   store(step, append, taken);
   answer.amount = admit(step, append.timeout_ms);
+  const Segments& segments = backlog_.segments();
+  answer.fill = {segments.bytes(), segments.present(), settings.max_bytes, has_active()};
+  header_.counters.refused += append.refused;
   return answer;
 }
 
 std::uint64_t Queue::room_for(const Append& append) const {
   const std::uint64_t bytes = backlog_.segments().bytes();
   const Settings& settings = header_.settings;
-  if (append.room == Append::Room::any) {
+  if (append.room == Append::Room::admitted && settings.when_full == WhenFull::refuse &&
+      SKALD_GUARD(budget::Guard::kUnderWayTaken))
+    return kAll;
+  if (append.room == Append::Room::any || append.room == Append::Room::admitted) {
     return settings.when_full == WhenFull::drop_oldest ? kAll : above(settings.max_bytes, bytes);
   }
   if (append.room == Append::Room::none || !has_active()) return 0;

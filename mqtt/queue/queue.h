@@ -38,9 +38,6 @@ struct Step {
 
 class Queue {
  public:
-  /// The byte limit of a queue while the node or tenant is short of room (Append::Room::passing).
-  static constexpr std::uint64_t kPassingBytes = 1 << 20;
-
   /// `recent` must outlive this object.
   Queue(std::string prefix, std::string id, RecentNumbers& recent)
       : prefix_(std::move(prefix)), id_(std::move(id)), recent_(recent) {}

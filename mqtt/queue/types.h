@@ -39,6 +39,24 @@ inline constexpr std::size_t kMaxReturned = 4096;
 inline constexpr std::uint32_t kParkingLevel = 2;
 /// From this level on, expired messages leave queues and sessions without waiting for a receiver.
 inline constexpr std::uint32_t kSweepLevel = 2;
+/// From this level on, sessions and queues have shares, and full queues refuse first.
+inline constexpr std::uint32_t kShareLevel = 2;
+/// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
+/// through* it even beyond its share.
+inline constexpr std::uint64_t kPassingBytes = 1 << 20;
+
+/// A session or queue may grow while it holds less than both (mqtt/tenant/share.h).
+struct Share {
+  std::uint64_t bytes = UINT64_MAX;
+  std::uint64_t messages = UINT64_MAX;
+
+  bool operator==(const Share&) const = default;
+  bool exceeds(std::uint64_t held_bytes, std::uint64_t held_messages) const {
+    return held_bytes < bytes && held_messages < messages;
+  }
+  void fields(auto& f) { f(bytes, messages); }
+};
+inline constexpr Share kNoShare{0, 0};
 
 enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
 constexpr WhenFull highest(WhenFull) { return WhenFull::drop_oldest; }
@@ -112,11 +130,14 @@ struct Append {
   enum class Room : std::uint8_t {
     any,
     /// The node or tenant is nearly full. A queue then accepts messages only if it has connected
-    /// members, and only up to a total size of Queue::kPassingBytes.
+    /// members, and only up to a total size of kPassingBytes.
     passing,
     none,
+    /// Others have the messages already, so a queue that refuses takes them beyond its limit. It
+    /// means `any` below kShareLevel.
+    admitted,
   };
-  friend constexpr Room highest(Room) { return Room::none; }
+  friend constexpr Room highest(Room) { return Room::admitted; }
 
   std::uint64_t route = 0;  ///< the incarnation of the route by which the sender found the queue
   std::uint64_t group_bytes = 0;  ///< the queue's byte limit; ignored by a declared queue
@@ -126,12 +147,17 @@ struct Append {
   std::vector<Head> heads{};
   std::vector<Once> once{};
   std::string block{};  ///< publications (mqtt/publication_codec.h), one after the other
+  /// The publishes that the sender has refused for this queue since its last Append, to be counted.
+  std::uint64_t refused = 0;
 
   void fields(auto& f) {
-    f(route, group_bytes, timeout_ms, room, heads, once, block);
+    Room written = room == Room::admitted && !f.since(kShareLevel) ? Room::any : room;
+    f(route, group_bytes, timeout_ms, written, heads, once, block);
+    f.check(written != Room::admitted || f.since(kShareLevel));
+    if (f.reads()) room = written;
     if (!f.since(kSweepLevel)) return;
     bool expires = std::ranges::any_of(heads, [](const Head& one) { return one.expiry_ms != 0; });
-    f(expires);
+    f(refused, expires);
     if (!expires) return;
     for (Head& head : heads) f(head.expiry_ms);
   }
@@ -239,6 +265,16 @@ struct Route {
   void fields(auto& f) { f(incarnation, declared); }
 };
 
+/// How full a queue is. Loops judge by it whether to admit a publish.
+struct Fill {
+  std::uint64_t bytes = 0;
+  std::uint64_t messages = 0;
+  std::uint64_t max_bytes = 0;
+  bool has_consumers = false;
+
+  void fields(auto& f) { f(bytes, messages, max_bytes, has_consumers); }
+};
+
 struct Answer {
   enum class Result : std::uint8_t {
     done,
@@ -261,8 +297,12 @@ struct Answer {
   std::vector<std::uint32_t> left_out{};
   /// True: publishers of `left_out` get an error; false: those messages are dropped silently.
   bool refuses = false;
+  std::optional<Fill> fill{};  ///< for Append, from kShareLevel on
 
-  void fields(auto& f) { f(result, route, amount, left_out, refuses); }
+  void fields(auto& f) {
+    f(result, route, amount, left_out, refuses);
+    if (f.since(kShareLevel)) f(fill);
+  }
 };
 
 enum class Stage : std::uint8_t {

@@ -7,6 +7,7 @@
 #include "mqtt/inbox/types.h"
 #include "mqtt/process_guards.h"
 #include "mqtt/retain/record.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::retain {
@@ -45,12 +46,30 @@ bool may_come_again(const mqtt::PublicationInfo& info) {
   return info.qos == codec::QoS::exactly_once && is_of_a_client(info);
 }
 
+void add_to(auto& usages, const mqtt::Publication& publication) {
+  auto used = usages.find(publication.tenant());
+  if (used == usages.end()) used = usages.try_emplace(std::string(publication.tenant())).first;
+  ++used->second.messages;
+  used->second.bytes += publication.size_bytes();
+}
+
+void remove_from(auto& usages, const mqtt::Publication& publication) {
+  const auto used = usages.find(publication.tenant());
+  used->second.bytes -= publication.size_bytes();
+  if (--used->second.messages == 0) usages.erase(used);
+}
+
+tenant::Amount cost_of(const mqtt::Publication& publication) {
+  return tenant::cost_of_retained(publication.topic(), publication.size_bytes());
+}
+
 }  // namespace
 
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
   if (const auto* store = std::get_if<Store>(&command)) return apply_store(context, *store);
+  if (const auto* clear = std::get_if<Clear>(&command)) return apply_clear(*clear);
   return apply_expire(context.stamp_us / 1000, std::get<Expire>(command));
 }
 
@@ -63,7 +82,7 @@ StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& conte
   for (const mqtt::PublicationRef& publication : command.publications) {
     ++number_;
     keys.push_back(record_key(publication->tenant(), publication->topic()));
-    applied.reply.results.push_back(store(publication, keys.back(), command));
+    applied.reply.results.push_back(store(publication, keys.back(), command, context.level));
     if (applied.reply.results.back() == StoreResult::done) leave_tombstones(*publication);
   }
   // Write only the final state of each topic.
@@ -101,8 +120,21 @@ StateMachine::Applied StateMachine::apply_expire(std::uint64_t now_ms, const Exp
   return applied;
 }
 
+StateMachine::Applied StateMachine::apply_clear(const Clear& command) {
+  Applied applied;
+  for (const Clear::Message& one : command.messages) {
+    const mqtt::PublicationRef* stored = tries().find(command.tenant, one.topic);
+    if (stored == nullptr || Clear::Message::of(**stored) != one) continue;
+    remove(command.tenant, one.topic);
+    applied.writes.push_back(
+        {range::Write::Kind::erase, record_key(command.tenant, one.topic), {}});
+    applied.reply.results.push_back(StoreResult::done);
+  }
+  return applied;
+}
+
 StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::string_view key,
-                                const Store& command) {
+                                const Store& command, std::uint32_t level) {
   const std::string_view tenant = publication->tenant();
   const std::string_view topic = publication->topic();
   if (topic::check_name(topic) != topic::Refusal::none) return StoreResult::invalid;
@@ -121,7 +153,7 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
     if (place && is_later(*place, *publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) {
       return;
     }
-    if (!has_room(place, *publication, command)) {
+    if (!has_room(place, *publication, command, level)) {
       result = StoreResult::quota;
       if (!place) tries.erase(tenant, topic);
       return;
@@ -129,7 +161,8 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
     old = std::exchange(place, publication);
     is_kept = true;
   });
-  if (is_kept) count(*publication, old);
+  if (old) uncount(*old);
+  if (is_kept) count(*publication);
   return result;
 }
 
@@ -156,8 +189,14 @@ void StateMachine::leave_tombstones(const mqtt::Publication& publication) {
 
 /// True if the limits allow `publication` to replace `old`, which is null for a new topic.
 bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publication& publication,
-                            const Store& command) const {
-  const Usage before = usage(publication.tenant());
+                            const Store& command, std::uint32_t level) const {
+  Usage before = usage(publication.tenant());
+  // Presence states are as many as sessions, and those have their own limits.
+  if (level >= queue::kShareLevel && SKALD_GUARD(budget::Guard::kPresenceApart)) {
+    if (mqtt::is_presence(publication.info().publisher)) return true;
+    if (const auto states = presence_.find(publication.tenant()); states != presence_.end())
+      before = {before.messages - states->second.messages, before.bytes - states->second.bytes};
+  }
   Usage after = before;
   if (old) after.bytes -= old->size_bytes();
   after.messages += old ? 0 : 1;
@@ -170,25 +209,19 @@ bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publica
   return !too_many && !too_large;
 }
 
-/// Updates the usage after `publication` has replaced `old`.
-void StateMachine::count(const mqtt::Publication& publication, const mqtt::PublicationRef& old) {
-  auto used = usage_.find(publication.tenant());
-  if (used == usage_.end()) {
-    used = usage_.emplace(std::string(publication.tenant()), Usage{}).first;
-  }
-  if (old) {
-    used->second.bytes -= old->size_bytes();
-    forget_expiry(*old);
-  } else {
-    ++used->second.messages;
-  }
-  used->second.bytes += publication.size_bytes();
+void StateMachine::count(const mqtt::Publication& publication) {
+  add_to(usage_, publication);
+  if (mqtt::is_presence(publication.info().publisher)) add_to(presence_, publication);
+  ledger_.add(publication.tenant(), cost_of(publication));
   if (publication.info().expiry_ms != 0) {
     expiries_.emplace(publication.info().expiry_ms, publication.tenant(), publication.topic());
   }
 }
 
-void StateMachine::forget_expiry(const mqtt::Publication& publication) {
+void StateMachine::uncount(const mqtt::Publication& publication) {
+  remove_from(usage_, publication);
+  if (mqtt::is_presence(publication.info().publisher)) remove_from(presence_, publication);
+  ledger_.remove(publication.tenant(), cost_of(publication));
   if (publication.info().expiry_ms == 0) return;
   expiries_.erase({publication.info().expiry_ms, std::string(publication.tenant()),
                    std::string(publication.topic())});
@@ -199,11 +232,7 @@ bool StateMachine::remove(std::string_view tenant, std::string_view topic) {
   const mqtt::PublicationRef* found = tries().find(tenant, topic);
   if (found == nullptr) return false;
   const mqtt::PublicationRef old = *found;
-  forget_expiry(*old);
-  const auto used = usage_.find(tenant);
-  --used->second.messages;
-  used->second.bytes -= old->size_bytes();
-  if (used->second.messages == 0) usage_.erase(used);
+  uncount(*old);
   messages_->change(number_, [&](Messages::Tries& tries) { tries.erase(tenant, topic); });
   return true;
 }
@@ -245,6 +274,8 @@ void StateMachine::rebuild_start() {
   number_ = 0;
   messages_->change(number_, [](Messages::Tries& tries) { tries.clear(); });
   usage_.clear();
+  presence_.clear();
+  ledger_ = {};
   expiries_.clear();
   tombstones_.clear();
 }
@@ -267,7 +298,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
     messages_->change(number_, [&](Messages::Tries& tries) {
       tries.change((*publication)->tenant(), (*publication)->topic()) = *publication;
     });
-    count(**publication, {});
+    count(**publication);
   }
   return {};
 }

@@ -25,6 +25,7 @@
 #include "mqtt/publication.h"
 #include "mqtt/retain/snapshot.h"
 #include "mqtt/retain/types.h"
+#include "mqtt/tenant/cost.h"
 #include "mqtt/tombstones.h"
 
 namespace skald::retain {
@@ -70,27 +71,31 @@ class StateMachine {
   Usage usage(std::string_view tenant) const;
   /// Returns the usage of each tenant that has retained messages, keyed by tenant name.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usage_; }
+  const tenant::Ledger& ledger() const { return ledger_; }
 
  private:
   using Name = std::pair<std::string, std::string>;  // tenant, topic
 
   /// `key`: the key of the publication's record.
   StoreResult store(const mqtt::PublicationRef& publication, std::string_view key,
-                    const Store& command);
+                    const Store& command, std::uint32_t level);
   bool is_outdated(const mqtt::Publication& publication) const;
   void leave_tombstones(const mqtt::Publication& publication);
   bool has_room(const mqtt::PublicationRef& old, const mqtt::Publication& publication,
-                const Store& command) const;
-  void count(const mqtt::Publication& publication, const mqtt::PublicationRef& old);
-  void forget_expiry(const mqtt::Publication& publication);
+                const Store& command, std::uint32_t level) const;
+  void count(const mqtt::Publication& publication);
+  void uncount(const mqtt::Publication& publication);
   bool remove(std::string_view tenant, std::string_view topic);
   Applied apply_store(const range::ApplyContext& context, const Store& command);
   Applied apply_expire(std::uint64_t now_ms, const Expire& command);
+  Applied apply_clear(const Clear& command);
 
   const Messages::Tries& tries() const { return messages_->tries(); }
 
   std::shared_ptr<Messages> messages_;
   std::map<std::string, Usage, std::less<>> usage_;
+  std::map<std::string, Usage, std::less<>> presence_;  // the presence states among them
+  tenant::Ledger ledger_;
   std::set<std::tuple<mqtt::TimeMs, std::string, std::string>> expiries_;  // when, tenant, topic
   mqtt::Tombstones tombstones_;
   range::Boundary boundary_;

@@ -57,9 +57,34 @@ struct Expire {
   void fields(auto& f) { f(limit); }
 };
 
-using Command = std::variant<Store, Expire>;
+inline constexpr std::size_t kMaxCleared = 1000;
+
+/// Removes these messages of a tenant, except those that have been replaced. The reply has one
+/// result for each that it has removed. Needs level 2.
+struct Clear {
+  struct Message {
+    std::string topic;
+    mqtt::TimeMs stamp_ms = 0;
+    std::uint64_t sequence = 0;
+
+    static Message of(const mqtt::Publication& one) {
+      return {std::string(one.topic()), one.info().stamp_ms, one.info().sequence};
+    }
+    bool operator==(const Message&) const = default;
+    void fields(auto& f) { f(topic, stamp_ms, sequence); }
+  };
+  std::string tenant;
+  std::vector<Message> messages;
+
+  void fields(auto& f) {
+    f(tenant);
+    f.at_most(kMaxCleared, messages);
+  }
+};
+
+using Command = std::variant<Store, Expire, Clear>;
 auto command_fields(auto& command) {
-  return [&command](auto& f) { f.template one_of<Store, Expire>(command, 1); };
+  return [&command](auto& f) { f.template one_of<Store, Expire, Clear>(command, 1); };
 }
 
 enum class StoreResult : std::uint8_t {

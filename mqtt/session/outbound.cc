@@ -37,18 +37,73 @@ bool is_too_late(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms) {
 /// higher. This is because the queue is held in memory.
 constexpr std::uint32_t kBehindMessages = 500;
 constexpr std::size_t kBehindBytes = 8 * 1024 * 1024;
+/// A session may hold this much, however full its tenant is.
+constexpr std::size_t kAlwaysBytes = 16 * 1024;
 
 }  // namespace
+
+inline Session::Queue& Session::own_queue() {
+  if (!queue_) queue_ = std::make_unique<Queue>(workspace_->delivery_memory.of(tenant_));
+  return *queue_;
+}
+
+/// True if the session has used half of its share of the memory. Requires: queue_ is set.
+inline bool Session::nears_share() const {
+  if (!queue_->is_tight) return false;
+  const std::size_t held = waiting_bytes();
+  return held > kAlwaysBytes / 2 && held > queue_->account.room_for(held, false);
+}
+
+/// Publishers wait for a session before it has its share, so a client that keeps reading needs the
+/// allowance only for messages that were already under way. Retained messages wait for has_room().
+inline bool Session::is_within_share(const mqtt::PublicationView& publication,
+                                     const Delivery& delivery) {
+  const std::size_t held = waiting_bytes();
+  return held + (delivery.owed ? 0 : publication.size_bytes()) <= kAlwaysBytes ||
+         own_queue().account.room_for(held, !slow_) > 0;
+}
+
+Session::Outcome Session::drop_for_room(const mqtt::PublicationView& publication, QoS qos) {
+  lose(qos == QoS::at_most_once ? kQos0Slow : kNoShare, publication);
+  if (qos != QoS::at_most_once) workspace_->most_affected.add(tenant_, client_id_);
+  return Outcome::dropped;
+}
+
+void Session::recount_output() {
+  if (state_ != State::connected) return;
+  Queue& queue = own_queue();
+  queue.account.remove(std::exchange(queue.output_bytes, output_.own_bytes()));
+  queue.account.add(queue.output_bytes);
+  // The output loses references at its front, and gains them at its end.
+  std::vector<mqtt::PublicationRef>& counted = queue.output_payloads;
+  std::size_t sent = 0;
+  while (sent < counted.size() && (counted.size() - sent > output_.references() ||
+                                   &*counted[sent] != &*output_.reference(0))) {
+    queue.account.remove(workspace_->payloads.remove(*counted[sent++]));
+  }
+  counted.erase(counted.begin(), counted.begin() + static_cast<std::ptrdiff_t>(sent));
+  while (counted.size() < output_.references()) {
+    counted.push_back(output_.reference(counted.size()));
+    queue.account.add(workspace_->payloads.add(*counted.back()));
+  }
+  queue.is_tight = queue.account.may_be_tight(waiting_bytes());
+  if (waiting_bytes() == 0) queue_.reset();
+}
+
+inline void Session::give_back(const Queued& queued) {
+  queue_->account.remove(sizeof(Queued) + workspace_->payloads.remove(*queued.publication));
+}
 
 bool Session::behind() const {
   if (output_.size() > limits_->output_high_water_bytes) return true;
   if (!queue_) return false;
   return queue_->messages.size() > std::min(limits_->max_queued_messages / 2, kBehindMessages) ||
-         queue_->bytes > std::min(limits_->max_queued_bytes / 2, kBehindBytes);
+         queue_->bytes > std::min(limits_->max_queued_bytes / 2, kBehindBytes) || nears_share();
 }
 
 bool Session::has_room(QoS qos) const {
   if (awaits_rights_ || output_.size() > limits_->output_high_water_bytes) return false;
+  if (queue_ && nears_share()) return false;
   if (qos == QoS::at_most_once) return !slow_ || !behind();
   if (persistent_) return has_stored_room() && !persistent_->out.behind();
   return window_.open() < window_.size() && (!queue_ || queue_->messages.empty());
@@ -61,7 +116,7 @@ Session::Backlog Session::backlog(mqtt::TimeMs now_ms) const {
 bool Session::is_beyond(const Backlog& backlog) const {
   if (output_.size() > limits_->output_high_water_bytes) return false;
   if (persistent_) return persistent_->out.behind() && persistent_->out.next() > backlog.last;
-  return queue_ && !queue_->messages.empty() &&
+  return queue_ && !queue_->messages.empty() && !nears_share() &&
          queue_->messages.front().publication->info().stamp_ms > backlog.until_ms;
 }
 
@@ -76,6 +131,10 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (right == auth::Decision::denied) [[unlikely]] {
     lose(kNotAuthorized, forms.publication());
     return Outcome::dropped;
+  }
+  if ((queue_ && queue_->is_tight) || forms.publication().payload.size() > kAlwaysBytes) {
+    if (!is_within_share(forms.publication(), delivery))
+      return drop_for_room(forms.publication(), qos);
   }
   const bool is_held = right == auth::Decision::unknown;
   const std::size_t limit = limits_->output_max_bytes;
@@ -199,29 +258,23 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   mqtt::PublicationView& publication = forms.publication();
   const Limits& limits = *limits_;
   SKALD_ASSERT(!persistent_ || qos == QoS::at_most_once);
-  if (!queue_) queue_ = std::make_unique<Queue>();
+  tenant::Budget::Account& account = own_queue().account;
   const bool limited = !delivery.owed && slow_;
   const std::size_t bytes = publication.size_bytes() + sizeof(Queued);
-  // One message may be queued for many receivers while their permissions are looked up. They all
-  // share one copy, so count its bytes against the loop's limit only once.
-  const mqtt::PublicationRef& shared = publication.share();
-  const bool is_charged = awaits_rights_ && workspace_->last_held == &*shared;
-  const std::size_t charged = is_charged ? sizeof(Queued) : bytes;
   if ((limited && queue_->messages.size() >= limits.max_queued_messages) ||
-      queue_->bytes + bytes > limits.max_queued_bytes ||
-      workspace_->queued_bytes + charged > workspace_->queued_bytes_max) {
+      queue_->bytes + bytes > limits.max_queued_bytes) {
     lose(kQueueFull, publication);
     workspace_->most_affected.add(tenant_, client_id_);
     return Outcome::dropped;
   }
-  if (awaits_rights_) workspace_->last_held = &*shared;
+  const mqtt::PublicationRef& shared = publication.share();
   if (qos == QoS::at_most_once) ++queue_->at_most_once;
   queue_->bytes += bytes;
-  workspace_->queued_bytes += charged;
+  account.add(sizeof(Queued) + workspace_->payloads.add(*shared));
+  queue_->is_tight = account.may_be_tight(waiting_bytes());
   queue_->messages.push_back(
       {.publication = shared,
        .subscription_ids = {delivery.subscription_ids.begin(), delivery.subscription_ids.end()},
-       .charged = static_cast<std::uint32_t>(charged),
        .qos = qos,
        .retain = delivery.retain});
   ++counters_->deliveries_queued;
@@ -262,7 +315,7 @@ void Session::pump(mqtt::TimeMs now_ms) {
     }
     if (next.qos == QoS::at_most_once) --queue_->at_most_once;
     queue_->bytes -= bytes;
-    workspace_->queued_bytes -= next.charged;
+    give_back(next);
     queue_->messages.pop_front();
   }
 }
@@ -285,7 +338,10 @@ const mqtt::PublicationRef& Session::first_waiting() const {
 void Session::drop_queued() {
   SKALD_ASSERT(state_ == State::closed);
   if (!queue_) return;
-  for (const Queued& queued : queue_->messages) workspace_->queued_bytes -= queued.charged;
+  for (const Queued& queued : queue_->messages) give_back(queued);
+  queue_->account.remove(queue_->output_bytes);
+  for (const mqtt::PublicationRef& one : queue_->output_payloads)
+    queue_->account.remove(workspace_->payloads.remove(*one));
   queue_.reset();
 }
 

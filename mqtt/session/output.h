@@ -59,6 +59,14 @@ class Output {
   /// The number of waiting bytes in control packets that will be sent ahead of other output.
   std::size_t urgent_size() const { return urgent_ ? urgent_->bytes.size() - urgent_->sent : 0; }
 
+  /// The memory that this output takes, without referenced payloads.
+  std::size_t own_bytes() const { return buffer_.capacity + urgent_size(); }
+  /// The number of referenced payloads, and the publication of each, oldest first.
+  std::size_t references() const { return references_ ? references_->size() : 0; }
+  const mqtt::PublicationRef& reference(std::size_t i) const {
+    return (*references_)[i].publication;
+  }
+
   /// Reserves `n` bytes at the end for the caller to fill; they count as written at once. The
   /// pointer is valid until the next call. Requires: the packet is completed (possibly by
   /// append_payload) before the next append_control or consume.

@@ -218,6 +218,11 @@ class Session {
     pump(now_ms);
     return output_.size() != before;
   }
+  /// Charges the output that the socket has not taken to the tenant (Workspace::delivery_memory).
+  /// Call it after each attempt to write, so that output which leaves at once costs no accounting.
+  void count_output() {
+    if (!output_.empty() || (queue_ && queue_->output_bytes > 0)) recount_output();
+  }
   /// Drops the queued messages. Call it after the session has closed.
   void drop_queued();
   /// A progress marker for detecting a stalled client; it changes with each message sent. It is
@@ -230,6 +235,8 @@ class Session {
   /// in an inbox are not included.
   std::size_t queued() const { return queue_ ? queue_->messages.size() : 0; }
   std::size_t queued_bytes() const { return queue_ ? queue_->bytes : 0; }
+  /// The bytes in the queue and in the output. Payloads that other sessions share count in full.
+  std::size_t waiting_bytes() const { return queued_bytes() + output_.size(); }
   /// Calls visit(const mqtt::Publication&, codec::QoS) for the first `max` queued messages.
   template <class Visit>
   void visit_queued(std::size_t max, Visit&& visit) const {
@@ -431,11 +438,19 @@ class Session {
   struct Queued {
     mqtt::PublicationRef publication;
     std::vector<std::uint32_t> subscription_ids;
-    std::uint32_t charged;  // bytes that this message added to Workspace::queued_bytes
     codec::QoS qos;
     bool retain;
   };
+  /// Exists once something has had to wait for the client, be it only output.
   struct Queue {
+    explicit Queue(tenant::Budget::Account& of_tenant) : account(of_tenant) {}
+
+    tenant::Budget::Account& account;
+    // Account::may_be_tight() as of the last charge. Until it is set, deliveries skip the budget.
+    bool is_tight = false;
+    // The part of the output that is charged to `account`: its own bytes, and its references.
+    std::size_t output_bytes = 0;
+    std::vector<mqtt::PublicationRef> output_payloads;
     std::deque<Queued> messages;
     std::size_t bytes = 0;
     // The number of QoS 0 messages. They are queued only during a permission lookup, or behind
@@ -508,6 +523,12 @@ class Session {
   void count_delivery(const mqtt::PublicationView& publication, const Delivery& delivery,
                       codec::QoS qos, std::uint16_t packet_id);
   void lose(const Loss& why, const trace::Message& message);
+  Queue& own_queue();
+  bool nears_share() const;
+  bool is_within_share(const mqtt::PublicationView& publication, const Delivery& delivery);
+  Outcome drop_for_room(const mqtt::PublicationView& publication, codec::QoS qos);
+  void recount_output();
+  void give_back(const Queued& queued);
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
   bool acknowledge_claim(Claim claim, codec::ReasonCode reason) {
     if (claim.consumer != 0) workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));

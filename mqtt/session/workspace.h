@@ -15,6 +15,7 @@
 #include "mqtt/session/limits.h"
 #include "mqtt/session/most_affected.h"
 #include "mqtt/session/output.h"
+#include "mqtt/tenant/budget.h"
 
 namespace skald::trace {
 class Tracer;
@@ -55,6 +56,8 @@ inline constexpr Loss kQos0Slow{&Counters::dropped_qos0_slow,
 inline constexpr Loss kTooLarge{&Counters::dropped_too_large,
                                 "larger than the client's Maximum Packet Size"};
 inline constexpr Loss kQueueFull{&Counters::dropped_queue_full, "the client's queue is full"};
+inline constexpr Loss kNoShare{&Counters::dropped_queue_full,
+                               "the client's queue has its share of the memory"};
 inline constexpr Loss kExpired{&Counters::dropped_expired, "it has expired"};
 
 class Session;
@@ -83,13 +86,8 @@ struct Workspace {
   codec::ControlPacket control;       // set by the last subscribe, unsubscribe or auth event
   // The last DISCONNECT from a client that has presence events, with the sender's Session::number.
   std::pair<std::uint64_t, codec::Disconnect> disconnect;
-  std::size_t aside_bytes = 0;   // input buffered for blocked clients that owe acks
-  std::size_t queued_bytes = 0;  // total size of the sessions' in-memory queues
-  std::size_t queued_bytes_max = SIZE_MAX;
-  // The publication that was most recently queued during a permission lookup. Session::enqueue()
-  // compares against it, to count a publication's bytes only once for all receivers. Never
-  // dereferenced.
-  const mqtt::Publication* last_held = nullptr;
+  tenant::Budget delivery_memory;   // bytes in the sessions' queues and in their unread output
+  tenant::SharedPayloads payloads;  // the messages that count in `delivery_memory`
   /// Claims that clients have acknowledged and that the broker has yet to collect. The bool is true
   /// for a negative ack.
   std::vector<std::pair<Claim, bool>> acknowledged;

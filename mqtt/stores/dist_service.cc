@@ -6,6 +6,7 @@
 
 #include "config/base/hex.h"
 #include "kv/timing.h"
+#include "mqtt/stores/charges.h"
 
 namespace skald::stores {
 
@@ -24,7 +25,9 @@ class DistService::DistReplica final : public host::Replica {
       : Replica(std::move(range)), service_(service), node_(service.node()) {}
 
  private:
+  void gone() override { charges_.set({}); }
   void applied() override {
+    charges_.set(routes_of(range()).ledger());
     if (auto table = static_cast<DistMachine&>(range().machine()).records().take_news())
       node_.publish_records(std::move(table));
     if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
@@ -36,6 +39,7 @@ class DistService::DistReplica final : public host::Replica {
 
   DistService& service_;
   Node& node_;
+  Charges charges_{node_.budgets()};
   std::map<NodeId, EpochNumber> ended_;  // as last passed to publish_ended()
 };
 
@@ -59,6 +63,7 @@ void DistService::serve(LivenessEpoch epoch) {
 void DistService::on_tick() {
   Service::on_tick();
   writer_.tick();
+  cleanups_.tick();
   if (!replaced_.empty() && node().now_us() >= replaced_.back().first + 1000 * timing::kQuietMs)
     ready().to_free.push_back(std::make_shared<decltype(replaced_)>(std::exchange(replaced_, {})));
   tick_liveness();

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "mqtt/stores/cleanups.h"
 #include "mqtt/stores/dist_machine.h"
 #include "mqtt/stores/node_liveness.h"
 #include "mqtt/stores/record_writer.h"
@@ -31,9 +32,13 @@ class DistService final : public Service {
   void on_failed() override {
     liveness_.stop_leading();
     writer_.give_up();
+    cleanups_.give_up();
   }
-  bool is_busy() const override { return Service::is_busy() || writer_.is_busy(); }
+  bool is_busy() const override {
+    return Service::is_busy() || writer_.is_busy() || cleanups_.is_busy();
+  }
   RecordWriter* record_writer() override { return &writer_; }
+  Cleanups* cleanups() override { return &cleanups_; }
   void hear(NodeId from, std::string_view bytes) override;
 
   const range::Range* dist_range();
@@ -43,6 +48,7 @@ class DistService final : public Service {
   void tell_lapsed();
 
   RecordWriter writer_;
+  Cleanups cleanups_{*this, writer_};
   NodeLiveness liveness_;
   /// Old route tables, each with the time at which a Raft snapshot replaced it. They are kept for
   /// at least timing::kQuietMs, to give the loops time to drop their references. Otherwise the last

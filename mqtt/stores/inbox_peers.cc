@@ -102,7 +102,8 @@ void InboxPeers::intents_done(const broker::IntentsDone& done) {
   // replica.
   if (!done.events.empty()) {
     host::Replica* const replica = store_.replica(done.range);
-    if (replica != nullptr) static_cast<InboxReplica*>(replica)->events_done(done.events);
+    if (replica != nullptr && replica->has_machine())
+      static_cast<InboxReplica*>(replica)->events_done(done.events);
     return;
   }
   if (const NodeId at = placement_.leader_elsewhere(done.range)) {
@@ -113,7 +114,7 @@ void InboxPeers::intents_done(const broker::IntentsDone& done) {
 }
 
 void InboxPeers::done_here(RangeId range, const std::vector<std::uint64_t>& intents) {
-  if (auto* replica = store_.replica(range))
+  if (auto* replica = store_.replica(range); replica != nullptr && replica->has_machine())
     static_cast<InboxReplica*>(replica)->intents_done(intents);
 }
 

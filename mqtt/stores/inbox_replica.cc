@@ -5,6 +5,7 @@
 #include "config/base/assert.h"
 #include "kv/timing.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/cleanup_guards.h"
 #include "mqtt/inbox/client.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
@@ -86,33 +87,43 @@ std::uint64_t InboxReplica::next_sweep_us() {
 }
 
 void InboxReplica::tick() {
-  // Report usage even if no command was applied. A configuration reload may have just introduced a
-  // tenant limit, and usage is not reported while there are no limits.
-  applied();
-  usage_.tell_memory(inbox_of(range()), service_.store().options().in_memory);
+  applied();  // the leader may have changed without a command
+  usage_.tell_all(inbox_of(range()));
   if (!range().leads_up_to_date()) {
     leads_ = false;
+    expiry_search_ = {};
+    limited_.clear();
     // This replica no longer leads, so it cannot mark further presence events as published. Keep
     // only the events already proposed; the next leader publishes the rest again.
     events_done_.resize(events_proposed_);
     return;
   }
+  if (Node& node = service_.node(); limited_.empty() && must_limit_expiries())
+    limited_ = expiry_search_.step(inbox_of(range()), node.expiry_limits(), node.now_us());
   const auto due_ms = next_due_ms();
   propose_some(due_ms && *due_ms <= service_.store().wall_ms(), !events_done_.empty());
   repeat();
 }
 
+bool InboxReplica::must_limit_expiries() {
+  return range().leads_up_to_date() && service_.epoch().number &&
+         range().descriptor().level >= inbox::kCleanupLevel &&
+         expiry_search_.is_due(service_.node().expiry_limits(), service_.node().now_us()) &&
+         SKALD_GUARD(cleanup::Guard::kExpiryLimited);
+}
+
 bool InboxReplica::is_busy() {
-  return !done_.empty() || !events_done_.empty() || usage_.is_behind() ||
-         inbox_of(range()).has_split_off() || !inbox_of(range()).evictions().empty() ||
-         !inbox_of(range()).queues().transferring().empty();
+  return !done_.empty() || !events_done_.empty() || inbox_of(range()).has_split_off() ||
+         !inbox_of(range()).evictions().empty() ||
+         !inbox_of(range()).queues().transferring().empty() || must_limit_expiries();
 }
 
 /// Proposes a command that triggers due timers (such as expiries and wills), and removes finished
 /// work from the outbox. Only one such command is in flight at a time.
 void InboxReplica::propose_some(bool due, bool with_events) {
-  if (proposing_ || (!due && !with_events && done_.empty())) return;
+  if (proposing_ || (!due && !with_events && done_.empty() && limited_.empty())) return;
   inbox::Command command;
+  command.operations = std::exchange(limited_, {});
   if (due) command.operations.emplace_back(inbox::Tick{});
   events_proposed_ = std::min<std::size_t>(events_done_.size(), inbox::kMaxTick);
   if (!done_.empty() || events_proposed_ > 0) {

@@ -17,6 +17,8 @@
 #include "mqtt/inbox/in_memory_sessions.h"
 #include "mqtt/records/table.h"
 #include "mqtt/retain/snapshot.h"
+#include "mqtt/tenant/changes.h"
+#include "mqtt/tenant/storage_budgets.h"
 
 namespace skald::stores {
 
@@ -26,6 +28,7 @@ class Node : public host::Environment {
   /// level reported on this node so far.
   virtual std::uint32_t merge_level(std::uint32_t level) = 0;
   std::uint32_t level() { return merge_level(1); }
+  virtual tenant::StorageBudgets& budgets() = 0;
 
   // -- for dist
 
@@ -46,12 +49,10 @@ class Node : public host::Environment {
 
   // -- for inbox
 
+  /// Null until the node knows its operators' changes. A change of the limits changes the pointer.
+  virtual std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() = 0;
   virtual inbox::InMemorySessions& in_memory_sessions() = 0;
-  /// Adds `bytes` to the memory used by queues. To subtract, pass the negated value, which wraps
-  /// around.
-  virtual void add_queue_memory(std::uint64_t bytes) = 0;
-  /// True while some tenant has a storage limit. For the functions below, see tenant::Usage.
-  virtual bool wants_stored() const = 0;
+  // For these functions, see tenant::Usage.
   virtual void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) = 0;
   virtual void led(std::string_view tenant, config::TenantKey total, std::int64_t more) = 0;
   virtual void set_has_all(bool has_all) = 0;

@@ -7,14 +7,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "config/base/store_kind.h"
 #include "kv/host/ready.h"
 #include "mqtt/broker/messages.h"
 
 namespace skald::stores {
+
+struct Cleanup;
 
 struct Ready : host::Ready {
   struct LivenessLease {
@@ -25,6 +29,8 @@ struct Ready : host::Ready {
   /// Epochs that have ended in this store, as requested by Service::end_epoch() or by the dist
   /// store itself.
   std::vector<LivenessEpoch> ended_here;
+  /// Bulk deletions to pass to take_cleanup() of another store of this node. None may be lost.
+  std::vector<std::pair<StoreKind, std::shared_ptr<Cleanup>>> cleanups;
 
   // -- from dist
 
@@ -51,7 +57,7 @@ struct Ready : host::Ready {
     liveness_lease.reset();
     lapsed.reset();
     [](auto&... lists) { (lists.clear(), ...); }(ended_here, silent, over, states, fetched, gone,
-                                                 batches, removals);
+                                                 batches, removals, cleanups);
   }
 };
 

@@ -20,7 +20,10 @@ void RecordWriter::write(records::Changes changes, Done done) {
 
 void RecordWriter::tick() {
   while (is_busy() && clocks_.now_us() >= waiting_.front().until_us) {
-    finish(Error{"no majority of the nodes has confirmed the change; it may still take effect"});
+    finish(
+        Error{store_.options().alone
+                  ? "the disk has not taken the change in time; it may still take effect"
+                  : "no majority of the nodes has confirmed the change; it may still take effect"});
   }
   send();
 }

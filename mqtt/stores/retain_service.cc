@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "mqtt/stores/charges.h"
+
 namespace skald::stores {
 
 namespace {
@@ -13,7 +15,11 @@ class RetainReplica final : public host::Replica {
       : Replica(std::move(range)), service_(service) {}
 
  private:
-  void applied() override { service_.node().publish_retained(retained_of(range()).messages()); }
+  void applied() override {
+    service_.node().publish_retained(retained_of(range()).messages());
+    charges_.set(retained_of(range()).ledger());
+  }
+  void gone() override { charges_.set({}); }
   std::optional<std::uint64_t> next_due_ms() override {
     return retained_of(range()).next_expiry_ms();
   }
@@ -28,6 +34,7 @@ class RetainReplica final : public host::Replica {
   void proposed(const range::Reply&) override { is_expiring_ = false; }
 
   Service& service_;
+  Charges charges_{service_.node().budgets()};
   bool is_expiring_ = false;
 };
 

@@ -45,6 +45,10 @@ void Service::end_epoch(LivenessEpoch epoch) {
   Service::on_tick();
 }
 
+void Service::take_cleanup(const CleanupRef& cleanup) {
+  kind_ == StoreKind::dist ? cleanups()->stepped(cleanup) : step_cleanup(*this, cleanup);
+}
+
 /// Keeps the ranges at the cluster's level, and sends the pending "end this liveness epoch"
 /// requests to the ranges that have not confirmed them yet.
 void Service::on_tick() {

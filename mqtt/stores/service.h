@@ -21,6 +21,7 @@
 
 namespace skald::stores {
 
+class Cleanups;
 class InboxPeers;
 class RecordWriter;
 
@@ -51,6 +52,10 @@ class Service : protected host::Application {
   virtual InboxPeers* sessions() { return nullptr; }
   /// The handler of operators' changes. Null except in the dist store.
   virtual RecordWriter* record_writer() { return nullptr; }
+  /// The driver of bulk deletions. Null except in the dist store.
+  virtual Cleanups* cleanups() { return nullptr; }
+  /// Takes an element of another store's Ready::cleanups.
+  void take_cleanup(const std::shared_ptr<Cleanup>& cleanup);
 
   StoreKind kind() const { return kind_; }
   host::Store& store() { return store_; }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "mqtt/tenant/budget_guards.h"
+
 namespace skald::stores {
 
 /// Calls each(total, difference) for every usage counter that differs between `before` and `now`.
@@ -20,27 +22,41 @@ void StoredUsage::each_difference(const Held& before, const Held& now, Each each
   compare(config::TenantKey::total_persistent_session_space_bytes, &Held::queue_bytes);
 }
 
+StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::StateMachine& machine) {
+  using namespace tenant;
+  Held held;
+  std::uint64_t keys = 0;
+  if (const auto found = machine.usages().find(name); found != machine.usages().end()) {
+    const inbox::Usage& usage = found->second;
+    held = {usage.persistent, usage.bytes, usage.subscriptions - usage.shared, usage.shared};
+    keys += usage.key_bytes;
+    held.cost = kSession * usage.sessions + kSubscription * usage.subscriptions +
+                kSessionMessage * usage.messages + kDiskByte * usage.content_bytes +
+                kResidentByte * (usage.record_bytes + usage.presence_bytes);
+  }
+  const auto& of_queues = machine.queues().usages();
+  if (const auto found = of_queues.find(name); found != of_queues.end()) {
+    const queue::Usage& usage = found->second;
+    held.queues = usage.queues;
+    held.queue_bytes = usage.bytes;
+    keys += usage.key_bytes;
+    held.cost += kQueue * usage.queues + kQueueMessage * usage.messages + kDiskByte * usage.bytes;
+  }
+  if (SKALD_GUARD(budget::Guard::kNamesCharged)) held.cost += kDiskByte * keys;
+  return held;
+}
+
 void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
-  is_wanted_ = node_.wants_stored();
-  if (!is_wanted_) return;
+  if (!std::exchange(is_counted_, true)) node_.budgets().count_inbox_replicas(1);
   set_leads(leads);
-  for (const std::string& tenant : machine.take_touched()) {
-    const inbox::Usage& usage = machine.usages().find(tenant)->second;
-    Held now = tenants_[tenant];
-    now.sessions = usage.persistent;
-    now.bytes = usage.bytes;
-    now.subscriptions = usage.subscriptions - usage.shared;
-    now.shared = usage.shared;
-    tell(tenant, now);
-  }
-  const auto& usages = machine.queues().usages();
-  for (const std::string& tenant : machine.take_queue_tenants()) {
-    const auto found = usages.find(tenant);
-    Held now = tenants_[tenant];
-    now.queues = found == usages.end() ? 0 : found->second.queues;
-    now.queue_bytes = found == usages.end() ? 0 : found->second.bytes;
-    tell(tenant, now);
-  }
+  for (const std::string& tenant : machine.take_touched()) tell(tenant, held_by(tenant, machine));
+  for (const std::string& tenant : machine.take_queue_tenants())
+    tell(tenant, held_by(tenant, machine));
+}
+
+void StoredUsage::tell_all(const inbox::StateMachine& machine) {
+  for (const auto& [tenant, usage] : machine.usages()) tenants_.try_emplace(tenant);
+  for (const auto& [tenant, held] : tenants_) tell(tenant, held_by(tenant, machine));
 }
 
 void StoredUsage::tell(const std::string& tenant, const Held& now) {
@@ -49,6 +65,7 @@ void StoredUsage::tell(const std::string& tenant, const Held& now) {
     node_.stored(tenant, total, difference);
     if (leads_) node_.led(tenant, total, difference);
   });
+  if (before.cost != now.cost) node_.budgets().charge(tenant, before.cost, now.cost);
   before = now;
 }
 
@@ -62,26 +79,8 @@ void StoredUsage::set_leads(bool leads) {
   }
 }
 
-/// Reports an estimate of the memory that queued messages use; the constants were measured. If the
-/// node stores its data on disk, a message takes 32 bytes in a session's queue (an inbox::Queued in
-/// a tree), or 3 in a shared group's queue. If the node keeps all data in memory, a message takes
-/// its full size, plus the overhead of the database and log.
-void StoredUsage::tell_memory(const inbox::StateMachine& machine, bool in_memory) {
-  constexpr std::uint64_t kIndexed = 32;
-  constexpr std::uint64_t kInMemory = 192;
-  std::uint64_t bytes = 0;
-  for (const auto& [tenant, usage] : machine.usages()) {
-    bytes += in_memory ? usage.messages * kInMemory + usage.bytes : usage.messages * kIndexed;
-  }
-  constexpr std::uint64_t kInSegment = 3;
-  for (const auto& [tenant, usage] : machine.queues().usages()) {
-    bytes += in_memory ? usage.messages * kInMemory / 2 + usage.bytes : usage.messages * kInSegment;
-  }
-  node_.add_queue_memory(bytes - std::exchange(memory_, bytes));
-}
-
 void StoredUsage::take_back() {
-  node_.add_queue_memory(0 - std::exchange(memory_, 0));
+  if (std::exchange(is_counted_, false)) node_.budgets().count_inbox_replicas(-1);
   for (const auto& [tenant, held] : tenants_) tell(tenant, {});
 }
 

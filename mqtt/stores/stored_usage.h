@@ -1,9 +1,8 @@
-// Reports one inbox replica's resource usage to the node: the amounts stored for each tenant, and
-// the memory used by queues.
+// Reports to the node what one inbox replica stores for each tenant: for its configured limits, and
+// for its share of the budgets.
 //
 // A part of the replica (inbox_replica.h). The amounts come from the state machine, so they are
-// also correct after a restart. While no tenant has a storage limit, the machine just remembers
-// which tenants have changed.
+// also correct after a restart.
 #pragma once
 
 #include <cstdint>
@@ -22,10 +21,9 @@ class StoredUsage {
   /// Reports the changes in each tenant's stored amounts to the node. The node passes them on to
   /// other nodes only if `leads` is true, so that no range is counted twice.
   void tell_tenants(inbox::StateMachine& machine, bool leads);
-  void tell_memory(const inbox::StateMachine& machine, bool in_memory);
-  /// True if tell_tenants() must be called again, because a configuration reload has added the
-  /// first storage limit or removed the last one.
-  bool is_behind() const { return is_wanted_ != node_.wants_stored(); }
+  /// Reports every tenant. Call it on each tick: the machine does not mark small changes, or the
+  /// tenants that a snapshot has removed.
+  void tell_all(const inbox::StateMachine& machine);
   /// Withdraws all reported amounts. Call it when the replica is removed.
   void take_back();
 
@@ -37,19 +35,20 @@ class StoredUsage {
     std::uint64_t shared = 0;
     std::uint64_t queues = 0;
     std::uint64_t queue_bytes = 0;
+    tenant::Amount cost{};
   };
 
   template <class Each>
   static void each_difference(const Held& before, const Held& now, Each each);
+  static Held held_by(std::string_view tenant, const inbox::StateMachine& machine);
   void tell(const std::string& tenant, const Held& now);
   void set_leads(bool leads);
 
   // The node, and the state that was last reported to it.
   Node& node_;
   std::map<std::string, Held, std::less<>> tenants_;
-  bool is_wanted_ = false;
+  bool is_counted_ = false;  // among the node's inbox replicas
   bool leads_ = false;
-  std::uint64_t memory_ = 0;
 };
 
 }  // namespace skald::stores

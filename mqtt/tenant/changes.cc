@@ -62,4 +62,13 @@ std::vector<TenantOptions> with_changes(std::vector<TenantOptions> tables, const
   return tables;
 }
 
+ExpiryLimits expiry_limits_of(const std::vector<config::TenantOptions>& tables) {
+  ExpiryLimits limits;
+  for (const config::TenantOptions& one : tables) {
+    const std::int64_t most = one.settings.get(config::TenantKey::max_session_expiry_seconds);
+    if (most < UINT32_MAX) limits[one.name] = static_cast<std::uint32_t>(most);
+  }
+  return limits;
+}
+
 }  // namespace skald::tenant

@@ -37,4 +37,8 @@ Changes changes_in(const std::map<std::string, std::string>& records);
 std::vector<config::TenantOptions> with_changes(std::vector<config::TenantOptions> tables,
                                                 const Changes& changes);
 
+/// MaxSessionExpirySeconds of each tenant that limits it.
+using ExpiryLimits = std::map<std::string, std::uint32_t>;
+ExpiryLimits expiry_limits_of(const std::vector<config::TenantOptions>& tables);
+
 }  // namespace skald::tenant

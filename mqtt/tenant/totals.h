@@ -19,6 +19,9 @@ class Totals {
   using Total = config::TenantKey;
 
   virtual bool take(std::string_view tenant, Total total) = 0;
+  virtual bool take_connection(std::string_view tenant, bool is_shared) = 0;
+  /// The connections of the node that no tenant holds.
+  virtual std::uint64_t free_connections() = 0;
   virtual void add(std::string_view tenant, Total total) = 0;
   virtual void give_back(std::string_view tenant, Total total) = 0;
   virtual bool spend(std::string_view tenant, Total rate, std::uint64_t amount,

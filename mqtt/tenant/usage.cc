@@ -90,13 +90,22 @@ bool Usage::take(std::string_view tenant, Total total, std::uint64_t amount) {
     return false;
   }
   one.used += amount;
+  if (total == Total::total_connections) connections_.of(tenant).add(amount);
   changed(one);
   return true;
+}
+
+bool Usage::take_connection(std::string_view tenant, bool is_shared) {
+  if (!is_shared || connections_.of(tenant).room() > 0)
+    return take(tenant, Total::total_connections);
+  ++meter(tenant, Total::total_connections).refused;
+  return false;
 }
 
 void Usage::add(std::string_view tenant, Total total) {
   Meter& one = meter(tenant, total);
   ++one.used;
+  if (total == Total::total_connections) connections_.of(tenant).add(1);
   changed(one);
 }
 
@@ -104,6 +113,7 @@ void Usage::give_back(std::string_view tenant, Total total, std::uint64_t amount
   Meter& one = meter(tenant, total);
   SKALD_ASSERT(one.used >= amount);
   one.used -= amount;
+  if (total == Total::total_connections) connections_.of(tenant).remove(amount);
   changed(one);
 }
 

@@ -28,6 +28,7 @@
 
 #include "config/base/ids.h"
 #include "config/tenant_settings.h"
+#include "mqtt/tenant/budget.h"
 #include "mqtt/tenant/node_use.h"
 
 namespace skald::tenant {
@@ -48,6 +49,11 @@ class Usage {
   /// Adds `amount` to the tenant's usage. If that would exceed the limit, counts a refusal and
   /// returns false instead.
   bool take(std::string_view tenant, Total total, std::uint64_t amount = 1);
+  /// Like take() for one connection. If `is_shared`, it is also refused when the tenant has its
+  /// share of connections(). Give it back as `total_connections`.
+  bool take_connection(std::string_view tenant, bool is_shared);
+  /// The connections of this node. Its owner sets the size.
+  Budget& connections() { return connections_; }
   /// Takes one unit even if that exceeds the limit. Use it to replace a unit that is about to be
   /// given back.
   void add(std::string_view tenant, Total total);
@@ -128,6 +134,7 @@ class Usage {
 
   std::map<std::string, Meters, std::less<>> tenants_;
   std::map<std::string_view, Meters*> limited_;  // the tenants that have a limit
+  Budget connections_;
   std::map<NodeId, NodeUse> others_;
   bool has_all_ = true;
   bool is_news_ = true;

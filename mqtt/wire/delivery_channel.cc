@@ -7,22 +7,29 @@
 
 namespace skald::wire {
 
-bool DeliverySender::add(LivenessEpoch to, std::string_view items, std::uint32_t count,
-                         std::uint64_t waiter) {
+bool DeliverySender::add(LivenessEpoch to, std::string_view tenant, std::string_view items,
+                         std::uint32_t count, std::uint64_t waiter) {
   DeliveryChannel& channel = channels_[to.node];
   // The channel is new, or the node has begun a new liveness epoch.
   if (channel.to.number < to.number) {
     if (channel.to.node) end(channel.to);
     channel = DeliveryChannel{};
     channel.to = to;
+    channel.memory.emplace(memory_);
     channel.timeout_us = options_.repeat_us;
   }
   if (channel.to != to || channel.ended) return false;
-  if (channel.bytes + items.size() > options_.bytes_max) return false;
+  if (channel.bytes == 0) channel.moved_us = now_us_;
+  tenant::Pool::Holder& memory = channel.memory->of(tenant);
+  const bool passes = holds_up(channel) && channel.bytes < options_.passing_bytes;
+  if (!passes && memory.room() == 0) return false;
   Frame& frame = open_frame(channel);
+  if (frame.charges.empty() || frame.charges.back().first != &memory)
+    frame.charges.emplace_back(&memory, 0);
+  frame.charges.back().second += items.size();
+  memory.add(items.size());
   frame.items->append(items);
   frame.count += count;
-  if (channel.bytes == 0) channel.moved_us = now_us_;
   channel.bytes += items.size();
   bytes_ += items.size();
   if (frame.items->size() >= options_.batch_bytes) has_full_batch_ = true;
@@ -62,6 +69,7 @@ void DeliverySender::take_front(DeliveryChannel& channel) {
   constexpr std::size_t kSpareBuffers = 16;
   Frame& front = channel.kept.front();
   done_.insert(done_.end(), front.waiters.begin(), front.waiters.end());
+  for (const auto& [memory, bytes] : front.charges) memory->remove(bytes);
   channel.bytes -= front.items->size();
   bytes_ -= front.items->size();
   if (channel.sent > 0) {

@@ -20,14 +20,17 @@
 // keeps the data in flight small enough for the CPU caches, and the delay within milliseconds. A
 // node that makes no progress blocks publishers only for timing::kStuckUs.
 //
-// A channel buffers at most DeliveryChannelOptions::bytes_max bytes. add() refuses publications
-// beyond that, and the caller counts the refusals.
+// The buffered bytes count for their tenants. add() refuses the publications of a tenant that has
+// no room, and the caller counts the refusals.
 #pragma once
+
+#include <absl/container/inlined_vector.h>
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,6 +39,7 @@
 
 #include "config/base/ids.h"
 #include "kv/timing.h"
+#include "mqtt/tenant/budget.h"
 #include "mqtt/wire/delivery_item.h"
 
 namespace skald::wire {
@@ -79,7 +83,9 @@ struct HeldList {
 using LoopFrame = std::variant<DeliveryBatch, DeliveryAck, HeldList>;
 
 struct DeliveryChannelOptions {
-  std::uint64_t bytes_max = 64 << 20;  ///< maximum bytes buffered for one node
+  /// While a channel makes progress, its publishers wait instead of losing messages. It then takes
+  /// this many bytes even without room.
+  std::uint64_t passing_bytes = 64 << 20;
   std::uint64_t crowded_bytes = 1 << 20;
   std::uint64_t window_bytes = 4 << 20;  ///< sending pauses at this many unacknowledged bytes
   /// The size at which a batch is full. It is large enough to amortise the overhead of a batch, and
@@ -106,14 +112,16 @@ constexpr std::uint64_t certain_silence_us(std::uint64_t silent_us, std::uint64_
 
 class DeliverySender {
  public:
-  DeliverySender(LivenessEpoch self, std::uint16_t channel,
+  /// `memory` must outlive this object.
+  DeliverySender(LivenessEpoch self, std::uint16_t channel, tenant::Budget& memory,
                  const DeliveryChannelOptions& options = {})
-      : self_(self), channel_(channel), options_(options) {}
+      : self_(self), channel_(channel), options_(options), memory_(memory) {}
 
   /// Queues `count` consecutive `items`, one sequence of an ItemWriter. take_done() later returns
   /// `waiter`, an id that the caller chooses (0: nobody waits). Returns false and queues nothing if
-  /// the channel is full or the epoch has ended.
-  bool add(LivenessEpoch to, std::string_view items, std::uint32_t count, std::uint64_t waiter);
+  /// `tenant` has no room or the epoch has ended.
+  bool add(LivenessEpoch to, std::string_view tenant, std::string_view items, std::uint32_t count,
+           std::uint64_t waiter);
   /// Returns and clears a flag that add() sets when its channel buffers more than `crowded_bytes`.
   /// If it is true, the publisher must pause.
   bool take_crowded() { return std::exchange(added_to_crowded_, false); }
@@ -161,6 +169,7 @@ class DeliverySender {
     bool closed = false;  ///< already sent, so nothing more may be added
     std::shared_ptr<std::string> items;
     std::vector<std::uint64_t> waiters;
+    absl::InlinedVector<std::pair<tenant::Pool::Holder*, std::size_t>, 1> charges;  ///< in bytes
 
     std::uint64_t last() const { return first + count - 1; }
   };
@@ -178,6 +187,7 @@ class DeliverySender {
     bool silent = false;
     bool ended = false;
     std::deque<Frame> kept;
+    std::optional<tenant::Pool> memory;  ///< set together with `to`
   };
 
   /// True if publishers can be made to wait for this channel. They never wait for a node that is
@@ -197,6 +207,7 @@ class DeliverySender {
   const LivenessEpoch self_;
   const std::uint16_t channel_;
   const DeliveryChannelOptions options_;
+  tenant::Budget& memory_;
   std::map<NodeId, DeliveryChannel> channels_;
   std::vector<std::uint64_t> done_;
   std::vector<std::shared_ptr<std::string>> spare_;  ///< buffers of old frames, for reuse

@@ -43,9 +43,8 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
   log->refuse_reopen(Error{"it still is"});
   store::MemoryLogStore& disk = *log;
 
-  Background background;
   LogStats stats;
-  LogWriter writer(std::move(log), background, stats);
+  LogWriter writer(std::move(log), stats);
   writer.start();
   const auto read = [&writer, &self] {
     writer.read(1, {}, caf::actor_cast<caf::actor>(self->ctrl()));
@@ -58,6 +57,24 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
   BOOST_CHECK_EQUAL(read(), 0U);
   disk.refuse_reopen(std::nullopt);
   BOOST_CHECK_EQUAL(read(), 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_large_write_waits_until_compactions_have_caught_up) {
+  Config config;
+  caf::actor_system system{config};
+  caf::scoped_actor self{system};
+  LogStats stats;
+  std::atomic<int> looks = 0;
+  LogWriter writer(std::make_unique<store::MemoryLogStore>(), stats, [&] {
+    const bool is_behind = writer.log().counters().entries == 0 && ++looks < 10;
+    return host::DiskRoom{.free = 100 << 20, .backlog = is_behind ? 50U << 20 : 0};
+  });
+  writer.start();
+  store::WriteSet set = one_entry();
+  set.replicas[0].entries[0] = {1, 1, 1, std::string(1 << 20, 'x')};
+  writer.submit(std::move(set), 1, caf::actor_cast<caf::actor>(self->ctrl()));
+  self->receive([](const LogSynced&) {});
+  BOOST_CHECK_EQUAL(looks, 10);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -75,8 +75,7 @@ class Member {
     }
     state_.lifecycle = {.founds = decided.founds};
     if (!decided.founds) self_->send(state_.cluster, ClusterSettled{});
-    log_ =
-        std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), background_, stats_);
+    log_ = std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), stats_);
     log_->start();
     background_.start();
     for (const StoreKind kind : kStoreKinds) {

@@ -60,7 +60,7 @@ class Timed:
 def used_mb(folder):
     total, parts = 0, {}
     for place, _, names in os.walk(folder):
-        for name in names:
+        for name in set(names) - {"BALLAST"}:  # it is free space
             try:
                 size = os.stat(os.path.join(place, name)).st_blocks * 512
             except OSError:

@@ -16,6 +16,7 @@ from tools.testbed import ROOT
 
 RUNS = (200, 1800)  # messages of each publisher
 WORSE = 1.05  # in each of two rounds: how often a publisher has to wait is never quite the same
+PATIENCE_MS = 60_000  # under valgrind, one ack can take seconds
 CACHE = "--D1=32768,8,64"
 ROW = "{:<26} {:>8} {:>8} {:>7} {:>8} {:>8}  {}"
 
@@ -26,10 +27,10 @@ def count(paths, name, arguments, messages):
         valgrind = ["valgrind", "--tool=cachegrind", "--cache-sim=yes", CACHE,
                     f"--cachegrind-out-file={folder}/out"]
         with brokers.start(name, folder, paths, False, valgrind) as broker:
-            broker.wait_until_it_listens()
+            broker.wait_until_it_listens(120)
             subprocess.run([paths["skald"], "bench", *arguments, "--count", str(messages),
-                            "--port", str(broker.port), "--quiet"], check=True,
-                           stdout=subprocess.DEVNULL)
+                            "--port", str(broker.port), "--drain", str(PATIENCE_MS), "--quiet"],
+                           check=True, stdout=subprocess.DEVNULL)
         told = "".join(broker.log)
     return [int(re.search(rf"{what}: +([\d,]+)", told).group(1).replace(",", ""))
             for what in (r"I +refs", r"D1 +misses")]

@@ -213,7 +213,7 @@ def overload(options, load, sync_ms):
 
 def size_of(folder):
     size = 0
-    for path in glob.glob(folder + "/**", recursive=True):
+    for path in glob.glob(folder + "/*/**", recursive=True):
         with contextlib.suppress(OSError):
             size += os.path.getsize(path)
     return size

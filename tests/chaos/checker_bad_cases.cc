@@ -653,6 +653,55 @@ const std::vector<Case> kBadCases = {
 102 presence c=1 w=a id=d k=7 of=3
 900 stateend c=1
 )")},
+    {"a modest tenant's publish is refused",
+     "I15",
+     setup(R"(
+100 connect c=3 id=d tn=m
+101 connack c=3
+102 pub c=3 m=1 t=b q=1 p=1
+103 puback c=3 m=1 rc=151
+)"),
+     {.modest_tenant = "m"}},
+    {"a modest tenant's filter is refused",
+     "I15",
+     setup(R"(
+100 connect c=3 id=d tn=m
+101 connack c=3
+102 sub c=3 s=1 f=b
+103 suback c=3 s=1 rc=151
+)"),
+     {.modest_tenant = "m"}},
+    {"refused for room, yet delivered",
+     "I16",
+     setup(R"(
+100 pub c=2 m=1 t=a/1 q=1 p=1
+101 deliver c=1 m=1 t=a/1 q=1 p=1
+102 ack c=1 p=1
+103 puback c=2 m=1 rc=151
+)"),
+     {.modest_tenant = "m"}},
+    {"no room to clear a retained message",
+     "I16",
+     setup(R"(
+100 pub c=2 m=1 t=b q=1 p=1 r=1 e=1
+103 puback c=2 m=1 rc=151
+)"),
+     {.modest_tenant = "m"}},
+    {"no room for a transient session",
+     "I16",
+     setup(R"(
+100 connect c=3 id=d
+101 connack c=3 rc=151
+)"),
+     {.modest_tenant = "m"}},
+    {"no room to resume a session",
+     "I16",
+     setup(R"(
+100 close c=2
+101 connect c=3 id=pub exp=600
+102 connack c=3 rc=151
+)"),
+     {.modest_tenant = "m"}},
     {"a state outlives its session", "I14", setup(R"(
 100 connect c=3 id=d pr=1
 101 connack c=3

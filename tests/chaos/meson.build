@@ -2,7 +2,8 @@ history_checker_lib = static_library('history_checker',
   files('checker/check.cc', 'checker/deliveries.cc', 'checker/history.cc', 'checker/model.cc',
         'checker/obligations.cc', 'checker/order.cc', 'checker/receivers.cc',
         'checker/registers.cc', 'checker/report.cc', 'checker/retained.cc',
-        'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc'),
+        'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc',
+        'checker/room.cc'),
   include_directories: root, dependencies: [base, linearizable])
 history_checker = declare_dependency(link_with: history_checker_lib, dependencies: [base])
 

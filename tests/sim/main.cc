@@ -6,8 +6,8 @@
 // * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
 //   1 if the p99 is higher than promised.
 // Further options:
-// * --world group|stores|mqtt|splits|kills|members selects the simulation. By default, even seeds
-//   use `group` and odd seeds use `stores`.
+// * --world group|stores|mqtt|splits|kills|members|room selects the simulation. By default, even
+//   seeds use `group` and odd seeds use `stores`.
 // * --nodes N sets the number of nodes in the MQTT simulations (default 1).
 // * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
 //   minimised.
@@ -89,7 +89,7 @@ bool sane(const BatchResult& batch) {
                   {Fault::kCrash, Fault::kPause, Fault::kPartition, Fault::kReset, Fault::kNetwork,
                    Fault::kDiskSlow, Fault::kDiskStall, Fault::kDiskFailure, Fault::kDiskFull,
                    Fault::kDataFailure, Fault::kDrift, Fault::kMembership, Fault::kTransfer,
-                   Fault::kSplit, Fault::kSnapshot, Fault::kDamage}) &&
+                   Fault::kSplit, Fault::kSnapshot, Fault::kDamage, Fault::kDiscard}) &&
              enough;
   }
   if (batch.of(World::kMqtt)[Count::kSeeds] >= 100) {
@@ -110,6 +110,10 @@ bool sane(const BatchResult& batch) {
   if (batch.of(World::kMembers)[Count::kSeeds] >= 100) {
     enough = sane(batch.of(World::kMembers), {{Count::kAcked, 50}, {Count::kStarts, 5}},
                   {Fault::kCrash, Fault::kPause, Fault::kPartition, Fault::kMembership}) &&
+             enough;
+  }
+  if (batch.of(World::kRoom)[Count::kSeeds] >= 100) {
+    enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
   return enough;

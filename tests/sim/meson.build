@@ -8,13 +8,16 @@ sim_sources = files('../kv/range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
 sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/mqtt_loops.cc',
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
-  'nodes/queue_checks.cc')
+  'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
+  'cases/cleanup_cases.cc',
+  'cases/discard_cases.cc', 'cases/disk_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
-  'cases/level_cases.cc', 'cases/expiry_cases.cc')
+  'cases/room_cases.cc',
+  'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
@@ -29,13 +32,13 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
   dependencies: [sim_dependencies, boost_test_optimised]), timeout: 120)
 # The same with guards that can be switched off: ./dev sabotage
 # In this order, the linker finds the libraries with guards first.
-sabotage_dependencies = [range_sabotage, broker_sabotage, services_sabotage, kv_wire, cluster_wire,
-  session_testing, history_checker, linearizable]
+sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,
+  services_sabotage, kv_wire, cluster_wire, session_testing, history_checker, linearizable]
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
   queue_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources, raft_script_sources,
-  balancers_sources, gossip_sources, lifecycle_sources,
+  budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
   include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 
@@ -50,6 +53,8 @@ sim_runs = {
   'groups': '--world mqtt --nodes 3 --first 20000001 --seeds 20',
   'presence': '--world splits --nodes 3 --first 60000001 --seeds 20',
   'upgrades': '--world members --first 19000001 --seeds 6',
+  'room': '--world room --seeds 10',
+  'room of three': '--world room --nodes 3 --seeds 6',
   'regressions': '--regressions regression_seeds.txt',
   'deaths': '--deaths 200',
 }

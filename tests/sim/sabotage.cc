@@ -18,10 +18,12 @@
 #include "kv/host/guards.h"
 #include "kv/range/guards.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/cleanup_guards.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/node/guards.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/kv/raft/script.h"
 #include "tests/sim/cases/cases.h"
@@ -118,8 +120,10 @@ Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   const bool of_raft = guard.number < 100;
   const bool of_presence =
       std::ranges::count(presence::kGuards, guard.number, &GuardInfo::number) > 0;
+  const bool of_room = std::ranges::count(budget::kGuards, guard.number, &GuardInfo::number) > 0;
   const std::uint64_t base = of_presence ? kFirstSeedOfPresence : 0;
   const World world = of_raft                                         ? World::kGroup
+                      : of_room                                       ? World::kRoom
                       : guard.number < kFirstOfMqtt                   ? World::kStores
                       : guard.number < kFirstOfMembers || of_presence ? World::kMqtt
                                                                       : World::kMembers;
@@ -180,7 +184,7 @@ int run(const Arguments& arguments) {
   for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
            raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, queue::kGuards,
            inbox::kGuards, host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards,
-           presence::kGuards}) {
+           presence::kGuards, budget::kGuards, cleanup::kGuards}) {
     guards.insert(guards.end(), table.begin(), table.end());
   }
   std::string table = kTableHead;

@@ -154,7 +154,14 @@ void pin_inbox_commands() {
       Accept{kName, 201, 202, 203},
       HandedOut{kName, 201, 202, 203},
       inbox::Release{kName, 201, 202},
-      Insert{201, flag(1), 202, flag(2), flag(3), flag(5), {target(), {}}, flag(4)},
+      Insert{201,
+             flag(1),
+             202,
+             flag(2),
+             flag(3),
+             flag(5) ? queue::kNoShare : queue::Share{},
+             {target(), {}},
+             flag(4)},
       Finish{kName, 201, {202, 203}},
       Received{kName, 201, 202},
       Tick{201},
@@ -458,8 +465,7 @@ void pin_ranges() {
   pin("range.tombstone", Tombstone{ReplicaId{208}, descriptor}, any, decode_tombstone);
   pin("range.tombstone_key", tombstone_key(RangeId{201}));
   pin("range.birth", Birth{RangeId{201}, ReplicaId{202}, 203}, any, decode_birth);
-  pin("range.snapshot_head", std::pair(raft::SnapshotMeta{208, 209, {}}, descriptor),
-      OF(encode_head(v.first, v.second)), decode_head);
+  pin("range.snapshot_head", SnapshotHead{{208, 209, {}}, descriptor}, any, decode_head);
   pin("range.snapshot_checksum",
       std::to_string(checksum({RangeId{201},
                                {},

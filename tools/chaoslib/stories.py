@@ -26,6 +26,8 @@ PROMISES = {
     "I12": "Nothing arrives after it has expired.",
     "I13": "The limits of clients on messages in flight are respected.",
     "I14": "Backends learn of each connection and of its end, once and in order.",
+    "I15": "Whatever one tenant does, the others keep room.",
+    "I16": "A full broker lets clients in, and what it refuses reaches nobody.",
 }
 NO_SUBSCRIBERS = 0x10
 REFUSED = 0x80

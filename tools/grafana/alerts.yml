@@ -24,11 +24,11 @@ groups:
           summary: "{{ $labels.instance }} cannot write the store {{ $labels.store }} to its disk"
           description: "Messages for persistent sessions are refused until it can."
       - alert: SkaldDiskFull
-        expr: skald_disk_full == 1
+        expr: skald_disk_full == 1 and on (instance) skald_limits_room == 1
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full"
-          description: "The node refuses messages that need storing. Free some space, or lower disk_reserve_bytes."
+          description: "The cluster refuses messages that need storing. Clean up, free some space, or drain the node. See `skald ctl usage`."
       - alert: SkaldDataAtRisk
         expr: skald_ranges_short_of_voters > 0
         for: 10m
@@ -50,13 +50,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops {{ $value | humanize }} messages a second ({{ $labels.reason }})"
           description: "Clients are away for too long, or too slow. The log names the ones that lose most."
-      - alert: SkaldQueueMemoryFull
-        expr: skald_queue_memory_bytes / skald_queue_memory_limit_bytes > 0.9
-        for: 5m
+      - alert: SkaldBudgetFillsUp
+        expr: (skald_budget_full_in_seconds{budget=~"disk|stored_memory"} > 0) < 6 * 3600 and on (instance) skald_limits_room == 1
+        for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The queues of {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory limit"
-          description: "Above the limit, messages for clients that are away are dropped."
+          summary: "At this rate, the budget {{ $labels.budget }} of {{ $labels.instance }} is full in {{ $value | humanizeDuration }}"
+          description: "`skald ctl usage` names the largest tenants, sessions and queues."
+      # A single session or queue stops at 80 % of its tenant's share.
+      - alert: SkaldTenantNearlyFull
+        expr: skald_budget_held / skald_budget_share > 0.7 and skald_budget_full == 0 and on (instance) skald_limits_room == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The tenant {{ $labels.tenant }} uses {{ $value | humanizePercentage }} of its share of {{ $labels.budget }} on {{ $labels.instance }}"
+          description: "`skald ctl usage --tenant {{ $labels.tenant }}` names its largest sessions and queues."
+      - alert: SkaldTenantFull
+        expr: max_over_time(skald_budget_full[1m]) == 1 and on (instance) skald_limits_room == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} limits the tenant {{ $labels.tenant }}, which has used up its share of {{ $labels.budget }}"
+          description: "It gets no more of that budget. Clean up, or give the node more. See `skald ctl usage`."
       - alert: SkaldQueueNearlyFull
         expr: skald_queue_bytes / (skald_queue_limit_bytes > 0) > 0.8
         for: 5m

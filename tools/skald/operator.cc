@@ -62,6 +62,7 @@ struct Command {
   bool asks_password = false;
   std::string file{};  // file of users to import
   auth::EmqxOptions emqx{};
+  admin::EndSessions sessions{};  // for `end` without a client id
 };
 
 void add_parameter(Command& command, const admin::Parameter& parameter) {
@@ -322,6 +323,100 @@ int perform(const Command& command, Question& question, const Invocation& call) 
   return sure ? call.show(question) : call.fail(sure.error().message);
 }
 
+/// Repeats a bulk deletion until it is complete. Its progress goes to standard error.
+Result<admin::Deleted> ask_to_the_end(const admin::Question& question, const Invocation& call) {
+  for (;;) {
+    auto done = admin::expect<admin::Deleted>(call.ask(question));
+    if (!done || !done->more) return done;
+    std::fputs(admin::BulkDeletion::view(*done, call.status).c_str(), stderr);
+  }
+}
+
+/// `besides` tells what else will be lost.
+template <class Question>
+Status count_and_confirm(const Command& command, Question trial, const Invocation& call,
+                         const char* besides = "") {
+  if (command.yes || std::exchange(trial.dry_run, true)) return {};
+  const auto found = ask_to_the_end(trial, call);
+  if (!found) return found.error();
+  return confirm(command, "This " + Question::view(*found, call.status) + besides);
+}
+
+template <class Question>
+int delete_in_bulk(const Command& command, const Question& question, const Invocation& call) {
+  if (const Status sure = count_and_confirm(command, question, call); !sure)
+    return call.fail(sure.error().message);
+  const auto done = ask_to_the_end(question, call);
+  if (!done) return call.fail(done.error().message);
+  return print(call.json ? admin::json_of(admin::Answer(*done))
+                         : Question::view(*done, call.status));
+}
+
+void add_words(Command& command, admin::BulkDeletion&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+void add_words(Command& command, admin::EndSession&) {
+  command.line.description("end one session, or all that meet the conditions");
+  CLI::Option* const id = command.line.get_option("client")->required(false);
+  for (const admin::Parameter& one : command.sessions.parameters()) {
+    if (one.word.empty()) continue;
+    add_parameter(command, one);
+    id->excludes(std::string(one.word));
+  }
+  add_words(command, command.sessions);
+}
+
+int perform(const Command& command, admin::EndSession& end, const Invocation& call) {
+  if (command.line.count("client") > 0) return call.show(end);
+  admin::EndSessions sessions = command.sessions;
+  sessions.tenant = end.name.tenant;
+  if (sessions.has_condition()) return delete_in_bulk(command, sessions, call);
+  return call.fail("name a client id, or use --prefix, --user, --tenant or --offline");
+}
+
+/// One topic is cleared by an empty retained message, which its subscribers get.
+int perform(const Command& command, admin::ClearRetained& clear, const Invocation& call) {
+  if (clear.dry_run || !clear.older.empty() ||
+      clear.filter.find_first_of("+#") != std::string::npos)
+    return delete_in_bulk(command, clear, call);
+  return call.show(admin::Publish{clear.tenant, clear.filter, {}, 1, true});
+}
+
+int perform(const Command& command, admin::PurgeTenant& purge, const Invocation& call) {
+  return delete_in_bulk(command, purge, call);
+}
+
+void add_words(Command& command, admin::DeleteTenant&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+/// Asks only at a terminal, because scripts for 1.0.0 have no --yes. Waits for the purge, so that
+/// `tenant add` can follow.
+int perform(const Command& command, admin::DeleteTenant& tenant, const Invocation& call) {
+  if (isatty(STDIN_FILENO) != 0 && call.status.level >= 2) {
+    const Status sure = count_and_confirm(
+        command, admin::PurgeTenant{{tenant.name}}, call,
+        "The tenant itself is deleted, with its queues, tokens, bans and limits.\n");
+    if (!sure) return call.fail(sure.error().message);
+  }
+  if (const int code = call.show(tenant); code != 0 || call.status.level < 2) return code;
+  std::fflush(stdout);
+  admin::ListTenants list;
+  list.prefix = tenant.name;
+  list.deleted = true;
+  const auto is_purging = [&](const admin::TenantInfo& one) {
+    return one.name == tenant.name && one.purging;
+  };
+  for (unsigned polls = 1;; ++polls) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    const auto found = admin::expect<admin::Tenants>(call.ask(list));
+    if (!found) return call.fail(found.error().message);
+    if (std::ranges::none_of(found->tenants, is_purging)) return 0;
+    if (polls % 25 == 0) std::fputs("still purging; that goes on if you stop waiting\n", stderr);
+  }
+}
+
 void add_words(Command& command, admin::ReadTrace& trace) {
   command.line.add_option("subject", command.subject, "client or topic")
       ->required()
@@ -417,7 +512,7 @@ CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
   const std::string name = descriptor.name;
   const std::string help(descriptor.help);
   const std::string noun = name.substr(0, name.find('-'));
-  if (noun == name || descriptor.handler.way != admin::Handler::records)
+  if (noun == name || (descriptor.handler.way != admin::Handler::records && noun != "tenant"))
     return *to.add_subcommand(name, help)->group(descriptor.task);
   const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
   CLI::App* group =
@@ -451,8 +546,7 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   line.callback([&arguments, run] { arguments.run = run; });
 }
 
-/// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`, and `clear`
-/// publishes an empty retained message.
+/// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`.
 void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
   const auto add = [&](const char* task, const char* name, const char* help, auto run) {
     return to.add_subcommand(name, help)->group(task)->callback([&arguments, run] {
@@ -467,11 +561,6 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
         return print(call.json ? admin::json_of(call.status.ranges)
                                : admin::ranges_text(call.status));
       });
-  const auto empty = std::make_shared<admin::Publish>(admin::Publish{{}, {}, {}, 1, true});
-  CLI::App* clear = add(admin::kTopicsTask.title, "clear", "remove the retained message of a topic",
-                        [empty](const Invocation& call) { return call.show(*empty); });
-  clear->add_option("--tenant", empty->tenant, "\"default\" if absent");
-  clear->add_option("topic", empty->topic, "a topic")->required();
 }
 
 }  // namespace
@@ -491,7 +580,7 @@ int Invocation::fail(const std::string& reason) const {
 
 void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
   for (const admin::Descriptor& one : admin::descriptors()) {
-    if (one.is_typed()) add_command(to, one, arguments);
+    if (one.is_typed() && !one.question.is<admin::EndSessions>()) add_command(to, one, arguments);
   }
   add_shorthands(to, arguments);
 }

@@ -1,6 +1,7 @@
 // Clients with search, and one client with its session.
 import {ask, askNodes, command, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
+import {endSessions} from "./cleaning.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
 
@@ -49,7 +50,7 @@ function showAll(page, parameters, signal) {
   }},
   fields.map(([title, field]) => el("label", title, field)), el("button.primary", {type: "submit"}, "Search"));
   const result = el("div", {"aria-live": "polite"});
-  page.append(el("h1", "Clients"), search, result);
+  page.append(el("h1", "Clients"), search, result, el("div.tools", endSessions(parameters.prefix, () => list(true))));
   let rows = [];
 
   const draw = (answer, status) => {

@@ -3,7 +3,7 @@ import {command, mayOperate} from "./api.js";
 import {el, empty, notice} from "./dom.js";
 
 /** {name, title, hint?, value?, required?, type?, rows?, options?: [[value, title]]} */
-function field({title, hint, value = "", options, rows, ...rest}) {
+export function field({title, hint, value = "", options, rows, ...rest}) {
   const input = options ? el("select", rest, options.map(([one, text]) => el("option", {value: String(one)}, text))) :
     el(rows ? "textarea" : "input", {...rest, rows, spellcheck: "false", autocomplete: rest.type ? "new-password" : "off"});
   if (value || !options) input.value = value;

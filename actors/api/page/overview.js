@@ -45,6 +45,11 @@ function troubles(status, stats, waits, sinks) {
     const less = copies ? ` ${plural(copies, "range")} ${copies === 1 ? "has" : "have"} one copy less until it returns.` : "";
     found.push(["bad", `${name(node.id)} has not answered for ${duration(node.silent_ms / 1000)}.${less}`, to("ranges")]);
   }
+  for (const one of status.room.filter(({free_bytes: free, full_tenants: full}) => !free || full.length)) {
+    const tenants = one.free_bytes ? one.full_tenants.join(", ") + (one.more ? " and more" : "") : "all tenants";
+    found.push(["bad", `The ${one.budget.replace("_", " ")} of ${one.node} is full for ${tenants}. ` +
+      "Publishes that need storing are refused.", to("usage")]);
+  }
   for (const [state, kind] of [["expired", "bad"], ["expiring", "warn"]]) {
     for (const what of status[state]) found.push([kind, `${name(status.self)}: ${what}.`]);
     for (const node of status.nodes.filter((one) => one.id !== status.self && one.certificates === state)) {

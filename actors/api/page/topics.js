@@ -1,5 +1,6 @@
 // One topic: who gets its messages, which one is kept, and what is published now.
 import {ask, askNodes, command, mayOperate, mayWatch, ownTenant, send} from "./api.js";
+import {clearRetained} from "./cleaning.js";
 import {confirm, el, empty, notice, table, to} from "./dom.js";
 import {clientName, count, nodeName, plural} from "./words.js";
 import {messages, missing} from "./clients.js";
@@ -159,6 +160,7 @@ export function show(page, {topic = "", tenant = ownTenant()}, signal) {
       error.after(publisher(topic, tenant, () => load().catch(fail)));
     }
   };
-  page.append(error, routes, el("h2", topic ? "Retained" : "All retained messages"), retained, followed);
+  page.append(error, routes, el("h2", topic ? "Retained" : "All retained messages"), retained,
+    el("div.tools", clearRetained(topic, tenant, () => load().catch(fail))), followed);
   load().catch(fail);
 }

@@ -1,5 +1,6 @@
 // Users, roles, tenants, tokens of the API, and what was denied.
 import {ask, ownTenant} from "./api.js";
+import {purgeTenant} from "./cleaning.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
 import {count, duration} from "./words.js";
@@ -59,9 +60,9 @@ const kLists = {
         request: (values) => ["role-set", {name, ...values}]}, then),
       remove("role", {name}, "This works only if no user has the role.", then)]),
   ]],
-  tenants: (then) => [[adder("Add tenant", "tenant-add", [kName], then)], [
+  tenants: (then) => [[adder("Add tenant", "tenant-add", [kName], then), purgeTenant()], [
     ["Tenant", (one) => el("a", {href: to("users", {prefix: `${one.name}/`})}, one.name)], ["State", enabled], ["Source", source],
-    ...ifStored((one) => [toggle("tenant", one, then), remove("tenant", one, "Its tokens are deleted. Its sessions and messages stay.", then)]),
+    ...ifStored((one) => [toggle("tenant", one, then), remove("tenant", one, "Its tokens, sessions, queues, messages and bans are deleted.", then)]),
   ]],
   tokens: (then) => [[adder("Add token", "token-add", [kName, kTokenRole, ...kRestrictions], then)], [
     ["Token", (one) => one.name], ["Role", (one) => one.role], ["Tenant", (one) => one.tenant || "–"],

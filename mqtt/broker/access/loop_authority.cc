@@ -76,10 +76,12 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
   Waiting& waiting = waiting_[token];
   waiting = {std::move(done), admission.identity};
   if (admission.outcome == Outcome::check_token) {
-    loop_.ready.tokens.push_back({.id = id_of(token),
-                                  .token = *connect.password,
-                                  .rules = directory().tokens(),
-                                  .until_ms = loop_.now_ms + kKeptOutMs});
+    loop_.ready.tokens.push_back(
+        {.id = id_of(token),
+         .token = *connect.password,
+         .rules = directory().tokens(),
+         .until_ms = loop_.now_ms + kKeptOutMs,
+         .tenant = if_known(directory().tokens()->claimed_tenant(*connect.password))});
   } else if (admission.outcome == Outcome::ask_service) {
     waiting.login = std::make_unique<Login>();
     waiting.login->connect.user_name = connect.user_name;
@@ -143,13 +145,16 @@ void LoopAuthority::check_password(std::uint64_t token, const codec::Connect& co
                         admission.identity.get());
 }
 
+/// Returns the name, or an empty one for an unknown tenant. Tenants take turns at logging in, and
+/// all unknown ones count as one. Otherwise made-up names could take nearly all turns.
+std::string LoopAuthority::if_known(const std::string& tenant) const {
+  return directory().has_tenant(tenant) || loop_.stats.knows(tenant) ? tenant : "";
+}
+
 /// Queues the login for the authenticator. `identity` is the user that the client claims to be, or
 /// null if that is not known.
 void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identity* identity) {
-  const std::string tenant = login.name.substr(0, login.name.find('/'));
-  // The login queue serves tenants in turn, and all unknown tenants count as one. Otherwise made-up
-  // tenant names could take nearly all turns.
-  if (directory().has_tenant(tenant)) login.tenant = tenant;
+  login.tenant = if_known(login.name.substr(0, login.name.find('/')));
   // Apply the tenant's connect rate limit only if the tenant is already certain. For example, the
   // HTTP service may still assign the client to another tenant.
   login.paced = !login.tenant.empty() && login.question.empty() &&

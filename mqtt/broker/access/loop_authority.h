@@ -58,6 +58,7 @@ class LoopAuthority final : public auth::Authority {
            const auth::Admission& admission, OnConnect done);
   void check_password(std::uint64_t token, const codec::Connect& connect,
                       const auth::Origin& origin, const auth::Admission& admission);
+  std::string if_known(const std::string& tenant) const;
   void hand_to_authenticator(auth::Login login, const auth::Identity* identity);
 
   LoopState& loop_;

@@ -209,8 +209,8 @@ void LoopRights::send(std::uint64_t id, Requester& requester) {
   for (auth::TopicUse& use : requester.access.service->take_questions(now_ms_)) {
     std::string body = auth::rights_question(*requester.access.identity, requester.client_id,
                                              requester.address, use);
-    loop_.ready.questions.push_back(
-        {question_id(loop_.index, id), std::move(body), std::move(use)});
+    loop_.ready.questions.push_back({question_id(loop_.index, id), std::move(body), std::move(use),
+                                     requester.access.identity->tenant});
   }
 }
 

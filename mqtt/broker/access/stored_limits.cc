@@ -66,7 +66,25 @@ std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, 
   return static_cast<std::size_t>(room);
 }
 
-/// Reserves `bytes` in the tenant's queues. Returns false if there is no room.
+bool StoredLimits::has_space(std::string_view tenant, std::uint64_t bytes, std::size_t sessions,
+                             std::size_t queues) {
+  const auto found = tenants_.find(tenant);
+  if (found == tenants_.end()) return true;
+  const auto fits = [&](std::uint64_t limit, TenantKey total, std::uint64_t amount) {
+    if (limit == 0 || amount == 0) return true;
+    if (!loop_.node.usage.reserve(tenant, total, amount)) {
+      loop_.node.usage.exhausted(tenant, total, limit + 1);  // counts the refusal
+      return false;
+    }
+    loop_.node.usage.release(tenant, total, amount);
+    return true;
+  };
+  const Limits& limits = found->second;
+  const std::uint64_t copies = std::min<std::uint64_t>(sessions, limits.fan_out) + queues;
+  return fits(limits.group_bytes, TenantKey::total_queue_bytes, bytes * queues) &&
+         fits(limits.queued_bytes, TenantKey::total_persistent_session_space_bytes, bytes * copies);
+}
+
 bool StoredLimits::reserve(std::string_view tenant, std::uint64_t bytes, std::uint64_t token) {
   constexpr TenantKey kSpace = TenantKey::total_persistent_session_space_bytes;
   if (!loop_.node.usage.reserve(tenant, kSpace, bytes)) {
@@ -93,20 +111,26 @@ void StoredLimits::release(std::uint64_t token) {
 
 /// The message counts against both the persistent and the transient fan-out rate, because either
 /// kind of session may later take it from the queue.
-std::optional<std::uint64_t> StoredLimits::room_in_queue(std::string_view tenant,
-                                                         std::uint64_t bytes, std::size_t earlier) {
+bool StoredLimits::spend_fan_out(std::string_view tenant, std::uint64_t bytes,
+                                 std::size_t earlier) {
   const auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) return 0;
+  if (found == tenants_.end()) return true;
   const Limits& limits = found->second;
   auto& usage = loop_.node.usage;
   const auto spend = [&](std::uint64_t limit, TenantKey rate) {
     return limit == 0 || usage.spend(tenant, rate, bytes, loop_.now_ms);
   };
-  if ((earlier + 1) * bytes > limits.fan_out_bytes ||
-      !spend(limits.fan_out_rate, TenantKey::total_persistent_fan_out_bytes_per_seconds) ||
-      !spend(limits.transient_rate, TenantKey::total_transient_fan_out_bytes_per_seconds)) {
-    return std::nullopt;
-  }
+  return (earlier + 1) * bytes <= limits.fan_out_bytes &&
+         spend(limits.fan_out_rate, TenantKey::total_persistent_fan_out_bytes_per_seconds) &&
+         spend(limits.transient_rate, TenantKey::total_transient_fan_out_bytes_per_seconds);
+}
+
+std::optional<std::uint64_t> StoredLimits::room_in_queue(std::string_view tenant,
+                                                         std::uint64_t bytes) {
+  const auto found = tenants_.find(tenant);
+  if (found == tenants_.end()) return 0;
+  const Limits& limits = found->second;
+  auto& usage = loop_.node.usage;
   if (limits.queued_bytes == 0 && limits.group_bytes == 0) return 0;
   const auto take = [&](TenantKey total) {
     if (usage.reserve(tenant, total, bytes)) return true;

@@ -39,13 +39,20 @@ class StoredLimits {
   /// * `token`: pass it to release() to end the reservation; 0 if no answer is awaited.
   std::size_t room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
                               std::size_t earlier, std::uint64_t token);
+  /// Reserves `bytes` in the tenant's sessions. Returns false if there is no room.
+  bool reserve(std::string_view tenant, std::uint64_t bytes, std::uint64_t token);
   void release(std::uint64_t token);
+  /// True if the tenant's totals have space for a message in so many sessions and queues. Otherwise
+  /// it counts a refusal.
+  bool has_space(std::string_view tenant, std::uint64_t bytes, std::size_t sessions,
+                 std::size_t queues);
 
-  /// Reserves room for a message of `bytes` in a shared group's queue. `earlier` is the number of
-  /// queues that already get this message. Returns the bytes that stay reserved until
+  /// True if the limits of fan-out allow a copy for one more queue. `earlier` is the number of
+  /// queues that already get this message.
+  bool spend_fan_out(std::string_view tenant, std::uint64_t bytes, std::size_t earlier);
+  /// Reserves room for a message of `bytes` in a queue. Returns the bytes that stay reserved until
   /// release_in_queues(), or nullopt if there is no room.
-  std::optional<std::uint64_t> room_in_queue(std::string_view tenant, std::uint64_t bytes,
-                                             std::size_t earlier);
+  std::optional<std::uint64_t> room_in_queue(std::string_view tenant, std::uint64_t bytes);
   void release_in_queues(std::string_view tenant, std::uint64_t bytes);
 
  private:
@@ -70,8 +77,6 @@ class StoredLimits {
     std::string tenant;
     std::uint64_t bytes = 0;
   };
-
-  bool reserve(std::string_view tenant, std::uint64_t bytes, std::uint64_t token);
 
   const LoopState& loop_;
   std::map<std::string, Limits, std::less<>> tenants_;

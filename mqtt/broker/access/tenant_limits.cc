@@ -7,7 +7,9 @@
 #include "config/limits.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/queue/types.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/tenant/limits.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 
@@ -36,7 +38,6 @@ const session::Limits* TenantLimits::keep(const session::Limits& limits) {
 void TenantLimits::set(const config::Options& options) {
   node_limits_ = keep(tenant::node_limits(options.mqtt));
   loop_.workspace.limits = *node_limits_;
-  loop_.workspace.queued_bytes_max = loop_.node.queue_memory_bytes / loop_.node.loops;
   tenants_.clear();
   renewed_.clear();
   fan_out_.clear();
@@ -48,6 +49,15 @@ void TenantLimits::set(const config::Options& options) {
     if (fan_out != dispatch::FanOut{}) fan_out_[one.name] = fan_out;
   }
   loop_.dispatch.limit_fan_out(fan_out_.empty() ? nullptr : this);
+  a_configured_ = options.tenants.empty() ? "" : options.tenants.front().name;
+  count_tenants();
+}
+
+void TenantLimits::count_tenants() {
+  std::set<std::string> names = loop_.authority.directory().some_tenants(2);
+  if (!a_configured_.empty()) names.insert(a_configured_);
+  has_several_ =
+      names.size() > 1 || tenants_.size() > 1 || !SKALD_GUARD(budget::Guard::kAloneTakesAll);
 }
 
 const session::Limits& TenantLimits::of(std::string_view tenant) const {
@@ -67,10 +77,12 @@ ReasonCode TenantLimits::enter(Connection& connection) {
     }
     return ReasonCode::connection_rate_exceeded;
   }
+  has_vouched_ |= loop_.authority.directory().has_vouchers() && tenant != auth::kDefaultTenant;
   // Do not refuse yet if the tenant is at its connection limit. The client may be replacing its own
   // earlier connection, which is known only once its session is attached.
   if (!connection.counted)
-    connection.counted = loop_.node.usage.take(tenant, TenantKey::total_connections);
+    connection.counted = loop_.node.usage.take_connection(
+        tenant, shares_connections() && SKALD_GUARD(budget::Guard::kConnectionShare));
   return ReasonCode::success;
 }
 
@@ -93,7 +105,29 @@ void TenantLimits::leave(Connection& connection) {
   loop_.node.usage.give_back(connection.identity()->tenant, TenantKey::total_connections);
 }
 
-bool TenantLimits::take_subscription(const Session& session, bool shared) {
+/// The memory of a transient subscription on its loop.
+static tenant::Amount cost_on_loop(std::string_view filter) {
+  return {0, tenant::cost_of_path(filter).memory + filter.size()};
+}
+
+/// The first few short filters count as a part of their connection, so that the consumers of a full
+/// tenant can always subscribe.
+static bool needs_room(const Session& session, std::string_view filter) {
+  constexpr std::size_t kFreeFilters = 4, kFreeBytes = 1024;
+  return cost_on_loop(filter).memory > kFreeBytes ||
+         (session.subscriptions() != nullptr && session.subscriptions()->size() >= kFreeFilters);
+}
+
+bool TenantLimits::take_subscription(const Session& session, std::string_view filter) {
+  const bool shared = topic::is_shared(filter);
+  StorageAccounts::Account& account = loop_.accounts.of(session.tenant());
+  if (needs_room(session, filter) && !Connection::of(session).identity()->is_own() &&
+      !account.allows(cost_on_loop(filter), tenant::Place::everywhere) &&
+      SKALD_GUARD(budget::Guard::kFilterCharged)) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
+                        Connection::of(session), StorageAccounts::kUsedUp);
+    return false;
+  }
   tenant::Totals& usage = loop_.node.usage;
   const bool taken =
       Connection::of(session).identity()->is_own() ||
@@ -102,6 +136,7 @@ bool TenantLimits::take_subscription(const Session& session, bool shared) {
        usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                            : TenantKey::total_transient_subscriptions));
   if (taken) {
+    account.charge({}, cost_on_loop(filter));
     TenantStats& stats = loop_.stats.of(session.tenant());
     ++stats.subscriptions;
     if (shared) ++stats.shared;
@@ -112,7 +147,9 @@ bool TenantLimits::take_subscription(const Session& session, bool shared) {
   return taken;
 }
 
-void TenantLimits::give_back_subscription(const Session& session, bool shared) {
+void TenantLimits::give_back_subscription(const Session& session, std::string_view filter) {
+  const bool shared = topic::is_shared(filter);
+  loop_.accounts.of(session.tenant()).charge(cost_on_loop(filter), {});
   TenantStats& stats = loop_.stats.of(session.tenant());
   --stats.subscriptions;
   if (shared) --stats.shared;

@@ -36,11 +36,16 @@ class TenantLimits final : private dispatch::FanOutLimits {
   void leave(Connection& connection);
   /// True if the client holds a slot in its tenant's connection limit, or needs none.
   static bool has_place(const Connection& connection);
+  /// Call when the users have changed.
+  void count_tenants();
+  /// False while the node knows of only one tenant, which may then use all connections.
+  bool shares_connections() const { return has_several_ || has_vouched_; }
   /// Updates the limits of a connected session after a reload.
   void renew(session::Session& session);
-  /// Counts a new subscription against the tenant's limit. Returns false if there is no room.
-  bool take_subscription(const session::Session& session, bool shared);
-  void give_back_subscription(const session::Session& session, bool shared);
+  /// Counts a new subscription against the tenant's limit and its share of memory. Returns false if
+  /// there is no room.
+  bool take_subscription(const session::Session& session, std::string_view filter);
+  void give_back_subscription(const session::Session& session, std::string_view filter);
   /// Charges the publication to its tenant's per-second rate limits. Returns false if one is
   /// exceeded.
   bool within_rates(const mqtt::PublicationView& publication);
@@ -52,6 +57,10 @@ class TenantLimits final : private dispatch::FanOutLimits {
   const session::Limits* keep(const session::Limits& limits);
 
   LoopState& loop_;
+  std::string a_configured_;  // one of the names in tenants_; empty if there is none
+  bool has_several_ = false;  // the users and the configuration name more than one tenant
+  // True once a token or a login service may have named a tenant. More can then come at any time.
+  bool has_vouched_ = false;
   // The interned session limits. Sessions point to them, so they are never freed. Grows by at most
   // one entry per tenant and reload.
   std::deque<session::Limits> kept_;

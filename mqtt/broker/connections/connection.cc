@@ -9,6 +9,7 @@
 #include "mqtt/broker/connections/answer_time.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 
@@ -21,10 +22,6 @@ namespace {
 constexpr std::uint64_t kLingerMs = 2000;
 /// Limit on the buffered, unprocessed input of one client. Above it, we stop reading its socket.
 constexpr std::size_t kAsideMax = 64 * 1024;
-/// Limit on a loop's total buffered input from clients that exceed kAsideMax. A paused publisher
-/// may exceed kAsideMax if it owes us acks, because we must read past its publishes to find them.
-/// Otherwise a client that subscribes to its own messages could end up waiting for itself.
-constexpr std::size_t kAsideOfLoopMax = 64 * 1024 * 1024;
 constexpr std::size_t kPiecesMax = 64;
 
 /// Trims the pieces to the bytes that `rate` allows in one write. Returns the number of pieces to
@@ -273,22 +270,28 @@ void Connection::released() {
 /// the connection.
 void Connection::serve_waiting() {
   if (postponed_) return;
-  broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
+  give_back_aside();
   const std::string waiting = std::exchange(input_, {});
   process(waiting);
   if (phase_ != Phase::open) return;
   if (!must_wait()) ended_early_ ? lost() : set_reading(true);
 }
 
-/// Continues or stops reading, depending on how much input is pending.
+/// Continues or stops reading, depending on how much input is pending. A paused publisher may
+/// exceed kAsideMax if it owes us acks, because we must read past its publishes to find them.
+/// Otherwise a client that subscribes to its own messages could end up waiting for itself.
 void Connection::read_on() {
-  std::size_t& of_loop = broker_.workspace().aside_bytes;
-  of_loop -= std::exchange(aside_counted_, 0);
-  const bool much = input_.size() > kAsideMax;
-  const bool may = !much || (session_.awaits_acks() && of_loop < kAsideOfLoopMax &&
-                             input_.size() < broker_.options().mqtt.publisher_credit);
-  if (much && may) of_loop += aside_counted_ = static_cast<std::uint32_t>(input_.size());
-  set_reading(may);
+  give_back_aside();
+  if (input_.size() <= kAsideMax) return set_reading(true);
+  if (!session_.awaits_acks()) return set_reading(false);
+  tenant::Pool::Holder& aside = broker_.input_aside().of(session_.tenant());
+  aside.add(aside_counted_ = static_cast<std::uint32_t>(input_.size()));
+  set_reading(aside.room() > 0 && input_.size() < broker_.options().mqtt.publisher_credit);
+}
+
+void Connection::give_back_aside() {
+  if (aside_counted_ > 0)
+    broker_.input_aside().of(session_.tenant()).remove(std::exchange(aside_counted_, 0));
 }
 
 void Connection::set_reading(bool reading) {
@@ -344,8 +347,13 @@ void Connection::writable() {
   flush();
 }
 
+inline void Connection::count_output() {
+  if (SKALD_GUARD(budget::Guard::kOutputCounted)) session_.count_output();
+}
+
 void Connection::flush() {
-  if (phase_ == Phase::ended || phase_ == Phase::detaching || writing_) return;
+  if (phase_ == Phase::ended || phase_ == Phase::detaching) return;
+  if (writing_) return count_output();
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
   while (owed_ || !session_.output().empty()) {
     const ClientTransport::Written written = write_some(rate);
@@ -370,6 +378,7 @@ void Connection::flush() {
     }
   }
   if (session_.drained(broker_.now_ms())) broker_.dispatch().mark_dirty(session_);
+  count_output();
   broker_.progressed(*this);
   if (session_.state() == Session::State::closed && !processing_) linger();
 }
@@ -395,6 +404,12 @@ void Connection::close(codec::ReasonCode reason, End end, const char* why,
                        std::string_view server) {
   session_.close(reason, end, why, server);
   if (!processing_) linger();
+}
+
+void Connection::displace() {
+  if (phase_ == Phase::open)
+    session_.connection_lost(End::server_busy, "too many sockets are not logged in");
+  broker_.mark_closed(*this);
 }
 
 bool Connection::close_if_revoked() {
@@ -491,7 +506,7 @@ void Connection::watch_over(std::uint64_t heard_ms) {
 
 void Connection::end() {
   if (phase_ == Phase::open) broker_.session_over(*this);
-  broker_.workspace().aside_bytes -= std::exchange(aside_counted_, 0);
+  give_back_aside();
   forget_question();
   broker_.departures().forget(session_id);
   phase_ = Phase::ended;

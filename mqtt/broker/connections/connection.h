@@ -86,6 +86,8 @@ class Connection : public TimingWheel::Timer {
   /// Closes the connection because the HTTP service has not answered a packet's permission check.
   /// The packet gets no ack, so the client sends it again.
   void close_without_rights();
+  /// Ends the connection at once and without a packet, because its socket is needed.
+  void displace();
   /// Called when the HTTP permission service has answered. Resumes the work that waited for the
   /// answer: the will's check, the next packet, or deliveries.
   void rights_known();
@@ -205,6 +207,8 @@ class Connection : public TimingWheel::Timer {
   bool has_rights_for(std::string_view in);
   void forget_question();
   void read_on();
+  void give_back_aside();
+  void count_output();
   void set_reading(bool reading);
   void watch();
   void rest();
@@ -236,7 +240,7 @@ class Connection : public TimingWheel::Timer {
   bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service
   bool was_probe_ : 1 = false;       // see was_probe()
   bool processing_ : 1 = false;      // process() is running, so a flush must not end the connection
-  std::uint32_t aside_counted_ = 0;  // this connection's share of Workspace::aside_bytes
+  std::uint32_t aside_counted_ = 0;  // this connection's share of LoopState::input_aside
   // Position in input_ up to which Session::receive_past_block() has scanned.
   std::size_t scan_ = 0;
   std::string input_;  // bytes that are not a whole packet yet, or that must wait

@@ -5,12 +5,29 @@
 #include <utility>
 
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 
 void Connections::add(Connection& session) {
   session.position = static_cast<std::uint32_t>(open_.size());
   open_.push_back(&session);
+  set_placed(session, false);
+}
+
+void Connections::set_placed(Connection& connection, bool is_placed) {
+  if (is_placed) {
+    unplaced_.erase({connection.peer().number, &connection});
+  } else if (!connection.closed && !connection.peer().own) {
+    unplaced_.emplace(connection.peer().number, &connection);
+  }
+}
+
+void Connections::limit_unplaced() {
+  if (unplaced_.size() <= 1 || !SKALD_GUARD(budget::Guard::kUnplacedGiveWay)) return;
+  const std::uint64_t share = tenant::room_of(0, loop_.node.usage.free_connections());
+  while (unplaced_.size() > std::max<std::uint64_t>(1, share / loop_.node.loops))
+    unplaced_.begin()->second->displace();
 }
 
 void Connections::rest(Connection& session) {
@@ -38,6 +55,7 @@ void Connections::advance_wheel() {
 void Connections::mark_closed(Connection& session) {
   if (session.closed) return;
   session.closed = true;
+  unplaced_.erase({session.peer().number, &session});
   closed_.push_back(&session);
 }
 

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "mqtt/broker/connections/timing_wheel.h"
@@ -28,6 +30,13 @@ class Connections {
   bool has_closed() const { return !closed_.empty(); }
   void end_closed();
 
+  /// A connection is *unplaced* while it counts for no tenant: before its login, while it is
+  /// refused, and after the end of its session.
+  void set_placed(Connection& connection, bool is_placed);
+  /// The unplaced connections are one more holder of the node's connections. Closes the oldest ones
+  /// beyond its share, because a new socket, which may be any tenant's, cannot be judged earlier.
+  void limit_unplaced();
+
   /// Calls Connection::on_timer() for each timer that is due.
   void advance_wheel();
   /// Calls Connection::rested() on each resting connection.
@@ -48,6 +57,7 @@ class Connections {
   TimingWheel wheel_;
   std::vector<Connection*> open_;  // by Connection::position
   std::vector<Connection*> closed_;
+  std::set<std::pair<std::uint64_t, Connection*>> unplaced_;  // by Peer::number
   std::vector<Connection*> resting_;  // paused connections, which wake_rested() tries to resume
 };
 

@@ -21,7 +21,7 @@ class LoopStats {
  public:
   struct Totals {
     std::uint64_t connections = 0;        // connections opened since the loop started
-    std::uint64_t refused_disk_full = 0;  // publishes refused because the disk was full
+    std::uint64_t refused_disk_full = 0;  // publishes refused for lack of room
     std::uint64_t stale_routes = 0;       // deliveries routed to an inbox or queue that had ended
   };
 
@@ -32,6 +32,8 @@ class LoopStats {
   /// Returns the node-wide interned name, which stays valid for ever.
   std::string_view intern(std::string_view tenant);
   TenantStats& of(std::string_view tenant);
+  /// True if this loop has served the tenant.
+  bool knows(std::string_view tenant) const { return tenants_.contains(tenant); }
   Totals& totals() { return totals_; }
 
   /// Counts the client in its tenant's stats from now on.

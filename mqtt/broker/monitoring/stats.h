@@ -12,6 +12,7 @@
 #include "mqtt/broker/monitoring/events.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/session/session.h"
+#include "mqtt/tenant/share.h"
 
 namespace skald::broker {
 
@@ -72,6 +73,9 @@ struct LoopReport {
   session::Counters unnamed;  // traffic of connections before their CONNACK
   dispatch::Dispatch::Counters dispatch;
   LoopLoad load;
+  bool shares_connections = false;    // TenantLimits::shares_connections()
+  tenant::BudgetUse delivery_memory;  // bytes in the queues and unread output of connected sessions
+  tenant::BudgetUse transit_memory;   // bytes of copies on their way to ranges and other nodes
   EventCounts events{};
   // The clients and queues that have lost the most messages since the previous report.
   session::MostAffected most_affected;

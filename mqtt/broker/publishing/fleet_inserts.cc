@@ -13,13 +13,7 @@ namespace {
 /// commands of other clients need not wait.
 constexpr std::size_t kSlicesInFlight = 2;
 constexpr std::size_t kUnansweredSlicesATick = 4;
-/// Limit on pending messages that have very many persistent subscribers (fleets). Each may keep an
-/// old snapshot of the routes in memory.
-constexpr std::size_t kFleetsMax = 1000;
 constexpr std::size_t kSlicesSortedAtOnce = 16;
-/// Limit on the bytes of pending fleet messages and of the messages queued behind them. Above it,
-/// new fleet messages are refused, and QoS 0 messages that would have to wait are dropped.
-constexpr std::size_t kBehindFleetsBytes = 16 << 20;
 
 std::size_t waiting_size(const dispatch::InboxDelivery& delivery) {
   return ClientPublish::credit_for(delivery.publication->size_bytes());
@@ -32,18 +26,28 @@ auto publisher_of(const dispatch::InboxDelivery& delivery) {
 
 }  // namespace
 
+void InboxInserts::charge(const Message& message) {
+  fleet_bytes_ += waiting_size(message.delivery);
+  fleet_memory_.of(message.delivery.publication->tenant()).add(waiting_size(message.delivery));
+}
+
+void InboxInserts::give_back(const Message& message) {
+  fleet_bytes_ -= waiting_size(message.delivery);
+  fleet_memory_.of(message.delivery.publication->tenant()).remove(waiting_size(message.delivery));
+}
+
 void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
   parts_.open.await(message.publish);
-  const bool is_full = fleets_.size() >= kFleetsMax || fleet_bytes_ > kBehindFleetsBytes;
-  if (is_full && parts_.open.give_up(message.publish)) {
-    if (message.delivery.publication->info().qos == codec::QoS::at_most_once)
-      drop_unlogged(*message.delivery.publication);
-    return;
-  }
+  const std::string_view tenant = message.delivery.publication->tenant();
+  const mqtt::Publication& publication = *message.delivery.publication;
+  if (publication.info().qos == codec::QoS::at_most_once && !has_room_for_fleet(tenant) &&
+      parts_.open.give_up(message.publish))
+    return drop_unlogged(publication);
   if (publisher != nullptr)
     parts_.open.pause_publisher(message.publish, *publisher, dispatch::PauseReason::many_sessions);
   if (fleets_.empty()) progress_ms_ = loop_.now_ms;
-  fleet_bytes_ += waiting_size(message.delivery);
+  charge(message);
+  fleet_places_.of(tenant).add(1);
   fleets_.push_back(
       {std::move(message), publisher == nullptr ? 0 : publisher->number, loop_.now_ms});
   last_fleets_[publisher_of(fleets_.back().message.delivery)] = &fleets_.back();
@@ -58,11 +62,11 @@ bool InboxInserts::put_behind_fleet(const Message& message) {
   if (last == last_fleets_.end()) return false;
   if (message.delivery.is_logged()) {
     parts_.open.await(message.publish);
-  } else if (fleet_bytes_ > kBehindFleetsBytes) {
+  } else if (fleet_memory_.of(message.delivery.publication->tenant()).room() == 0) {
     drop_unlogged(*message.delivery.publication);
     return true;
   }
-  fleet_bytes_ += waiting_size(message.delivery);
+  charge(message);
   last->second->behind.push_back(message);
   return true;
 }
@@ -106,9 +110,10 @@ std::uint64_t InboxInserts::end_fleet(std::list<Fleet>::iterator at) {
   if (last->second == &*at) last_fleets_.erase(last);
   const Fleet fleet = std::move(*at);
   fleets_.erase(at);
-  fleet_bytes_ -= waiting_size(fleet.message.delivery);
+  fleet_places_.of(fleet.message.delivery.publication->tenant()).remove(1);
+  give_back(fleet.message);
   for (const Message& message : fleet.behind) {
-    fleet_bytes_ -= waiting_size(message.delivery);
+    give_back(message);
     if (!message.delivery.is_logged()) {
       pass(message.delivery);
       continue;

@@ -49,17 +49,35 @@ HeldPublishes::HeldPublishes(LoopState& loop, const Parts& parts)
 // -- holding publishes
 
 void HeldPublishes::hold(Connection& from) {
-  Session& session = from.session();
   mqtt::PublicationView& publication = loop_.workspace.publication;
   const mqtt::PublicationRef kept = publication.share();
   publication.shared = {};
+  hold(from, kept, parts_.open.defer(from.session()), loop_.workspace.publish.packet_id);
+}
+
+void HeldPublishes::resume(Connection& from, const mqtt::PublicationRef& publication,
+                           const ClientPublish& publish, std::uint16_t packet_id) {
+  if (must_hold(from.session(), publication->info())) {
+    hold(from, publication, publish, packet_id);
+    return store();
+  }
+  mqtt::PublicationView view = mqtt::PublicationView::of(publication);
+  parts_.publishes.hand_out(view, &from.session(), publish);
+  if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
+}
+
+void HeldPublishes::hold(Connection& from, const mqtt::PublicationRef& kept,
+                         const ClientPublish& publish, std::uint16_t packet_id) {
+  Session& session = from.session();
+  const mqtt::PublicationView publication = mqtt::PublicationView::of(kept);
   dispatch::RetainHold::Options options;
-  options.ticket = parts_.open.defer(session).ticket;
+  options.ticket = publish.ticket;
   if (session.persistent() && kept->info().qos == codec::QoS::exactly_once) {
-    options.packet_id = loop_.workspace.publish.packet_id;
+    options.packet_id = packet_id;
     options.accept = !session.accepted_before();
   }
   const std::uint64_t number = hold_.hold(from.session_id, kept, options);
+  if (publish.reservation.account != nullptr) reservations_.emplace(number, publish.reservation);
   parts_.appends.expect(number, publication, session);
   // If the topic has very many persistent subscribers (a fleet), pause the publisher. Such messages
   // are slow to deliver. A client that had queued many of them could not reconnect until they were
@@ -77,10 +95,28 @@ void HeldPublishes::hold(Connection& from) {
   parts_.inbox.submit(std::move(accept), AcceptWait{from.session_id, number});
 }
 
+tenant::Amount HeldPublishes::replaced_by(const mqtt::PublicationView& publication) const {
+  std::uint64_t version = 0;
+  const auto retained = loop_.node.shared.newer_retained(version);
+  const auto* old = retained ? retained->find(publication.tenant, publication.topic) : nullptr;
+  if (old == nullptr) return {};
+  return tenant::cost_of_retained(publication.topic, (*old)->size_bytes());
+}
+
+/// Judges a message that the broker publishes for a client. Beyond the tenant's allowance it may
+/// only replace one that is not much smaller, as "offline" replaces "online".
+bool HeldPublishes::may_retain(const mqtt::PublicationView& own) {
+  const tenant::Amount cost = tenant::cost_of_retained(own.topic, own.size_bytes());
+  return own.payload.empty() ||
+         loop_.accounts.of(own.tenant).allows(cost, tenant::Place::everywhere) ||
+         cost.fits(replaced_by(own) * 2);
+}
+
 void HeldPublishes::copy_birth(Session& from) {
   const mqtt::PublicationRef copy = certificate_of(loop_.workspace.publication);
   if (!copy) return;
-  if (loop_.disk_full) return count_refused(*copy);
+  if (loop_.cannot_commit || !may_retain(mqtt::PublicationView::of(copy)))
+    return count_refused(*copy);
   own_[hold_.hold(from.number, copy, {})] = parts_.open.defer(from, true);
 }
 
@@ -133,7 +169,9 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   if (limits.publisher_properties)
     add_publisher_properties(publication, will.name.client_id, will.user,
                              loop_.node.shared.wall_time(), properties);
-  if (publication.info.retain) {
+  if (publication.info.retain && !may_retain(publication)) {
+    count_refused(*will.publication);  // it is still published
+  } else if (publication.info.retain) {
     const std::uint64_t number = hold_.hold(kWillSession | ++last_will_, publication.share(), {});
     own_[number] = publish;
     return parts_.appends.name_will(will, number);
@@ -208,6 +246,8 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
                                   .accepted = held.packet_id,
                                   .sequence = publication.info().sequence,
                                   .lent = ClientPublish::credit_for(publication.size_bytes())};
+  if (const auto reserved = reservations_.extract(held.number))
+    std::get<ClientPublish>(publish).reservation = reserved.mapped();
   if (const auto own = own_.extract(held.number)) publish = own.mapped();
   if (held.refused) {  // the publisher's session has been taken over
     parts_.open.settle(publish, ReasonCode::success);

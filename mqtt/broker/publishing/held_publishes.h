@@ -42,14 +42,18 @@ class HeldPublishes {
 
   /// True if the publish that was just received must wait, either for its own commit or behind an
   /// earlier publish of the same session.
-  bool must_hold(const session::Session& from) const {
-    const mqtt::PublicationInfo& info = loop_.workspace.publication.info;
+  bool must_hold(const session::Session& from, const mqtt::PublicationInfo& info) const {
     return (info.retain && SKALD_GUARD(Guard::kRetainFirst)) ||
            (hold_.holds(from.number) && SKALD_GUARD(Guard::kBehindHeld)) ||
            (info.qos == codec::QoS::exactly_once && from.persistent() && !from.accepted_before() &&
             SKALD_GUARD(Guard::kAcceptFirst));
   }
   void hold(Connection& from);
+  /// The cost of the retained message that the publication would replace or clear.
+  tenant::Amount replaced_by(const mqtt::PublicationView& publication) const;
+  /// Holds or dispatches the connection's latest publish, which has waited for its admission.
+  void resume(Connection& from, const mqtt::PublicationRef& publication,
+              const ClientPublish& publish, std::uint16_t packet_id);
   /// If the publish that was just received is a Sparkplug birth message, publishes a retained copy
   /// of it first.
   void copy_birth(session::Session& from);
@@ -78,6 +82,9 @@ class HeldPublishes {
   std::size_t size() const { return hold_.retained(); }
 
  private:
+  void hold(Connection& from, const mqtt::PublicationRef& kept, const ClientPublish& publish,
+            std::uint16_t packet_id);
+  bool may_retain(const mqtt::PublicationView& own);
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);
   void count_refused(const mqtt::Publication& publication);
@@ -91,6 +98,7 @@ class HeldPublishes {
   bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
   // Held publishes that the broker has made itself (wills, presence, Sparkplug copies), by number.
   absl::flat_hash_map<std::uint64_t, Publish> own_;
+  absl::flat_hash_map<std::uint64_t, StorageAccounts::Reservation> reservations_;  // of the others
   std::uint64_t last_will_ = 0;
   // Held publishes with very many persistent subscribers; their publishers are paused.
   std::map<std::uint64_t, dispatch::PausePtr> to_fleets_;

@@ -36,17 +36,55 @@ void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
 
 // -- to the inboxes
 
+/// Wills and presence events have passed no admission, so sessions take them while the tenant has
+/// room or allowance. Beyond that, small amounts pass through; the rest is dropped (nullopt).
+std::optional<queue::Share> InboxInserts::share_for_will(const Outgoing& outgoing) {
+  StorageAccounts::Account& account = loop_.accounts.of(outgoing.publication.tenant);
+  const auto& to = loop_.dispatch.inserts().front().matches();
+  const std::size_t sessions = to.is_fleet() ? loop_.node.fleet.above : to.inboxes.size();
+  const tenant::Amount cost =
+      StorageAccounts::cost_of_copies(outgoing.publication.size_bytes(), sessions, 0);
+  const bool fits = account.allows_burst(cost, tenant::Place::inboxes, loop_.all_loops());
+  if (!fits && !(account.under_way + cost).fits(StorageAccounts::kSmall)) {
+    loop_.stats.of(outgoing.publication.tenant).dropped_inbox_full += sessions;
+    loop_.tell_tracer(What::dropped, outgoing.publication.tenant, outgoing.publication, {},
+                      StorageAccounts::kUsedUp);
+    return std::nullopt;
+  }
+  account.under_way += cost;
+  parts_.open.release_at_end(outgoing.publish, {&account, cost});
+  return fits ? queue::Share{} : queue::kNoShare;
+}
+
+/// A share that no session can reach is left out of the command.
+queue::Share InboxInserts::share_for(const Outgoing& outgoing, const session::Limits& limits) {
+  StorageAccounts::Account& account = loop_.accounts.of(outgoing.publication.tenant);
+  // A subscriber may have come while a publish that needed no room was held.
+  const tenant::Amount room = account.admitted_room != tenant::Amount{}
+                                  ? account.admitted_room
+                                  : account.room(tenant::Place::inboxes).share;
+  const queue::Share share = StorageAccounts::share_of(room, tenant::kSessionMessage);
+  const std::uint64_t most = limits.max_queued_bytes;
+  return share.exceeds(most, most / tenant::kSessionMessage.disk) ? queue::Share{} : share;
+}
+
 void InboxInserts::send(const Outgoing& outgoing) {
   send_rest();  // earlier QoS 0 messages must go first
   std::vector<dispatch::InboxDelivery>& inserts = loop_.dispatch.inserts();
   if (inserts.empty()) return;
   const session::Limits& limits = parts_.limits.of(outgoing.publication.tenant);
   SKALD_ASSERT(inserts.size() == 1);
+  const std::optional<queue::Share> room =
+      outgoing.is_will ? share_for_will(outgoing) : share_for(outgoing, limits);
+  if (!room) return inserts.clear();
+  const queue::Share share = *room;
   Message message{std::move(inserts.front()),
                   outgoing.publish,
                   {.once = outgoing.once,
                    .done_below = outgoing.done_below,
-                   .queue = {limits.max_queued_messages, limits.max_queued_bytes}}};
+                   .share = share,
+                   .queue = {std::min<std::uint64_t>(limits.max_queued_messages, share.messages),
+                             std::min(limits.max_queued_bytes, share.bytes)}}};
   inserts.clear();
   if (message.delivery.matches().is_fleet())
     return begin_fleet(std::move(message), outgoing.publisher);
@@ -84,7 +122,8 @@ void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
 /// message is sent in slices, `earlier` is the number of inboxes in the previous slices.
 std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) {
   const dispatch::InboxDelivery& insert = message.delivery;
-  InsertWait wait;
+  std::vector<inbox::Insert::Target> targets = targets_of(insert);
+  InsertWait wait{.targets = targets.size()};
   if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = message.publish);
   const std::uint64_t token = parts_.inbox.wait_for(wait);
   deadlines_.emplace_back(loop_.now_ms + kTimeoutMs, token);
@@ -92,9 +131,7 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
     trace_targets(insert, true);
     traced_[token] = insert.publication;
   }
-  inbox::Client::Options options = message.options;
-  options.only_passing = loop_.queues_full;
-  std::vector<inbox::Insert::Target> targets = targets_of(insert);
+  const inbox::Client::Options& options = message.options;
   if (!parts_.stored_limits.empty()) {
     const auto room = static_cast<std::ptrdiff_t>(
         parts_.stored_limits.room_in_inboxes(*insert.publication, targets.size(), earlier, token));
@@ -128,6 +165,9 @@ void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& co
   ReasonCode reason = ReasonCode::success;
   for (const inbox::Completion::Failure& failure : completion.failures) {
     if (failure.result == inbox::Result::fenced) reason = kEpochEnded;
+    if (failure.result == inbox::Result::full && reason != kEpochEnded &&
+        completion.failures.size() == wait.targets)
+      reason = kDropped;
     if (failure.result == inbox::Result::no_inbox) ++loop_.stats.totals().stale_routes;
     count_if_full(loop_, failure);
   }

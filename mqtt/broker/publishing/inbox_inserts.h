@@ -44,10 +44,16 @@ class InboxInserts final : public ReceiverKind {
   void tick();
   /// Sends the next slices of pending fleet messages. Call it once per round.
   void send_slices();
+  bool has_room_for_fleet(std::string_view tenant) {
+    return fleet_places_.of(tenant).room() > 0 && fleet_memory_.of(tenant).room() > 0;
+  }
   /// The size of pending messages to fleets, and of the messages that wait behind them.
   std::size_t fleet_bytes() const { return fleet_bytes_; }
 
  private:
+  /// Limit on pending messages to fleets. Each may keep an old snapshot of the routes in memory.
+  static constexpr std::size_t kFleetsMax = 1000;
+
   struct Message {
     dispatch::InboxDelivery delivery;
     std::uint64_t publish = 0;  // id in OpenPublishes, if the message goes through the log
@@ -62,12 +68,16 @@ class InboxInserts final : public ReceiverKind {
   };
   using PublisherKey = std::pair<LivenessEpoch, std::uint64_t>;
 
+  std::optional<queue::Share> share_for_will(const Outgoing& outgoing);
+  queue::Share share_for(const Outgoing& outgoing, const session::Limits& limits);
   std::uint64_t insert(const Message& message, std::size_t earlier = 0);
   void pass(const dispatch::InboxDelivery& delivery);
   void drop_unlogged(const mqtt::Publication& publication);
 
   void begin_fleet(Message message, session::Session* publisher);
   bool put_behind_fleet(const Message& message);
+  void charge(const Message& message);
+  void give_back(const Message& message);
   void send_slice(Fleet& fleet);
   std::uint64_t end_fleet(std::list<Fleet>::iterator at);
   void tick_fleets();
@@ -88,6 +98,8 @@ class InboxInserts final : public ReceiverKind {
   std::unique_ptr<FleetSlices> slices_;         // the slices of fleets_.front()
   std::vector<std::uint64_t> in_flight_;        // tokens of unanswered slices
   std::size_t fleet_bytes_ = 0;
+  tenant::Budget fleet_places_{kFleetsMax};
+  tenant::Pool fleet_memory_{loop_.transit_memory};
   std::size_t unanswered_slices_ = 0;
   mqtt::TimeMs rest_until_ms_ = 0;
   mqtt::TimeMs progress_ms_ = 0;

@@ -23,7 +23,7 @@ std::uint64_t crowded_bytes(const LoopState& loop) {
 NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
     : loop_(loop),
       open_(open),
-      sender_(loop.node.epoch, loop.index,
+      sender_(loop.node.epoch, loop.index, loop.transit_memory,
               {.crowded_bytes = crowded_bytes(loop),
                .batch_bytes = std::min<std::uint64_t>(crowded_bytes(loop) / 4, 256 << 10)}),
       receiver_(loop.node.epoch),
@@ -47,7 +47,7 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
   dispatch::ToNodes& pending = loop_.dispatch.to_nodes();
   std::uint32_t taken = 0;
   for (const dispatch::ToNodes::Run& run : pending.runs()) {
-    if (sender_.add(run.to, pending.items(run), run.count, publish)) {
+    if (sender_.add(run.to, run.tenant, pending.items(run), run.count, publish)) {
       ++taken;
     } else {
       dropped_ += run.count;

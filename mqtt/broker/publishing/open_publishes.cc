@@ -1,6 +1,7 @@
 #include "mqtt/broker/publishing/open_publishes.h"
 
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 
@@ -16,6 +17,15 @@ void acknowledge(Session& session, const ClientPublish& publish, ReasonCode reas
   }
 }
 
+/// The ack of a publish that every receiver has dropped. A client of MQTT 3.x would be closed, and
+/// a bridge would stop, for as long as one absent session is full.
+ReasonCode reason_for_drop(const Session* publisher, const ClientPublish& publish) {
+  const bool is_told = publisher != nullptr && publish.ticket && publisher->is_v5() &&
+                       Connection::of(*publisher).identity()->kind != auth::ClientKind::bridge;
+  return is_told && SKALD_GUARD(budget::Guard::kDropTold) ? ReasonCode::quota_exceeded
+                                                          : ReasonCode::success;
+}
+
 }  // namespace
 
 ClientPublish OpenPublishes::defer(Session& from, bool is_copy) {
@@ -25,6 +35,7 @@ ClientPublish OpenPublishes::defer(Session& from, bool is_copy) {
                         .is_copy = is_copy};
   if (publication.info.qos != QoS::at_most_once && !is_copy)
     publish.ticket = from.defer_acknowledge();
+  if (!is_copy) publish.reservation = loop_.accounts.reserve_admitted();
   loop_.dispatch.back_pressure().lend(from, publish.lent);
   departures_.hold(from.number);
   return publish;
@@ -54,12 +65,14 @@ void OpenPublishes::answered(std::uint64_t id, ReasonCode reason) {
   const auto found = open_.find(id);
   ReasonCode& so_far = found->second.reason;
   if (so_far == ReasonCode::no_matching_subscribers ||
+      (so_far == kDropped && reason == ReasonCode::success) ||
       (codec::is_error(reason) && so_far != kEpochEnded))
     so_far = reason;
   if (--found->second.answers > 0) return;
   Open done = std::move(found->second);
   open_.erase(found);
   done.pause.reset();
+  StorageAccounts::release(done.reservation);
   settle(done.publish, done.reason);
 }
 
@@ -88,6 +101,8 @@ void OpenPublishes::settle(const Publish& any, ReasonCode reason) {
     return;
   }
   const auto& publish = std::get<ClientPublish>(any);
+  StorageAccounts::release(publish.reservation);
+  if (reason == kDropped) reason = reason_for_drop(loop_.dispatch.find(publish.session), publish);
   if (publish.is_copy && reason != kEpochEnded) reason = ReasonCode::success;
   codec::is_error(reason) ? departures_.release(publish.session) : departures_.published(publish);
   Session* session = loop_.dispatch.find(publish.session);

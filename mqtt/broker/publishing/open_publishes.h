@@ -33,11 +33,16 @@ class OpenPublishes {
 
   void await(std::uint64_t id, std::uint32_t answers = 1) { open_.at(id).answers += answers; }
   /// Records one receiver's answer. If any receiver refuses, the whole publish is refused. "No
-  /// matching subscribers" is reported only if all answers say so.
+  /// matching subscribers" is reported only if all answers say so, and kDropped only if no
+  /// receiver has the message.
   void answered(std::uint64_t id, codec::ReasonCode reason = codec::ReasonCode::success);
   /// Stops waiting for one overdue answer, which counts as a refusal unless the publish needs no
   /// ack. Returns false, and keeps waiting, for a publish that never times out (may_come_again()).
   bool give_up(std::uint64_t id);
+  /// For a publish that has passed no admission. Call it at most once.
+  void release_at_end(std::uint64_t id, StorageAccounts::Reservation reservation) {
+    open_.at(id).reservation = reservation;
+  }
   /// Stops reading the publisher until the publish is settled.
   void pause_publisher(std::uint64_t id, session::Session& publisher, dispatch::PauseReason reason);
 
@@ -55,6 +60,7 @@ class OpenPublishes {
     std::uint32_t answers = 1;  // the number of answers that are still awaited
     codec::ReasonCode reason = codec::ReasonCode::no_matching_subscribers;
     dispatch::PausePtr pause{};
+    StorageAccounts::Reservation reservation{};
   };
 
   void refuse(session::Session& session, const ClientPublish& publish, codec::ReasonCode reason);

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "config/base/ids.h"
+#include "mqtt/broker/access/storage_accounts.h"
 #include "mqtt/codec/types.h"
 
 namespace skald::broker {
@@ -25,6 +26,7 @@ struct ClientPublish {
   std::size_t lent = 0;        ///< bytes charged to the publisher's flow-control credit
   std::uint32_t joined = 0;    ///< number of following publishes that are acked with this one
   bool is_copy = false;  ///< a copy made by the broker (Sparkplug); its refusal is not reported
+  StorageAccounts::Reservation reservation{};
 };
 
 /// A will, identified by the pending task (intent) that its inbox range has recorded for it.
@@ -51,5 +53,7 @@ inline bool may_come_again(const Publish& publish) {
 /// A client is disconnected without an ack, so that it publishes again on another node. A will
 /// stays pending in its range, and is published again.
 inline constexpr codec::ReasonCode kEpochEnded = codec::ReasonCode::server_shutting_down;
+/// The answer of a receiver that has dropped and counted the message. It is never sent to a client.
+inline constexpr codec::ReasonCode kDropped = codec::ReasonCode::no_subscription_existed;
 
 }  // namespace skald::broker

@@ -1,5 +1,6 @@
 #include "mqtt/broker/publishing/publishes.h"
 
+#include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/presence_guards.h"
 
@@ -20,8 +21,12 @@ void Publishes::send(Session& from, const dispatch::PublishResult& result) {
 
 void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
                          const Publish& publish) {
+  const auto* peer = publisher == nullptr || publication.info.retain
+                         ? nullptr
+                         : &Connection::of(*publisher).peer();
   const dispatch::PublishResult result =
-      loop_.dispatch.publish(publication, publisher, loop_.now_ms);
+      peer != nullptr && peer->queue ? loop_.dispatch.put_into(peer->queue, publication)
+                                     : loop_.dispatch.publish(publication, publisher, loop_.now_ms);
   if (!result.pending && !result.awaits_nodes) {
     return open_.settle(publish,
                         result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
@@ -54,25 +59,9 @@ void Publishes::send(Outgoing outgoing, const dispatch::PublishResult& result) {
   if (outgoing.once && outgoing.publisher != nullptr)
     outgoing.done_below = outgoing.publisher->lowest_open_sequence();
   for (ReceiverKind* kind : kinds_) kind->send(outgoing);
-  open_.answered(outgoing.publish,
-                 result.only_queues ? ReasonCode::no_matching_subscribers : ReasonCode::success);
-}
-
-/// True if the publish that was just received must be stored before any receiver gets it.
-bool Publishes::must_be_stored(const Session& from) const {
-  const mqtt::PublicationView& publication = loop_.workspace.publication;
-  if (publication.info.retain && !publication.payload.empty()) return true;
-  if (publication.info.qos == QoS::at_most_once || from.accepted_before()) return false;
-  if (publication.info.qos == QoS::exactly_once && from.persistent()) return true;
-  return !publication.info.retain &&  // clearing a retained message frees space
-         loop_.dispatch.reaches_inboxes(publication.tenant, publication.topic);
-}
-
-void Publishes::refuse_by_disk(Session& from) {
-  ++loop_.stats.totals().refused_disk_full;
-  loop_.tell_tracer(trace::What::refused, from.tenant(), loop_.workspace.publication,
-                    from.client_id(), "the disk is full");
-  open_.settle(open_.defer(from), ReasonCode::quota_exceeded);
+  open_.answered(outgoing.publish, result.only_stored && !outgoing.publication.info.retain
+                                       ? ReasonCode::no_matching_subscribers
+                                       : ReasonCode::success);
 }
 
 }  // namespace skald::broker

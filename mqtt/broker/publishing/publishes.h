@@ -38,18 +38,8 @@ class Publishes {
     for (ReceiverKind* kind : kinds_) kind->send_rest();
   }
 
-  /// True if the disk is full, and the publish that was just received would have to be stored.
-  /// Clearing a retained message is still allowed, because it frees space.
-  bool is_refused_by_disk(const session::Session& from) const {
-    return loop_.disk_full && must_be_stored(from);
-  }
-  /// Refuses the publish because the disk is full. It has had no effect yet, so the client may
-  /// retry.
-  void refuse_by_disk(session::Session& from);
-
  private:
   void send(Outgoing outgoing, const dispatch::PublishResult& result);
-  bool must_be_stored(const session::Session& from) const;
 
   LoopState& loop_;
   OpenPublishes& open_;

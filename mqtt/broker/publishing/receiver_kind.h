@@ -20,6 +20,9 @@ struct Outgoing {
   // For deduplication; see the same fields of inbox::Insert.
   bool once = false;
   std::uint64_t done_below = 0;
+
+  /// True if PublishAdmission has found room for it, so that it must not be refused any more.
+  bool is_admitted() const { return publication.info.qos != codec::QoS::at_most_once && !is_will; }
 };
 
 class ReceiverKind {

@@ -6,7 +6,9 @@
 #include "config/queues.h"
 #include "config/sinks.h"
 #include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/cleanup_guards.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/sink/sink_list.h"
 
 namespace skald::broker {
 
@@ -106,6 +108,13 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
 void DeclaredQueues::set(const config::Options& options) {
   file_ = config::all_queues(options);
   is_due_ = true;
+  sinks_ = sink::list_of(options);
+  follow_sinks();
+}
+
+void DeclaredQueues::follow_sinks() {
+  if (SKALD_GUARD(cleanup::Guard::kRemovedSinkUnfed))
+    loop_.dispatch.set_sinks(sinks_ + loop_.node.shared.sinks_elsewhere());
 }
 
 bool DeclaredQueues::holds_clients() const {
@@ -115,6 +124,7 @@ bool DeclaredQueues::holds_clients() const {
 }
 
 void DeclaredQueues::tick() {
+  follow_sinks();
   if (missing_ > 0 && (held_ms_ += TimingWheel::kTickMs) == kHoldClientsMs) {
     loop_.ready.notices.push_back(
         {Notice::Level::error,

@@ -49,12 +49,14 @@ class DeclaredQueues {
   const dist::QueueReceiver* find(const config::QueueOptions& wanted) const;
   bool admit(Told& told);
   Status check_not_in_file(std::string_view tenant, const std::string& id) const;
+  void follow_sinks();
   void declare_of_file(const config::QueueOptions& wanted);
   void submit(const config::QueueOptions& wanted, bool may_found, const Told& told);
 
   LoopState& loop_;
   QueueCalls& calls_;
   std::vector<config::QueueOptions> file_;
+  std::string sinks_;    // the sink::list_of() the file
   bool is_due_ = false;  // the queues in file_ still have to be declared
   bool is_starting_ = true;
   std::size_t of_file_ = 0;  // declarations from file_ that are in flight

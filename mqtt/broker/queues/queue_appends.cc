@@ -8,6 +8,7 @@
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/sink/envelope.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -20,7 +21,21 @@ namespace {
 /// The minimum interval between polls of a queue's free room. Each poll costs a Raft commit.
 constexpr mqtt::TimeMs kAskForRoomMs = 20;
 constexpr mqtt::TimeMs kForgetPipelineMs = 5000;
+/// Declared queues are remembered for longer, because the first publish to one waits for its
+/// answer.
+constexpr mqtt::TimeMs kForgetDeclaredMs = 600'000;
+/// For this long after an answer, the loop refuses publishes without asking the queue again.
+constexpr mqtt::TimeMs kStaysFullMs = 100;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
+
+/// Counts a message of QoS 0 as written, unless its tenant writes too fast. Even one that its queue
+/// drops goes through the log.
+bool keeps_pace(LoopState& loop, const mqtt::PublicationView& publication) {
+  StorageAccounts::Account& account = loop.accounts.of(publication.tenant);
+  if (account.writes_too_fast(tenant::Place::inboxes)) return false;
+  account.count_written(publication.size_bytes(), tenant::Place::inboxes, loop.all_loops());
+  return true;
+}
 
 }  // namespace
 
@@ -28,48 +43,126 @@ queue::Append QueueAppends::begin(std::uint64_t route) const {
   return {
       .route = route,
       .group_bytes = group_bytes_,
-      .timeout_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms),
-      .room = loop_.queues_full ? queue::Append::Room::passing : queue::Append::Room::any};
+      .timeout_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms)};
 }
 
 std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
-  return room == 0 ? 0
-                   : (room - 1) / (std::uint64_t{loop_.node.loops} * loop_.node.shared.nodes()) + 1;
+  return room == 0 ? 0 : (room - 1) / loop_.all_loops() + 1;
 }
 
 QueueAppends::Pipeline& QueueAppends::pipeline_of(std::string_view tenant,
                                                   const dist::QueueReceiver& queue) {
+  if (last_ != nullptr && last_->route == queue.incarnation && last_->id == queue.queue &&
+      last_->tenant == tenant)
+    return *last_;
   auto at = pipelines_.find({tenant, queue.queue});
   if (at == pipelines_.end()) {
     auto made = std::make_unique<Pipeline>();
     made->tenant = tenant;
     made->id = queue.queue;
+    made->memory = &memory_.of(tenant);
     made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
     at = pipelines_.try_emplace({made->tenant, made->id}, std::move(made)).first;
   }
-  Pipeline& pipeline = *at->second;
-  if (pipeline.route != queue.incarnation && !pipeline.messages.empty()) submit(pipeline);
+  Pipeline& pipeline = *(last_ = at->second.get());
+  if (pipeline.route == queue.incarnation) return pipeline;
+  if (!pipeline.messages.empty()) submit(pipeline);
   pipeline.route = queue.incarnation;
+  pipeline.is_declared = queue.declared;
+  pipeline.heard_ms = 0;
+  pipeline.fill.reset();
   return pipeline;
 }
 
+// -- room
+
+bool QueueAppends::Pipeline::takes(std::uint64_t bytes, std::uint64_t more,
+                                   tenant::Amount tenant_room) const {
+  const std::uint64_t size = fill->bytes + more;
+  if (size + bytes > fill->max_bytes) return !refuses;  // one that drops grows no further
+  return StorageAccounts::share_of(tenant_room, tenant::kQueueMessage)
+             .exceeds(size, fill->messages) ||
+         (fill->has_consumers && size < queue::kPassingBytes) ||
+         !SKALD_GUARD(budget::Guard::kQueueShare);
+}
+
+std::optional<bool> QueueAppends::has_room(const mqtt::PublicationView& publication,
+                                           const dist::QueueReceiver& queue, tenant::Amount room,
+                                           bool has_asked) {
+  if (!SKALD_GUARD(budget::Guard::kRefusedFirst)) return true;
+  Pipeline& pipeline = pipeline_of(publication.tenant, queue);
+  const bool has_share = room != tenant::Amount{};
+  const bool is_fresh =
+      pipeline.heard_ms != 0 && (has_asked || loop_.now_ms < pipeline.heard_ms + kStaysFullMs);
+  if (!is_fresh && (!has_share || (pipeline.heard_ms == 0 && queue.declared))) return std::nullopt;
+  if (!pipeline.fill) return has_share;
+  const std::size_t bytes = publication.size_bytes();
+  if (pipeline.takes(bytes, pipeline.on_way, room)) return true;
+  if (!has_asked && (!is_fresh || pipeline.takes(bytes, 0, room))) return std::nullopt;
+  ++pipeline.refused;
+  warn_of_refusals(pipeline);
+  return false;
+}
+
+void QueueAppends::ask(std::string_view tenant, const dist::QueueReceiver& queue,
+                       QueueCalls::Done done) {
+  submit(pipeline_of(tenant, queue), std::move(done));
+}
+
+bool QueueAppends::spend_fan_out(const mqtt::PublicationView& publication,
+                                 std::span<const dispatch::SharedTarget> groups) {
+  std::size_t earlier = 0;
+  return std::ranges::all_of(groups, [&](const dispatch::SharedTarget& target) {
+    const auto& queue = target.group->queue;
+    return !queue || !pipeline_of(publication.tenant, *queue).refuses ||
+           limits_.spend_fan_out(publication.tenant, publication.size_bytes(), earlier++);
+  });
+}
+
+/// The room for a message that has passed no admission: one of QoS 0, a will or a presence event.
+queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgoing& outgoing,
+                                           std::size_t queues) {
+  using Room = queue::Append::Room;
+  constexpr auto kPlace = tenant::Place::inboxes;
+  StorageAccounts::Account& account = loop_.accounts.of(pipeline.tenant);
+  const std::size_t bytes = outgoing.publication.size_bytes();
+  // The account does not know of earlier messages of this kind that are still on their way.
+  const tenant::Amount cost = tenant::kDiskByte * pipeline.memory->held() - account.under_way +
+                              tenant::kDiskByte * bytes + tenant::kQueueMessage * queues;
+  if (!account.allows_burst(cost, kPlace, loop_.all_loops()))
+    return outgoing.is_will && cost.fits(StorageAccounts::kSmall) ? Room::passing : Room::none;
+  if (outgoing.is_will) return Room::any;
+  const bool fits = account.has_certain_room(cost, kPlace, 1) &&
+                    (!pipeline.fill ||
+                     StorageAccounts::share_of(account.room(kPlace).share, tenant::kQueueMessage)
+                         .exceeds(pipeline.fill->bytes, pipeline.fill->messages));
+  return fits ? Room::any : Room::passing;
+}
+
+void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
+  if (loop_.now_ms < pipeline.warn_ms) return;
+  pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
+  loop_.ready.notices.push_back(
+      {Notice::Level::warning, "the queue " + std::string(topic::parse_filter(pipeline.id).group) +
+                                   " of the tenant " + pipeline.tenant +
+                                   " has no room, and refuses publishes"});
+}
+
+// -- appending
+
+/// Each queue needs its own copy of a publish. Above an eighth of the tenant's share, the publisher
+/// is paused. If the extra copies do not fit, a message that has passed no admission is dropped.
 bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
   const mqtt::PublicationView& publication = outgoing.publication;
-  const std::size_t bytes =
-      calls_.waiting_bytes() + gathered_bytes_ + (queues - 1) * publication.size_bytes();
-  if (bytes > kCopiesBytes / 8 && outgoing.publisher != nullptr)
+  const tenant::Pool::Holder& memory = memory_.of(publication.tenant);
+  const std::uint64_t share = memory.held() + memory.room();
+  const std::uint64_t bytes = memory.held() + (queues - 1) * publication.size_bytes();
+  if (bytes > share / 8 && outgoing.publisher != nullptr)
     open_.pause_publisher(outgoing.publish, *outgoing.publisher,
                           dispatch::PauseReason::many_queues);
-  if (bytes <= kCopiesBytes) return true;
-  const bool is_told = publication.info.qos != codec::QoS::at_most_once && !outgoing.is_will;
-  TenantStats& stats = loop_.stats.of(publication.tenant);
-  ++(is_told ? stats.refused_by_limits : stats.dropped_fan_out);
-  loop_.tell_tracer(is_told ? trace::What::refused : trace::What::dropped, publication.tenant,
-                    publication, {}, "the copies for its groups exceed the fan-out limit in bytes");
-  if (is_told) {
-    open_.await(outgoing.publish);
-    open_.answered(outgoing.publish, ReasonCode::quota_exceeded);
-  }
+  if (bytes <= share || outgoing.is_admitted()) return true;
+  ++loop_.stats.of(publication.tenant).dropped_fan_out;
+  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {}, kTooManyCopies);
   return false;
 }
 
@@ -80,7 +173,8 @@ void QueueAppends::send(const Outgoing& outgoing) {
   std::size_t added = 0;
   for (const dist::QueueReceiver* queue : queues) {
     if (publication.info.qos != codec::QoS::at_most_once ||
-        (!loop_.disk_full && calls_.waiting_bytes() <= kUnawaitedBytes)) {
+        (!loop_.cannot_commit && memory_.of(publication.tenant).room() > 0 &&
+         (outgoing.is_will || keeps_pace(loop_, publication)))) {
       add(pipeline_of(publication.tenant, *queue), outgoing, added++);
       continue;
     }
@@ -95,14 +189,31 @@ void QueueAppends::send(const Outgoing& outgoing) {
 /// anyway, marked Room::none. It may be a duplicate of a stored message, which only the queue can
 /// tell. The queue refuses or drops any new message with that mark.
 void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier) {
-  const std::optional<std::uint64_t> reserved =
-      limits_.room_in_queue(pipeline.tenant, outgoing.publication.size_bytes(), earlier);
-  const bool had_room = pipeline.append.room != queue::Append::Room::none;
-  if (!pipeline.messages.empty() && had_room != reserved.has_value()) submit(pipeline);
+  using Room = queue::Append::Room;
   const mqtt::PublicationInfo& info = outgoing.publication.info;
+  const std::size_t size = outgoing.publication.size_bytes();
+  const bool is_admitted = outgoing.is_admitted();
+  Room room =
+      is_admitted ? Room::any : room_for(pipeline, outgoing, loop_.dispatch.queues().size());
+  if (room == Room::none) {  // not even the log has room
+    ++loop_.stats.of(pipeline.tenant).dropped_group_full;
+    return loop_.tell_tracer(trace::What::dropped, pipeline.tenant, outgoing.publication, {},
+                             StorageAccounts::kUsedUp);
+  }
+  if (is_admitted && pipeline.is_declared && SKALD_GUARD(budget::Guard::kRefusedFirst))
+    room = Room::admitted;
+  std::optional<std::uint64_t> reserved;
+  if (limits_.empty() || (is_admitted && pipeline.refuses) ||
+      limits_.spend_fan_out(pipeline.tenant, size, earlier)) {
+    reserved = limits_.room_in_queue(pipeline.tenant, size);
+    if (!reserved && !is_admitted) room = Room::none;
+  } else {
+    room = Room::none;
+  }
+  if (!pipeline.messages.empty() && pipeline.append.room != room) submit(pipeline);
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
-    if (!reserved) pipeline.append.room = queue::Append::Room::none;
+    pipeline.append.room = room;
     gathering_.push_back(&pipeline);
   }
   if (outgoing.once) {
@@ -127,7 +238,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
     tell_tracer(pipeline, message, trace::What::queued, "");
   }
   const std::size_t bytes = pipeline.append.heads.back().bytes;
-  gathered_bytes_ += bytes;
+  pipeline.memory->add(bytes);
   count_on_way(pipeline, bytes, outgoing.publisher);
   if (queue::is_full(pipeline.append)) submit(pipeline);
 }
@@ -182,9 +293,6 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
     letter = for_sink({letter});
   const std::uint64_t publish = open_.open(open_.defer(sink));
   queue::Append append = begin(queue->incarnation);
-  // Ignore the node's and the tenant's space limits, because the message only moves between queues.
-  // Otherwise a backlog that has used up the space could never drain.
-  append.room = queue::Append::Room::any;
   queue::add_message(append, letter);
   calls_.call(
       sink.tenant(), queue->queue, std::move(append), [this, publish](const Answer& answer) {
@@ -234,14 +342,17 @@ void QueueAppends::send_rest() {
   gathering_.clear();
 }
 
-void QueueAppends::submit(Pipeline& pipeline) {
+/// Without messages, the Append only asks how full the queue is.
+void QueueAppends::submit(Pipeline& pipeline, QueueCalls::Done done) {
+  if (pipeline.messages.empty()) pipeline.append = begin(pipeline.route);
+  pipeline.append.refused = std::exchange(pipeline.refused, 0);
   ++pipeline.calls;
-  gathered_bytes_ -= pipeline.append.block.size();
   blocks_[++last_block_] = {&pipeline, pipeline.route, pipeline.append.block.size(),
                             loop_.now_ms + kTimeoutMs, std::exchange(pipeline.messages, {})};
   calls_.call(pipeline.tenant, pipeline.id, std::exchange(pipeline.append, {}),
-              [this, block = last_block_](const Answer& answer) {
+              [this, block = last_block_, done = std::move(done)](const Answer& answer) {
                 answered(blocks_.extract(block).mapped(), answer);
+                if (done) done();
               });
 }
 
@@ -249,15 +360,12 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   Pipeline& pipeline = *block.pipeline;
   --pipeline.calls;
   pipeline.on_way -= block.bytes;
+  pipeline.memory->remove(block.bytes);
   pipeline.room =
       own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
-  if (answer.refuses && !answer.left_out.empty() && loop_.now_ms >= pipeline.warn_ms) {
-    pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
-    loop_.ready.notices.push_back(
-        {Notice::Level::warning,
-         "the queue " + std::string(topic::parse_filter(pipeline.id).group) + " of the tenant " +
-             pipeline.tenant + " has no room, and refuses publishes"});
-  }
+  if (answer.refuses && !answer.left_out.empty()) warn_of_refusals(pipeline);
+  pipeline.refuses = answer.refuses;
+  pipeline.fill = answer.result == Answer::Result::no_queue ? queue::Fill{} : answer.fill;
   pipeline.heard_ms = loop_.now_ms;
   release(pipeline);
   if (answer.result == Answer::Result::no_queue) {
@@ -279,6 +387,7 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
       if (refuses) {
         reason = ReasonCode::quota_exceeded;
       } else {
+        reason = kDropped;
         ++loop_.stats.of(pipeline.tenant).dropped_group_full;
         loop_.workspace.most_affected.add(pipeline.tenant, pipeline.id);
       }
@@ -307,7 +416,6 @@ void QueueAppends::watch() {
     if (pipeline->calls > 0 || pipeline->on_way > 0 ||
         loop_.now_ms < pipeline->heard_ms + kAskForRoomMs)
       continue;
-    pipeline->append = begin(pipeline->route);
     submit(*pipeline);
   }
   if (!behind_.empty()) loop_.ready.watch_throttle = true;
@@ -325,10 +433,15 @@ void QueueAppends::tick() {
     }
   }
   send_rest();
+  for (const auto& [key, pipeline] : pipelines_) {
+    if (pipeline->refused > 0 && pipeline->calls == 0) submit(*pipeline);
+  }
+  last_ = nullptr;
   std::erase_if(pipelines_, [this](const auto& one) {
     const Pipeline& pipeline = *one.second;
     return pipeline.calls == 0 && pipeline.on_way == 0 && pipeline.held.empty() &&
-           pipeline.heard_ms + kForgetPipelineMs <= loop_.now_ms;
+           pipeline.heard_ms + (pipeline.is_declared ? kForgetDeclaredMs : kForgetPipelineMs) <=
+               loop_.now_ms;
   });
 }
 

@@ -6,8 +6,8 @@
 // flight, publishers to the queue are paused, for at most `slow_receiver_timeout_ms`.
 //
 // A part of the loop's broker. Its memory use is bounded by the flow control of publishers. QoS 0
-// messages are dropped and counted while the disk is full, or more than kUnawaitedBytes wait for
-// inbox ranges.
+// messages are dropped and counted while their tenant has no room to store them, or none in
+// LoopState::transit_memory.
 #pragma once
 
 #include <deque>
@@ -25,11 +25,8 @@ namespace skald::broker {
 
 class QueueAppends final : public ReceiverKind {
  public:
-  static constexpr std::size_t kUnawaitedBytes = 64 << 20;
-  /// Limits the memory for publishes to several queues, each of which needs its own copy. The limit
-  /// covers the extra copies plus all bytes pending for inbox ranges. Above an eighth of it, the
-  /// publisher is paused. Above the full limit, the publish is refused.
-  static constexpr std::size_t kCopiesBytes = 256 << 20;
+  static constexpr const char* kTooManyCopies =
+      "the copies for its groups exceed the fan-out limit in bytes";
 
   QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
       : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
@@ -50,6 +47,23 @@ class QueueAppends final : public ReceiverKind {
   /// Appends an undeliverable message to the sink's dead-letter queue. Reads the message from the
   /// payload of the publish that the sink has just sent (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
+  /// Tells whether the queue has room for the publication, by its own limit and by its share of the
+  /// tenant's `room`. A no is counted as a refusal. Absent: ask() first, and then pass `has_asked`.
+  std::optional<bool> has_room(const mqtt::PublicationView& publication,
+                               const dist::QueueReceiver& queue, tenant::Amount room,
+                               bool has_asked);
+  /// The memory that the tenant's copies may take on their way to queues.
+  std::uint64_t transit_share(std::string_view tenant) {
+    const tenant::Pool::Holder& memory = memory_.of(tenant);
+    return memory.held() + memory.room();
+  }
+  /// Calls `done` when the queue has told how full it is.
+  void ask(std::string_view tenant, const dist::QueueReceiver& queue, QueueCalls::Done done);
+  /// Charges the copies for queues that refuse to the tenant's limits of fan-out. False: the
+  /// publish must be refused.
+  bool spend_fan_out(const mqtt::PublicationView& publication,
+                     std::span<const dispatch::SharedTarget> groups);
+
   void send(const Outgoing& outgoing) override;
   void send_rest() override;
   void tick();
@@ -84,6 +98,15 @@ class QueueAppends final : public ReceiverKind {
     mqtt::TimeMs heard_ms = 0;  // time of the last answer
     mqtt::TimeMs warn_ms = 0;   // earliest time of the next warning about refusals
     std::deque<Held> held;
+    tenant::Pool::Holder* memory = nullptr;
+    bool is_declared = false;
+    // From the last answer:
+    bool refuses = false;
+    std::optional<queue::Fill> fill;
+    std::uint64_t refused = 0;  // publishes that the queue has not counted yet
+
+    /// True if the queue takes `bytes` when it has grown by `more`. Requires: `fill`.
+    bool takes(std::uint64_t bytes, std::uint64_t more, tenant::Amount tenant_room) const;
   };
   /// A copy of a publisher's identity, because its session may be gone when the message is handed
   /// out.
@@ -111,7 +134,10 @@ class QueueAppends final : public ReceiverKind {
   mqtt::PublicationView for_sink(const Outgoing& outgoing);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
-  void submit(Pipeline& pipeline);
+  queue::Append::Room room_for(const Pipeline& pipeline, const Outgoing& outgoing,
+                               std::size_t queues);
+  void warn_of_refusals(Pipeline& pipeline);
+  void submit(Pipeline& pipeline, QueueCalls::Done done = {});
   void answered(const Block& block, const queue::Answer& answer);
   void release(Pipeline& pipeline);
   void tell_tracer(const Pipeline& pipeline, const Message& message, trace::What what,
@@ -124,11 +150,12 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t group_bytes_ = 0;
   // The state for each queue, by tenant and queue id. Each key points into its Pipeline.
   std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Pipeline>> pipelines_;
+  Pipeline* last_ = nullptr;  // saves a search, because admission and append need the same one
   std::map<std::uint64_t, Expected> expected_;
   std::vector<Pipeline*> gathering_;
-  std::size_t gathered_bytes_ = 0;
-  std::vector<Pipeline*> behind_;          // queues that publishers are waiting for
-  std::map<std::uint64_t, Block> blocks_;  // the Appends in flight, oldest first
+  tenant::Pool memory_{loop_.transit_memory};  // the blocks that are gathered or in flight
+  std::vector<Pipeline*> behind_;              // queues that publishers are waiting for
+  std::map<std::uint64_t, Block> blocks_;      // the Appends in flight, oldest first
   std::uint64_t last_block_ = 0;
   std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
   Author author_;               // the publisher of the message being handed out

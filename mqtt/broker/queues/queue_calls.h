@@ -70,8 +70,6 @@ class QueueCalls {
     wait.answered(completion.result);
   }
   void on_answers(const RouteAnswers& answers);
-  /// Total size of the operations that wait for inbox ranges.
-  std::size_t waiting_bytes() const { return inbox_.waiting_bytes(); }
 
  private:
   LoopState& loop_;

@@ -30,7 +30,8 @@ void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
       calls_.change_route({.kind = RouteRequest::Kind::remove,
                            .tenant = ended.name.tenant,
                            .filter = filter,
-                           .receiver = dist::InboxReceiver{ended.name.client_id, incarnation}},
+                           .receiver = dist::InboxReceiver{ended.name.client_id, incarnation},
+                           .leaves_tombstone = ended.leaves_tombstones},
                           one);
     }
   }

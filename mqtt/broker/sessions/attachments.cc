@@ -13,6 +13,7 @@
 #include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
+#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 
@@ -26,6 +27,8 @@ namespace {
 /// How long a connecting client may wait while nothing can be committed, for example because the
 /// disk fails.
 constexpr std::uint64_t kAttachMs = 5000;
+/// A will up to this size counts as a part of its connection, so that it needs no room.
+constexpr std::size_t kSmallWillBytes = 2048;
 
 /// Returns false if the client has left. The connection is then destroyed at the end of this round.
 bool is_connecting(const Connection& connection) {
@@ -34,6 +37,12 @@ bool is_connecting(const Connection& connection) {
 
 bool has_presence(const Connection& connection) {
   return connection.session().limits().presence != config::Presence::off && !connection.peer().own;
+}
+
+void refuse_for_room(LoopState& loop, Connection& connection, const char* why) {
+  loop.stats.refused(EventKind::out_of_tenant_resource, connection.identity()->tenant, connection,
+                     why);
+  connection.refuse(ReasonCode::quota_exceeded, End::quota, why);
 }
 
 inbox::Quota quota_of(const session::Limits& limits) {
@@ -124,16 +133,33 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.presence = presence_of(connection, loop_.node.options.node.name);
   attach.quota = quota_of(session.limits());
   attach.may_connect = TenantLimits::has_place(connection) || attaching.arrival.displaces();
+  const std::size_t will_bytes = attach.will ? attach.will->publication->size_bytes() : 0;
+  const bool leaves_more = will_bytes > kSmallWillBytes;
+  if (!loop_.accounts.admits_request(tenant,
+                                     (leaves_more ? will_bytes : 0) + attach.name.client_id.size(),
+                                     tenant::Place::inboxes, loop_.all_loops())) {
+    if (admitted) admission_.answered(*admitted);
+    return refuse_for_room(loop_, connection, StorageAccounts::kTooFast);
+  }
   if (attach_in_memory(connection, attach)) {
     if (admitted) admission_.answered(*admitted);
     return;
   }
   AttachWait wait{.session = connection.session_id, .name = attach.name, .admitted = admitted};
+  if (attach.expiry_s > 0 || leaves_more) {
+    const std::size_t bytes = will_bytes + attach.name.client_id.size() + attach.user.size();
+    wait.room = loop_.accounts.reserve(tenant, tenant::kSession + tenant::kResidentByte * bytes,
+                                       tenant::Place::inboxes);
+    attach.may_begin = wait.room.account != nullptr || connection.peer().own ||
+                       !SKALD_GUARD(budget::Guard::kSessionCharged);
+    wait.lacks_room = !attach.may_begin;
+    if (leaves_more && wait.lacks_room) attach.may_connect = false;
+  }
   // Attach even if the tenant's quota of persistent sessions is full, because resuming an existing
   // session needs no quota.
   if (attach.expiry_s > 0) {
     wait.reserved = loop_.node.usage.reserve(tenant, TenantKey::total_persistent_sessions);
-    attach.may_begin = wait.reserved;
+    attach.may_begin &= wait.reserved;
   }
   inbox_.submit(std::move(attach), std::move(wait));
 }
@@ -189,6 +215,7 @@ bool Attachments::attach_in_memory(Connection& connection, const inbox::Attach& 
 void Attachments::completed(const AttachWait& wait, const inbox::Completion& completion) {
   const inbox::OperationResult& result = completion.result;
   if (wait.admitted) admission_.answered(*wait.admitted);
+  StorageAccounts::release(wait.room);
   if (wait.reserved) {
     loop_.node.usage.release(wait.name.tenant, TenantKey::total_persistent_sessions);
   }
@@ -261,6 +288,10 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
     Attaching& attaching = attaching_.at(wait.session);
     attaching.not_after = result.incarnation;
     return attaching.cleared_up_to ? ask_owner(wait, result.incarnation) : submit(connection);
+  }
+  if (wait.lacks_room &&
+      (result.result == inbox::Result::over_total || result.result == inbox::Result::no_place)) {
+    return refuse_for_room(loop_, connection, StorageAccounts::kUsedUp);
   }
   if (result.result == inbox::Result::over_total) {
     if (!loop_.node.usage.exhausted(tenant, TenantKey::total_persistent_sessions)) {

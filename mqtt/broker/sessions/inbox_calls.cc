@@ -22,7 +22,8 @@ bool is_one_of(const inbox::Operation& operation) {
 }  // namespace
 
 InboxCalls::InboxCalls(LoopState& loop)
-    : loop_(loop), client_({loop.node.epoch, loop.index}, throttle_options(loop.node)) {
+    : loop_(loop),
+      client_({loop.node.epoch, loop.index}, loop.transit_memory, throttle_options(loop.node)) {
   for (const auto& range : loop.node.inbox_ranges) {
     client_.learn(range);
   }

@@ -26,6 +26,8 @@ struct AttachWait {
   inbox::Name name;
   bool reserved = false;  // a slot in the tenant's quota of persistent sessions is reserved
   std::optional<RangeId> admitted{};  // the range in which this request holds an Admission slot
+  bool lacks_room = false;
+  StorageAccounts::Reservation room{};
 };
 /// Waits to learn which user owns the session that had this incarnation.
 struct OwnerWait {
@@ -41,6 +43,7 @@ struct SubscribeWait {
   std::string filter;
   session::Session::Subscription subscription;
   bool reserved = false;  // a slot in the tenant's quota of subscriptions is reserved
+  StorageAccounts::Reservation room{};
 };
 struct UnsubscribeWait {
   AckEntry ack;
@@ -53,8 +56,9 @@ struct AcceptWait {
 };
 struct InsertWait {
   std::uint64_t publish = 0;  // key in OpenPublishes; 0: the publish no longer waits
+  std::size_t targets = 0;
 };
-/// Waits for the result of an operation that QueueCalls has submitted.
+/// Waits for the result of an operation on a queue, or of a Probe.
 struct QueueWait {
   std::function<void(const inbox::OperationResult&)> answered;
 };
@@ -71,6 +75,7 @@ struct ReleaseWait {
 };
 struct FeedWait {
   std::uint64_t session = 0;
+  StorageAccounts::Reservation room{};
 };
 
 class InboxCalls {

@@ -5,6 +5,7 @@
 #include "config/filters.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
 
@@ -65,7 +66,8 @@ std::size_t count_matching(const Subscriptions& subscriptions, std::string_view 
 
 }  // namespace
 
-RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {
+RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits)
+    : loop_(loop), inbox_(inbox), limits_(limits) {
   loop_.dispatch.on_retained(
       [this](const Session& session, const auto& live) { return takes_live(session, live); });
 }
@@ -285,12 +287,12 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       waiting_.push_back(session.number);  // continue when the rate limit allows
       return false;
     }
-    if (session.persistent() && qos != codec::QoS::at_most_once) {
-      if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id});
-      connection.persistent->feeding = true;
-      queue(connection, *message, wanted, token);
-    } else {
+    if (!session.persistent() || qos == codec::QoS::at_most_once) {
       give(session, *message, wanted);
+    } else if (!queue(connection, *message, wanted, token)) {
+      feed.put_back();
+      waiting_.push_back(session.number);  // continue when the tenant has room
+      return false;
     }
   }
   return token == 0;
@@ -333,8 +335,9 @@ bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& m
   }
   if (info.stamp_ms + kChangedMs > loop_.now_ms) return false;
   if (session.persistent() && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once) {
+    std::uint64_t token = 0;
+    if (!queue(Connection::of(session), message, wanted, token)) return false;
     order_.feed_anew(session.number, message->topic());
-    queue(Connection::of(session), message, wanted, 0);
   } else {
     give(session, message, wanted);
   }
@@ -357,9 +360,27 @@ void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
 
 /// Inserts a retained message of QoS 1 or 2 into a persistent session's queue. Such messages are
 /// inserted in chunks, each after the client has taken the previous one, and do not count against
-/// the queue's quota.
-void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& message,
-                          const retain::Feed::Wanted& wanted, std::uint64_t token) {
+/// the queue's quota. Returns false if the tenant has no room. `token` is 0 for a new chunk.
+bool RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& message,
+                          const retain::Feed::Wanted& wanted, std::uint64_t& token) {
+  const std::size_t bytes = message->size_bytes();
+  const tenant::Amount cost = tenant::kSessionMessage + tenant::kDiskByte * bytes;
+  StorageAccounts::Account& account = loop_.accounts.of(message->tenant());
+  // Only the first message of a chunk may use the allowance.
+  const bool fits = token == 0
+                        ? account.allows_burst(cost, tenant::Place::inboxes, loop_.all_loops())
+                        : account.has_certain_room(cost, tenant::Place::inboxes, loop_.all_loops());
+  if (!(fits && limits_.has_space(message->tenant(), bytes, 1, 0)) &&
+      SKALD_GUARD(budget::Guard::kFeedCharged))
+    return false;
+  if (account.writes_too_fast(tenant::Place::inboxes)) return false;
+  account.count_written(bytes, tenant::Place::inboxes, loop_.all_loops());
+  if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id, {&account}});
+  connection.persistent->feeding = true;
+  account.under_way += cost;
+  inbox_.waiting<FeedWait>(token)->room.cost += cost;
+  if (!limits_.empty()) limits_.reserve(message->tenant(), bytes, token);
+
   inbox::Insert::Target target;
   target.name = {connection.identity()->tenant, connection.session().client_id()};
   target.qos = std::min(wanted.qos, message->info().qos);
@@ -372,9 +393,12 @@ void RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& me
   std::vector<inbox::Insert::Target> targets;
   targets.push_back(std::move(target));
   inbox_.insert(message, {.retained_feed = true}, std::move(targets), token);
+  return true;
 }
 
-void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
+void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion& completion) {
+  StorageAccounts::release(wait.room);
+  limits_.release(completion.token);
   Session* session = loop_.dispatch.find(wait.session);
   if (session == nullptr) return;
   Connection::of(*session).persistent->feeding = false;

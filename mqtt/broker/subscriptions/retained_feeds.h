@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/subscriptions/retained_order.h"
@@ -28,7 +29,7 @@ class Connection;
 
 class RetainedFeeds {
  public:
-  RetainedFeeds(LoopState& loop, InboxCalls& inbox);
+  RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits);
 
   /// Call when the session gains a subscription that wants retained messages. Later, call either
   /// start() or cancel() for it.
@@ -110,11 +111,12 @@ class RetainedFeeds {
   void send_more();
   bool feed(session::Session& session, Owed& owed);
   void let_go(Owed& owed, session::Session& session);
-  void queue(Connection& connection, const mqtt::PublicationRef& message,
-             const retain::Feed::Wanted& wanted, std::uint64_t token);
+  bool queue(Connection& connection, const mqtt::PublicationRef& message,
+             const retain::Feed::Wanted& wanted, std::uint64_t& token);
 
   LoopState& loop_;
   InboxCalls& inbox_;
+  StoredLimits& limits_;
   absl::flat_hash_map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
   std::deque<std::uint64_t> ready_;     // sessions with room for more messages, without duplicates
   std::vector<std::uint64_t> waiting_;  // sessions whose feeds resume with the next tick

@@ -163,10 +163,11 @@ void RouteKeeper::on_ended(RangeId range, const inbox::RemoveRoutes& remove) {
     dist::InboxReceiver inbox;
     inbox.inbox = remove.name.client_id;
     inbox.incarnation = route.incarnation;
-    changes_.changes.push_back(
-        {.kind = dist::RouteChange::Kind::remove,
-         .route = {
-             .tenant = remove.name.tenant, .filter = route.filter, .receiver = std::move(inbox)}});
+    changes_.changes.push_back({.kind = dist::RouteChange::Kind::remove,
+                                .route = {.tenant = remove.name.tenant,
+                                          .filter = route.filter,
+                                          .receiver = std::move(inbox)},
+                                .leaves_tombstone = remove.leaves_tombstones});
     passed_.emplace_back();
   }
   // Report the RemoveRoutes intent as done when its last removal is answered. Commands are applied

@@ -7,6 +7,7 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -107,7 +108,10 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
                              .id = wait.subscription.id};
   // Try even without a reservation: replacing a subscription needs no quota.
   wait.reserved = loop_.node.usage.reserve(pending.name.tenant, total_of(wait.filter));
-  subscribe.may_add = wait.reserved;
+  const tenant::Amount cost = tenant::kSubscription + tenant::kResidentByte * wait.filter.size();
+  wait.room = loop_.accounts.reserve(pending.name.tenant, cost, tenant::Place::everywhere);
+  subscribe.may_add = wait.reserved &&
+                      (wait.room.account != nullptr || !SKALD_GUARD(budget::Guard::kFilterCharged));
   parts_.inbox.submit(std::move(subscribe), std::move(wait));
 }
 
@@ -116,10 +120,12 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
 /// is really used up.
 bool Subscriptions::try_again(const SubscribeWait& wait) {
   const PendingAck& pending = pending_.at(wait.ack.pending);
-  if (loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
+  if (wait.room.account == nullptr ||
+      loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
     if (const Session* session = loop_.dispatch.find(pending.session)) {
-      loop_.stats.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
-                          Connection::of(*session), "subscriptions");
+      loop_.stats.refused(
+          EventKind::out_of_tenant_resource, pending.name.tenant, Connection::of(*session),
+          wait.room.account == nullptr ? StorageAccounts::kUsedUp : "subscriptions");
     }
     return false;
   }
@@ -129,6 +135,7 @@ bool Subscriptions::try_again(const SubscribeWait& wait) {
 
 /// Adds the route once the inbox has stored the subscription.
 void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion& completion) {
+  StorageAccounts::release(wait.room);
   PendingAck& pending = pending_.at(wait.ack.pending);
   if (wait.reserved) loop_.node.usage.release(pending.name.tenant, total_of(wait.filter));
   const inbox::OperationResult& result = completion.result;

@@ -122,6 +122,7 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
 void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAck pending) {
   if ((pending.waiting == 0 && !awaits_lease(key, pending)) ||
       (!pending.persistent && !SKALD_GUARD(Guard::kSubackVisible))) {
+    StorageAccounts::release(pending.routes);
     acknowledge(session, std::move(pending));
     return;
   }
@@ -246,6 +247,13 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
   const ReasonCode judged =
       judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
+  const std::size_t bytes = entry.filter.size() + session.client_id().size();
+  if (!loop_.accounts.admits_request(session.tenant(), bytes, tenant::Place::everywhere,
+                                     loop_.all_loops())) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
+                        StorageAccounts::kTooFast);
+    return ReasonCode::quota_exceeded;
+  }
   if (config::names_presence(parsed.filter)) hint_at_presence(session, parsed.filter);
   SubscriptionChange change{.ack = ack,
                             .subscription = {.options = entry.options, .id = subscription_id}};
@@ -257,6 +265,12 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
   const ReasonCode reason = session.persistent()
                                 ? subscribe_kept(from, entry.filter, change, pending)
                                 : subscribe_here(session, parsed, entry.filter, change, pending);
+  if (reason == ReasonCode::success) {  // its route is under way until the SUBACK
+    StorageAccounts::Account& account = loop_.accounts.of(session.tenant());
+    const tenant::Amount route = tenant::cost_of_path(entry.filter);
+    account.under_way += route;
+    pending.routes = {&account, pending.routes.cost + route};
+  }
   return reason == ReasonCode::success ? static_cast<ReasonCode>(entry.options.qos) : reason;
 }
 
@@ -267,11 +281,11 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   const bool is_full =
       // In a cluster, the limit on filters is enforced later, when the route is added.
       loop_.node.is_alone() && loop_.dispatch.is_full();
-  if (!replaced && (is_full || !parts_.limits.take_subscription(session, parsed.shared()))) {
+  if (!replaced && (is_full || !parts_.limits.take_subscription(session, filter))) {
     return ReasonCode::quota_exceeded;
   }
   if (!session.add_subscription(filter, change.subscription, replaced)) {
-    parts_.limits.give_back_subscription(session, parsed.shared());
+    parts_.limits.give_back_subscription(session, filter);
     return ReasonCode::quota_exceeded;
   }
   if (parsed.shared()) {
@@ -364,7 +378,7 @@ void Subscriptions::drop(Session& session, const std::string& filter) {
     parts_.feeds.cancel(session.number, parsed.filter);
   }
   if (session.remove_subscription(filter)) {
-    parts_.limits.give_back_subscription(session, parsed.shared());
+    parts_.limits.give_back_subscription(session, filter);
   }
 }
 
@@ -426,6 +440,7 @@ void Subscriptions::settle(std::uint64_t key) {
   if (--found->second.waiting > 0 || awaits_lease(key, found->second)) return;
   PendingAck complete = std::move(found->second);
   pending_.erase(found);
+  StorageAccounts::release(complete.routes);
   const std::uint64_t number = complete.session;
   const bool kept = complete.persistent != nullptr;
   if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {

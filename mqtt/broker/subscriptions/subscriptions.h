@@ -99,6 +99,7 @@ class Subscriptions {
     bool is_fenced = false;
     // Set if an operator made the change. It gets the result, and the client gets no ack.
     std::function<void(codec::ReasonCode)> to_operator{};
+    StorageAccounts::Reservation routes{};
   };
   /// The context of a pending change of a route or a queue membership. It identifies one filter of
   /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.

@@ -110,6 +110,7 @@ BOOST_AUTO_TEST_CASE(restricted_tokens_gain_nothing_without_a_majority) {
       const auto status = [&](const std::string& token) {
         Request full = request(std::string(one.method()), "/api/" + std::string(one.name), token);
         full.query = arguments_of(one) + (one.question.is<admin::Kick>() ? "kind=user" : "");
+        if (one.name == std::string_view("end-sessions")) full.query += "prefix=a";
         return status_of(handler.take(full));
       };
       const int allowed = is_current || one.role == config::Role::read ? 0 : 503;

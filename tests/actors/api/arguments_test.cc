@@ -71,6 +71,7 @@ BOOST_AUTO_TEST_CASE(what_does_not_fit_is_named) {
              "\"node\" must be an id of 16 hexadecimal digits");
   BOOST_TEST(refusal("publish", {{"topic", "a"}, {"retain", "yes"}}) ==
              "\"retain\" must be true or false");
+  BOOST_TEST(refusal("end-sessions", {{"tenant", "a"}, {"prefix", ""}}) == "\"prefix\" is empty");
   BOOST_TEST(refusal("waits", {{"prefix", "a"}}) == "unknown parameter; valid ones are: limit");
   BOOST_TEST(refusal("status", {{"prefix", "a"}}) == "this operation has no parameters");
 }

@@ -4,6 +4,9 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "balancers/cluster/margin.h"
+#include "kv/host/store_id.h"
+
 namespace skald::cluster {
 namespace {
 
@@ -32,6 +35,24 @@ struct Fixture : Environment {
   config::Options options;
   Cluster cluster{Start{member(1)}, options, *this};
 };
+
+BOOST_FIXTURE_TEST_CASE(a_voter_without_data_is_no_part_of_the_margin, Fixture) {
+  range::Descriptor range;
+  range.id = RangeId{1};
+  std::set<NodeId> all;
+  for (const std::uint64_t number : {1, 2, 3}) {
+    all.insert(NodeId{number});
+    range.replicas.push_back({store_of(NodeId{number}), ReplicaId{number}});
+  }
+  landscape::StoreAnnouncement says;
+  says.replicas = {{range}};
+  for (const StoreKind store : kStoreKinds) cluster.landscapes().announce(store, says, {});
+  BOOST_TEST(margin_of(cluster.landscapes(), all) == 1);
+  says.replicas.clear();
+  says.empty = {range.id};
+  cluster.landscapes().announce(StoreKind::inbox, says, {});
+  BOOST_TEST(margin_of(cluster.landscapes(), all) == 0);
+}
 
 /// Introductions must be repeated. Otherwise a peer that missed the first one would ignore this
 /// node's gossip for ever.

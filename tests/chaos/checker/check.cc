@@ -16,6 +16,7 @@ Report check(const History& history, const Options& options) {
   check_wills(model, report);
   check_shared(model, report);
   check_presence(model, report);
+  check_room(model, report);
   return report;
 }
 

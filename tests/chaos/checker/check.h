@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "tests/chaos/checker/history.h"
@@ -60,6 +61,9 @@ struct Options {
   /// node (P1 in docs/internals/design.md). If the publisher then moves to another node, its later
   /// messages may arrive first.
   std::vector<Silence> silences{};
+  /// A tenant that holds little while others fill the broker. Naming one turns on I15 and I16,
+  /// which need level 2, and tenants without configured limits.
+  std::string modest_tenant{};
   /// Step limit of the linearizability search per topic. A topic that needs more is left unjudged.
   std::uint64_t search_steps = 20'000'000;
   std::uint32_t max_details = 10;

@@ -220,5 +220,6 @@ void check_connections(const Model& model, Report& report);  // I6
 void check_wills(const Model& model, Report& report);        // I8
 void check_shared(const Model& model, Report& report);       // I9
 void check_presence(const Model& model, Report& report);     // I14
+void check_room(const Model& model, Report& report);         // I15, I16
 
 }  // namespace skald::checker

@@ -13,24 +13,26 @@
 namespace skald::checker {
 
 enum class Invariant : std::uint8_t {
-  kAtLeastOnce,    // I1
-  kVisibleDrops,   // I1b
-  kNoSubscribers,  // I1c
-  kExactlyOnce,    // I2
-  kOrder,          // I3
-  kRetained,       // I4
-  kNoGhost,        // I5
-  kOneSession,     // I6
-  kSubscription,   // I7
-  kWill,           // I8
-  kShared,         // I9
-  kTenants,        // I10
-  kPhantom,        // I11
-  kExpiry,         // I12
-  kFlow,           // I13
-  kPresence,       // I14
+  kAtLeastOnce,     // I1
+  kVisibleDrops,    // I1b
+  kNoSubscribers,   // I1c
+  kExactlyOnce,     // I2
+  kOrder,           // I3
+  kRetained,        // I4
+  kNoGhost,         // I5
+  kOneSession,      // I6
+  kSubscription,    // I7
+  kWill,            // I8
+  kShared,          // I9
+  kTenants,         // I10
+  kPhantom,         // I11
+  kExpiry,          // I12
+  kFlow,            // I13
+  kPresence,        // I14
+  kOthersKeepRoom,  // I15
+  kFullIsAState,    // I16
 };
-inline constexpr std::size_t kInvariants = 16;
+inline constexpr std::size_t kInvariants = 18;
 
 struct InvariantRow {
   const char* name;
@@ -53,6 +55,8 @@ inline constexpr std::array<InvariantRow, kInvariants> kInvariantRows = {{
     {"I12", "nothing after its expiry"},
     {"I13", "receive maximum and packet ids"},
     {"I14", "presence: both events, in order, and true states"},
+    {"I15", "a modest tenant is never refused for room"},
+    {"I16", "full: clients get in, and the refused reaches nobody"},
 }};
 
 struct Violation {

@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_nev
   set.replicas.emplace_back().entries.emplace_back().data = std::string(100 << 10, 'x');
   const auto flushes_at = [&](std::uint64_t now_ms) {
     ready.clear();
-    maintenance.tick(now_ms, false);
+    maintenance.tick(now_ms, {});
     return ready.flush;
   };
   maintenance.logged(set, 0);
@@ -117,14 +117,14 @@ BOOST_AUTO_TEST_CASE(small_ranges_are_compacted_together_but_not_across_much_gar
   Ready ready;
   Maintenance maintenance(*data, ready, 1000);
   maintenance.applied(batch);
-  maintenance.tick(0, true);
+  maintenance.tick(0, {.free = 0});
   for (const std::size_t first : {4U, 0U}) {
     BOOST_REQUIRE(ready.tidy && ready.tidy->through);
     BOOST_TEST(ready.tidy->compact->space == batch.replicas[first].extents.front().space);
     BOOST_TEST(ready.tidy->through->space == batch.replicas[first + 3].local_space);
     BOOST_TEST(tidy(*data, *ready.tidy).ok());
     maintenance.tidied({}, 10);
-    maintenance.tidy_more(10, true);
+    maintenance.tidy_more(10, {.free = 0});
   }
   BOOST_TEST(!maintenance.is_busy());
 }
@@ -142,7 +142,7 @@ BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
   const auto compacts = [&](const char* erased, std::uint64_t now_ms) {
     ready.clear();
     maintenance.erased_bulk({space, erased, std::nullopt}, "q");
-    maintenance.tick(now_ms, false);
+    maintenance.tick(now_ms, {});
     return ready.tidy.has_value();
   };
   BOOST_TEST(!compacts("q2", 0));

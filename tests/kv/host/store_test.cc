@@ -50,7 +50,7 @@ struct Shell : Environment, Application {
   std::uint64_t wall_us() const override { return 1'000'000; }
   std::uint64_t silent_us(NodeId) const override { return 0; }
   bool network_is_idle() const override { return false; }
-  bool disk_is_full() const override { return false; }
+  DiskRoom disk_room() const override { return {}; }
   std::vector<range::Descriptor> first_ranges() override {
     std::vector<range::Descriptor> ranges(kRanges);
     for (std::uint64_t i = 0; i < kRanges; ++i) {

@@ -311,5 +311,19 @@ BOOST_AUTO_TEST_CASE(writes_and_reads_go_on_while_a_write_back_waits_for_the_dis
   check_all();
 }
 
+BOOST_AUTO_TEST_CASE(a_backlog_of_compactions_is_reported_until_they_have_caught_up) {
+  FaultFileSystem files(1);
+  std::int64_t backlog = 0, most = 0;
+  files.on_backlog = [&](std::int64_t more) { most = std::max(most, backlog += more); };
+  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, small_engine()));
+  Random random(1);
+  std::string noise(1 << 20, 0);
+  std::ranges::generate(noise, [&] { return static_cast<char>(random.below(256)); });
+  for (int table = 0; table < 8; ++table)
+    BOOST_TEST((engine->apply({{"key", noise}}).ok() && engine->flush().ok()));
+  BOOST_TEST(most == 5 << 20);  // four tables in level 0, and one in level 1
+  BOOST_TEST(backlog == 0);
+}
+
 }  // namespace
 }  // namespace skald::store::data_store_test

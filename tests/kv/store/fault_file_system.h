@@ -41,6 +41,8 @@ class FaultFileSystem final : public FileSystem {
 
   /// Called before a file is created, on the creating thread. It may block.
   std::function<void()> on_create;
+  std::function<void(std::int64_t)> on_backlog = [](std::int64_t) {};
+  void count_backlog(std::int64_t bytes) override { on_backlog(bytes); }
 
   // Functions for damaging files.
   std::vector<std::string> paths() const;

@@ -1,7 +1,8 @@
 store_test = executable('store_test',
   files('cluster_directory_test.cc', 'data_store_test.cc', 'damaged_data_test.cc',
         'data_workload.cc', 'fault_file_system.cc', 'log_store_test.cc', 'log_workload.cc',
-        'crash_recovery_test.cc', 'write_cache_test.cc', 'write_failure_test.cc'),
+        'crash_recovery_test.cc', 'manifest_test.cc', 'write_cache_test.cc',
+        'write_failure_test.cc'),
   include_directories: root, dependencies: [store, absl_hash, boost_test_optimised, threads])
 test('store', store_test, timeout: 300, suite: 'threads')
 executable('bench_store', files('bench_store.cc'), include_directories: root, dependencies: [store])

@@ -1,5 +1,7 @@
 // Tests what DiskEnv does with a failed write during a manual compaction.
+#include <leveldb/db.h>
 #include <leveldb/env.h>
+#include <leveldb/write_batch.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cerrno>
@@ -7,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "kv/store/database.h"
 #include "kv/store/disk_engine.h"
 #include "kv/store/disk_env.h"
 #include "tests/kv/store/fault_file_system.h"
@@ -82,6 +85,32 @@ BOOST_AUTO_TEST_CASE(a_compaction_reports_a_failure_at_any_call_and_loses_nothin
       BOOST_REQUIRE(got.ok() && (key == 7 ? !*got : *got == value));
     }
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_compaction_needs_little_room_and_one_that_fails_returns_it) {
+  constexpr int kKeys = 400;
+  const std::string value(100'000, 'x');
+  const auto key = [](int n) { return "k\xf0" + std::to_string(1000 + n); };
+  FaultFileSystem files(1);
+  Database database(files, {.path = "/db",
+                            .discard_logs = true,
+                            .write_buffer_bytes = 1 << 20,
+                            .block_bytes = 4096,
+                            .file_bytes_max = 1 << 20});
+  BOOST_REQUIRE(database.open().ok());
+  for (int n = 0; n < kKeys; ++n) {
+    leveldb::WriteBatch batch;
+    batch.Put(key(n), value);
+    BOOST_REQUIRE(database.write(batch, false).ok());
+  }
+  BOOST_REQUIRE(database.flush().ok());
+  files.space(kKeys * value.size() + (12 << 20));
+  BOOST_REQUIRE(database.compact("a", "z").ok());
+  files.space(kKeys * value.size() + (2 << 20));
+  BOOST_REQUIRE(!database.compact("a", "z").ok());
+  BOOST_REQUIRE(database.open().ok());
+  std::string found;
+  for (int n = 0; n < kKeys; ++n) BOOST_TEST(database.db().Get({}, key(n), &found).ok());
 }
 
 }  // namespace

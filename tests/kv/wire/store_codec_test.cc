@@ -48,7 +48,7 @@ range::Packet all_bodies() {
   packet.bodies = {raft(raft::VoteRequest{true, true, 5, 6}),
                    raft(raft::VoteResponse{true, true}),
                    raft(std::move(append)),
-                   raft(raft::AppendResponse{true, 1, 2, 3, 4}),
+                   raft(raft::AppendResponse{true, 1, 2, 3, 4, true}),
                    raft(raft::Heartbeat{5, 6}),
                    raft(raft::HeartbeatResponse{5, 6}),
                    raft(raft::ReadRequest{5}),
@@ -94,6 +94,8 @@ BOOST_AUTO_TEST_CASE(every_body_of_a_packet_comes_back) {
       std::get<raft::Append>(std::get<range::RaftMessage>(read.bodies[2]).message.body);
   BOOST_TEST(append.entries[1].index == 12U);
   BOOST_TEST((*append.entries[1].data == std::string("a\0b", 3)));
+  const raft::Body& response = std::get<range::RaftMessage>(read.bodies[3]).message.body;
+  BOOST_TEST(std::get<raft::AppendResponse>(response).needs_snapshot);
   const auto& chunk = std::get<range::SnapshotChunk>(read.bodies[12]);
   BOOST_TEST(range::checksum(chunk) == chunk.checksum);
 }

@@ -95,6 +95,13 @@ std::string why(const TokenRulesRef& rules, const std::string& token) {
   return verdict.why;
 }
 
+BOOST_AUTO_TEST_CASE(the_claimed_tenant_is_read_without_a_key) {
+  const TokenRules rules({}, {});
+  BOOST_TEST(rules.claimed_tenant("eyJ.eyJ0ZW5hbnQiOiJyZWQiLCJzdWIiOiI_Pz8-Pj4ifQ.x") == "red");
+  for (const char* none : {"", "eyJ..", "eyJ.!.x", "eyJ.e30.x"})
+    BOOST_TEST(rules.claimed_tenant(none).empty());
+}
+
 BOOST_AUTO_TEST_CASE(each_algorithm_with_its_own_key) {
   const Pair rsa(R_KEY_TYPE_RSA, 2048);
   const Pair p256(R_KEY_TYPE_EC, 256);

@@ -190,10 +190,10 @@ BOOST_AUTO_TEST_CASE(a_new_table_with_the_same_versions_outdates_cached_matches)
   Dispatch dispatch({}, workspace, receivers);
   for (const std::string filter : {"a", "b"}) {
     dist::RouteTable table(0, 0, NodeId{1});
-    table.put({"t", filter, dist::InboxReceiver{"c"}});
+    table.put({"t", filter, dist::InboxReceiver{"c", 0, codec::QoS::at_least_once}});
     take_routes(table, receivers);
     dispatch.new_burst();
-    BOOST_TEST(dispatch.reaches_inboxes("t", "a") == (filter == "a"));
+    BOOST_TEST((dispatch.stored_receivers("t", "a").inboxes != nullptr) == (filter == "a"));
   }
 }
 

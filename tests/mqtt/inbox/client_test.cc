@@ -85,7 +85,8 @@ struct World {
 
   range::Descriptor whole;
   range::Descriptor upper;
-  Client client{range::CommandChannelId{epoch(1), 0}};
+  tenant::Budget memory;
+  Client client{range::CommandChannelId{epoch(1), 0}, memory};
   std::vector<range::DataRequest> asked;
   RangeId asked_last;
   std::vector<Command> commands;  // the commands answered so far

@@ -59,6 +59,8 @@ Command every_operation() {
       QueueCall{name, queue::Leave{{epoch(1), 2}, 3, true}},
       HandOver{name, "$share/g/a", 7, {epoch(1), 2}, 4, 3, publication("h")},
       SetQuota{name, 7, {1, 2, 3}},
+      Clean{{Selection::Cause::tenant_purged, "t", "p", "u", 5}, true, 6, {7, "k"}},
+      LimitExpiry{name, 8},
   };
   return command;
 }

@@ -73,7 +73,8 @@ struct World {
   const std::uint64_t quota;
   std::vector<std::uint64_t> holds;  // for each publisher, the token of its last throttled insert
   const mqtt::PublicationRef message;
-  InsertThrottle throttle{{.loops = 2, .wait_us = kWaitMs * kMs}};
+  tenant::Budget memory;
+  InsertThrottle throttle{memory, {.loops = 2, .wait_us = kWaitMs * kMs}};
   std::deque<std::pair<std::uint64_t, std::uint64_t>> under_way;
   std::uint64_t last_token = 0;
   std::uint64_t last_went = 0;
@@ -159,7 +160,8 @@ BOOST_AUTO_TEST_CASE(who_stands_still_is_slow_after_its_time_until_it_has_caught
 }
 
 BOOST_AUTO_TEST_CASE(nothing_waits_longer_than_its_time) {
-  InsertThrottle throttle({.loops = 1, .wait_us = kWaitMs * kMs});
+  tenant::Budget memory;
+  InsertThrottle throttle(memory, {.loops = 1, .wait_us = kWaitMs * kMs});
   throttle.tick(kMs);
   BOOST_TEST(throttle.enter(kInbox, {.messages = 4}, 0));  // this insert is never answered
   BOOST_TEST(!throttle.enter(kInbox, {.messages = 4}, 0));
@@ -184,7 +186,9 @@ BOOST_AUTO_TEST_CASE(a_session_that_is_away_holds_nothing_back) {
 }
 
 BOOST_AUTO_TEST_CASE(what_waits_is_bounded_by_bytes) {
-  InsertThrottle throttle({.loops = 1, .wait_us = kMs, .bytes_max = 1000});
+  tenant::Budget memory;
+  InsertThrottle throttle(memory, {.loops = 1, .wait_us = kMs});
+  memory.resize(1000);
   const mqtt::PublicationRef message = publication("m");
   const std::size_t bytes = message->size_bytes();
   BOOST_TEST(throttle.enter(kInbox, {.messages = 1}, bytes));
@@ -197,19 +201,22 @@ BOOST_AUTO_TEST_CASE(what_waits_is_bounded_by_bytes) {
   BOOST_TEST(kept < 6);
   BOOST_TEST(throttle.waiting_bytes() <= 1000U);
   BOOST_TEST(throttle.holds(9));
+  BOOST_TEST(memory.held() == throttle.waiting_bytes());
   throttle.answered(kInbox, InsertThrottle::Answer::room, bytes);
   for (int i = 0; i < kept; ++i) {
     BOOST_TEST(throttle.take_ready().size() == 1U);
     throttle.answered(kInbox, InsertThrottle::Answer::room, bytes);
   }
   BOOST_TEST(!throttle.holds(9));
+  BOOST_TEST(memory.held() == 0U);
   BOOST_TEST(throttle.waiting_bytes() == 0U);
 }
 
 /// Inserts are admitted until a quarter of the queue's byte limit is in flight. The last insert may
 /// exceed that share.
 BOOST_AUTO_TEST_CASE(what_is_on_its_way_is_bounded_by_bytes) {
-  InsertThrottle throttle({.loops = 1, .wait_us = kMs});
+  tenant::Budget memory;
+  InsertThrottle throttle(memory, {.loops = 1, .wait_us = kMs});
   const InsertThrottle::Quota quota{.messages = 1000, .bytes = 400};
   for (const std::size_t bytes : {40, 90}) {
     for (std::size_t sent = 0; sent < 100; sent += bytes) {

@@ -73,6 +73,10 @@ class Model {
   void run(const HandedOut& handed_out);
   void run(const Fed& fed);
   void run(const SetQuota& set);
+  // The simulator tests these (tests/sim/cases/); no model test draws them.
+  void run(const Clean&) { SKALD_ASSERT(false); }
+  void run(const LimitExpiry&) { SKALD_ASSERT(false); }
+  void run(const Probe&) { SKALD_ASSERT(false); }
   void run(const Release& release);
   void run(const Insert& insert);
   void run(const Finish& finish);

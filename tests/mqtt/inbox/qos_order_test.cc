@@ -33,7 +33,8 @@ std::string payloads(const std::vector<Unlogged>& messages) {
 BOOST_AUTO_TEST_SUITE(qos_order)
 
 BOOST_AUTO_TEST_CASE(waits_for_inserts_of_its_publisher_only) {
-  QosOrder order;
+  tenant::Budget memory(16 << 20);
+  QosOrder order(memory);
   BOOST_TEST(order.pass(kLink, message("a")));
   BOOST_TEST(payloads(order.take_ready()) == "a");
   BOOST_TEST(order.begin(kLink).empty());
@@ -52,7 +53,8 @@ BOOST_AUTO_TEST_CASE(waits_for_inserts_of_its_publisher_only) {
 }
 
 BOOST_AUTO_TEST_CASE(goes_in_front_of_the_next_insert) {
-  QosOrder order;
+  tenant::Budget memory(16 << 20);
+  QosOrder order(memory);
   order.begin(kLink);
   order.pass(kLink, message("a"));
   BOOST_TEST(payloads(order.begin(kLink)) == "a");
@@ -62,13 +64,17 @@ BOOST_AUTO_TEST_CASE(goes_in_front_of_the_next_insert) {
 }
 
 BOOST_AUTO_TEST_CASE(what_waits_is_bounded) {
-  QosOrder order;
+  tenant::Budget memory(16 << 20);
+  QosOrder order(memory);
   order.begin(kLink);
   std::size_t taken = 0;
   while (order.pass(kLink, message(std::string(100'000, 'x')))) ++taken;
   BOOST_TEST(taken > 100U);
-  BOOST_TEST(order.waiting_bytes() <= QosOrder::kMaxBytes);
+  BOOST_TEST(memory.free() > 0U);
+  BOOST_TEST(order.pass(kLink, {mqtt::Publication::make({}, "neighbour", "a", {}, "m"), {}}));
   BOOST_TEST(order.pass(kOther, message("of another")));
+  order.end(kLink);
+  BOOST_TEST(memory.held() == 0U);
 }
 
 /// The machine passes QoS 0 messages to the client in order, and stores none of them.

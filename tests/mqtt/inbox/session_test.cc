@@ -175,7 +175,8 @@ BOOST_AUTO_TEST_CASE(totals_of_a_tenant) {
 
   // Even when the node's total limit for queues is reached, a connected session with a short queue
   // still gets messages.
-  insert.has_room = insert.only_passing = true;
+  insert.has_room = true;
+  insert.share = queue::kNoShare;
   range.apply(Command{.publications = {publication("x")}, .operations = {insert}});
   BOOST_TEST(range.queue(kName).size() == 1U);
 

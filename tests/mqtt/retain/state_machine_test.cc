@@ -471,6 +471,18 @@ BOOST_AUTO_TEST_CASE(rebuild_refuses_what_it_cannot_read) {
   BOOST_CHECK(!machine.rebuild_chunk(bad).ok());
 }
 
+BOOST_AUTO_TEST_CASE(a_clear_spares_a_message_that_was_replaced) {
+  StateMachine machine;
+  const mqtt::PublicationRef a = make({.topic = "a"}), b = make({.topic = "b"});
+  machine.apply(at(1), Store{{a, b, make({.topic = "b", .sequence = 2})}});
+  const Clear clear{"t", {Clear::Message::of(*a), Clear::Message::of(*b)}};
+  const StateMachine::Applied applied = machine.apply(at(2), clear);
+  BOOST_TEST(applied.reply.results.size() == 1U);
+  BOOST_TEST(applied.writes.at(0).key == record_key("t", "a"));
+  BOOST_TEST(machine.usage("t").messages == 1U);
+  BOOST_TEST(machine.apply(at(3), clear).writes.empty());
+}
+
 BOOST_AUTO_TEST_CASE(split_keys) {
   StateMachine machine;
   machine.boundary_changed({"b", "m"});

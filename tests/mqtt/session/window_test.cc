@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(messages_of_unknown_right_wait_in_their_order) {
   BOOST_REQUIRE_EQUAL(got.size(), 4U);
   for (std::size_t i = 0; i < 4; ++i) BOOST_TEST(got[i].ends_with("a=" + std::to_string(i + 1)));
   BOOST_TEST((send("a", "5", codec::QoS::at_most_once) == Outcome::sent));
-  BOOST_TEST(workspace.queued_bytes == 0U);
+  BOOST_TEST(workspace.delivery_memory.held() == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(rights_are_asked_when_a_message_comes_and_when_it_leaves_the_queue) {
@@ -250,10 +250,10 @@ BOOST_AUTO_TEST_CASE(the_end_gives_back_the_bytes_of_the_queue) {
   Peer peer(workspace, Version::v5);
   peer.connect();
   for (std::uint64_t i = 1; i <= 3; ++i) peer.deliver(numbered(i), {.granted = kQoS1});
-  BOOST_TEST(workspace.queued_bytes > 0U);
+  BOOST_TEST(workspace.delivery_memory.held() > 0U);
   peer.session.connection_lost();
   peer.session.drop_queued();
-  BOOST_TEST(workspace.queued_bytes == 0U);
+  BOOST_TEST(workspace.delivery_memory.held() == 0U);
 }
 
 /// Whatever the client acks, Receive Maximum is never exceeded and messages arrive in order.

@@ -32,8 +32,10 @@ std::string item(std::uint64_t number, std::size_t bytes = 0, const wire::Member
   return encoded;
 }
 
+tenant::Budget plenty;
+
 bool add(DeliverySender& sender, LivenessEpoch to, const std::string& item, std::uint64_t waiter) {
-  return sender.add(to, item, 1, waiter);
+  return sender.add(to, "t", item, 1, waiter);
 }
 
 /// Passes a batch to the receiver, and returns its ack. Appends the sequence numbers of the
@@ -102,7 +104,7 @@ std::vector<std::string> texts_of(std::string_view items) {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_waiter_is_done_when_the_other_node_has_answered) {
-  DeliverySender sender(kSender, 0);
+  DeliverySender sender(kSender, 0, plenty);
   DeliveryReceiver receiver(kReceiver);
   BOOST_TEST(add(sender, kReceiver, item(1), 7));
   BOOST_TEST(add(sender, kReceiver, item(2), 0));
@@ -128,7 +130,7 @@ BOOST_AUTO_TEST_CASE(for_a_node_that_is_cut_off_nobody_is_silent) {
 }
 
 BOOST_AUTO_TEST_CASE(a_silent_node_holds_up_nobody_and_gets_everything_later) {
-  DeliverySender sender(kSender, 0);
+  DeliverySender sender(kSender, 0, plenty);
   DeliveryReceiver receiver(kReceiver);
   sender.tick(0, kHeard);
   add(sender, kReceiver, item(1), 7);
@@ -152,13 +154,18 @@ BOOST_AUTO_TEST_CASE(a_silent_node_holds_up_nobody_and_gets_everything_later) {
 }
 
 BOOST_AUTO_TEST_CASE(a_full_channel_refuses) {
-  DeliverySender sender(kSender, 0, {.bytes_max = 1000});
+  tenant::Budget memory(700);
+  DeliverySender sender(kSender, 0, memory, {.passing_bytes = 1000});
   BOOST_TEST(add(sender, kReceiver, item(1, 500), 0));
-  BOOST_TEST(!add(sender, kReceiver, item(2, 500), 0));
+  BOOST_TEST(add(sender, kReceiver, item(2, 500), 0));
+  BOOST_TEST(!add(sender, kReceiver, item(3, 500), 0));
+  BOOST_TEST(sender.add(kReceiver, "neighbour", item(4), 1, 0));
+  sender.end(kReceiver);
+  BOOST_TEST(memory.held() == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_full_batch_leaves_before_the_end_of_the_round) {
-  DeliverySender sender(kSender, 0, {.batch_bytes = 1000});
+  DeliverySender sender(kSender, 0, plenty, {.batch_bytes = 1000});
   add(sender, kReceiver, item(1, 600), 0);
   BOOST_TEST(!sender.has_full_batch());
   BOOST_TEST(sender.take_batches(true).empty());
@@ -175,7 +182,7 @@ BOOST_AUTO_TEST_CASE(a_full_batch_leaves_before_the_end_of_the_round) {
 }
 
 BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_no_other) {
-  DeliverySender sender(kSender, 0, {.crowded_bytes = 1000});
+  DeliverySender sender(kSender, 0, plenty, {.crowded_bytes = 1000});
   DeliveryReceiver receiver(kReceiver);
   sender.tick(0, kHeard);
   add(sender, kReceiver, item(1, 600), 0);
@@ -196,14 +203,14 @@ BOOST_AUTO_TEST_CASE(publishers_wait_for_a_node_that_takes_its_messages_and_for_
   add(sender, kReceiver, item(4), 0);
   BOOST_TEST(!sender.take_crowded());
   // Publishers are not blocked by a node that has stopped responding.
-  DeliverySender other(kSender, 0, {.crowded_bytes = 1000});
+  DeliverySender other(kSender, 0, plenty, {.crowded_bytes = 1000});
   add(other, kReceiver, item(1, 2000), 0);
   other.tick(timing::kSilentUs, kSilent);
   BOOST_TEST(other.room() == 1000U);
 }
 
 BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_batch_for_lost_and_no_node_for_stuck) {
-  DeliverySender sender(kSender, 0, {.crowded_bytes = 1000});
+  DeliverySender sender(kSender, 0, plenty, {.crowded_bytes = 1000});
   add(sender, kReceiver, item(1, 2000), 0);
   BOOST_TEST(sender.take_batches().size() == 1U);
   sender.tick(3'600'000'000, kHeard);
@@ -212,7 +219,7 @@ BOOST_AUTO_TEST_CASE(the_first_tick_takes_no_batch_for_lost_and_no_node_for_stuc
 }
 
 BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
-  DeliverySender sender(kSender, 0);
+  DeliverySender sender(kSender, 0, plenty);
   add(sender, kReceiver, item(1), 7);
   sender.end({kReceiver.node, EpochNumber{19}});
   BOOST_TEST(!sender.has_done());
@@ -231,7 +238,7 @@ BOOST_AUTO_TEST_CASE(the_end_of_an_epoch_ends_its_waits) {
 }
 
 BOOST_AUTO_TEST_CASE(a_sender_learns_of_a_new_epoch_from_its_answer) {
-  DeliverySender sender(kSender, 0);
+  DeliverySender sender(kSender, 0, plenty);
   add(sender, kReceiver, item(1), 7);
   const DeliveryBatch batch = sender.take_batches().at(0);
   DeliveryReceiver next({kReceiver.node, EpochNumber{21}});
@@ -243,7 +250,7 @@ BOOST_AUTO_TEST_CASE(a_sender_learns_of_a_new_epoch_from_its_answer) {
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_starts_ends_only_the_channel_to_its_earlier_epoch) {
-  DeliverySender sender(kSender, 0);
+  DeliverySender sender(kSender, 0, plenty);
   add(sender, kReceiver, item(1), 7);
   const DeliveryAck over = wire::epoch_is_over(sender.take_batches().at(0));
   sender.on_ack(over);
@@ -256,10 +263,10 @@ BOOST_AUTO_TEST_CASE(a_node_that_starts_ends_only_the_channel_to_its_earlier_epo
 
 BOOST_AUTO_TEST_CASE(a_new_epoch_of_the_sender_begins_anew) {
   DeliveryReceiver receiver(kReceiver);
-  DeliverySender first(kSender, 0);
+  DeliverySender first(kSender, 0, plenty);
   add(first, kReceiver, item(1), 0);
   const DeliveryBatch late = first.take_batches().at(0);
-  DeliverySender second({kSender.node, EpochNumber{11}}, 0);
+  DeliverySender second({kSender.node, EpochNumber{11}}, 0, plenty);
   add(second, kReceiver, item(2), 0);
   std::vector<std::uint64_t> got;
   hand(receiver, second.take_batches().at(0), got);
@@ -271,7 +278,7 @@ BOOST_AUTO_TEST_CASE(a_new_epoch_of_the_sender_begins_anew) {
 BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     Random random(seed);
-    DeliverySender sender(kSender, 3, {.window_bytes = 2000, .batch_bytes = 500});
+    DeliverySender sender(kSender, 3, plenty, {.window_bytes = 2000, .batch_bytes = 500});
     DeliveryReceiver receiver(kReceiver);
     std::deque<DeliveryBatch> batches;
     std::deque<DeliveryAck> acks;
@@ -310,7 +317,7 @@ BOOST_AUTO_TEST_CASE(each_publication_arrives_once_and_in_order_over_any_network
 }
 
 BOOST_AUTO_TEST_CASE(batches_and_answers_come_back_from_bytes) {
-  DeliverySender sender(kSender, 3);
+  DeliverySender sender(kSender, 3, plenty);
   add(sender, kReceiver, item(1, 100, {.session = 5, .group = UINT64_MAX, .loop = 1}), 0);
   add(sender, kReceiver, item(2), 0);
   const DeliveryBatch batch = sender.take_batches().at(0);

@@ -25,6 +25,7 @@ StoreOptions store_options(const Case& one) {
 MqttOptions mqtt_options(const Case& one) {
   MqttOptions options = draw_mqtt_options(one.seed, one.nodes);
   if (one.world == World::kMembers) change_members(options);
+  if (one.world == World::kRoom) run_out_of_room(options);
   const auto without = [&one](Fault fault) {
     return one.less.without[static_cast<std::size_t>(fault)];
   };
@@ -41,8 +42,8 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group",  "stores", "mqtt",
-                                                  "splits", "kills",  "members"};
+  static constexpr const char* kNames[kWorlds] = {"group", "stores",  "mqtt", "splits",
+                                                  "kills", "members", "room"};
   return kNames[static_cast<std::size_t>(world)];
 }
 

@@ -39,6 +39,13 @@ Violation parent_snapshot_before_the_split_is_replayed();
 // install_cases.cc
 Violation crash_at_every_step_of_a_snapshot_install();
 Violation late_first_chunk_of_a_snapshot();
+Violation crash_at_every_step_of_a_discard();
+Violation a_replica_without_data_votes_only_for_a_complete_log();
+Violation a_late_ack_of_a_replica_without_data();
+Violation a_new_leader_lacks_the_commit_of_a_discard();
+Violation a_replica_without_data_keeps_its_generation();
+Violation a_late_snapshot_discards_nothing();
+Violation a_late_split_spares_a_child_without_data();
 
 // lease_cases.cc
 Violation serve_lease_after_a_paused_leader();
@@ -105,6 +112,18 @@ Violation a_request_to_a_store_that_has_failed_is_asked_again();
 Violation no_ack_waits_for_an_election_after_a_hand_over();
 Violation a_hand_over_ends_though_the_other_nodes_are_gone();
 Violation a_store_whose_data_fails_reopens_it_and_loses_nothing();
+
+// disk_cases.cc
+Violation garbage_stops_no_tenant_that_holds_little();
+Violation a_tenant_beyond_its_share_leaves_room_to_another();
+Violation the_ballast_outlasts_a_program_that_fills_the_disk();
+Violation garbage_is_reclaimed_sooner_with_little_room();
+Violation a_full_follower_catches_up_after_the_deletion();
+Violation a_full_leader_holds_no_log_and_a_full_follower_takes_no_snapshot();
+Violation a_snapshot_takes_the_room_of_the_data_that_it_replaces();
+Violation a_snapshot_that_is_too_large_takes_no_room();
+Violation a_snapshot_in_the_reserve_leaves_room_to_compact_it();
+Violation a_snapshot_waits_for_compactions_that_lack_room();
 
 // operator_cases.cc
 Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster();
@@ -184,6 +203,16 @@ Violation a_clean_start_spares_the_session_of_another_user();
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
 Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again();
 
+// cleanup_cases.cc
+Violation a_client_that_returns_during_a_bulk_end_keeps_its_session();
+Violation a_bulk_end_closes_connections_on_other_nodes();
+Violation a_session_that_is_ended_while_it_subscribes_leaves_no_route();
+Violation a_deleted_tenant_is_purged_although_its_purger_dies();
+Violation a_deleted_tenant_is_purged_across_splits_and_restarts();
+Violation a_late_purge_spares_the_next_tenant();
+Violation a_lowered_expiry_limit_reaches_offline_sessions();
+Violation the_queue_of_a_removed_sink_takes_nothing();
+
 // expiry_cases.cc
 Violation expired_messages_leave_an_offline_session();
 Violation an_expired_message_that_was_sent_comes_again();
@@ -194,6 +223,41 @@ Violation expired_messages_leave_a_group();
 Violation a_claim_that_has_expired_leaves_when_it_returns();
 Violation a_restart_after_the_clock_was_set_expires_nothing();
 Violation a_clock_that_was_behind_expires_nothing_when_it_is_right_again();
+
+// room_cases.cc
+Violation a_greedy_tenant_leaves_room_for_another();
+Violation the_smallest_disk_limits_a_publisher_on_another_node();
+Violation a_full_node_limits_nobody_while_it_is_drained();
+Violation a_burst_behind_a_stalled_disk_stays_within_its_share();
+Violation an_absent_session_leaves_room_for_another();
+Violation an_abandoned_group_leaves_room_for_another();
+Violation a_full_tenant_reaches_consumers_that_keep_up();
+Violation a_full_tenant_stores_nothing_for_the_absent();
+Violation a_publish_that_a_full_queue_refuses_reaches_nobody();
+Violation a_queue_takes_what_several_nodes_have_admitted();
+Violation a_publish_that_all_receivers_drop_is_refused();
+Violation retained_messages_for_sessions_wait_for_room();
+Violation long_filters_leave_room_for_another_tenant();
+Violation a_full_tenant_resumes_sessions_but_begins_few();
+Violation presence_states_leave_the_retained_limit_to_clients();
+Violation large_publishes_on_all_loops_stay_within_their_share();
+Violation a_tenant_with_little_room_writes_slowly();
+Violation a_tenant_writes_into_the_reserve_only_slowly();
+Violation long_names_leave_room_for_another_tenant();
+Violation large_wills_filters_and_clears_keep_a_pace();
+Violation wills_for_the_absent_leave_room_for_another_tenant();
+
+// budget_cases.cc
+Violation stalled_subscribers_leave_memory_to_another_tenant();
+Violation a_stalled_subscriber_leaves_memory_to_its_tenant();
+Violation a_healthy_subscriber_of_a_full_tenant_loses_nothing();
+Violation a_payload_for_many_subscribers_counts_once();
+Violation a_crowd_of_small_backlogs_takes_no_room_from_another_tenant();
+Violation unread_output_counts_for_its_tenant();
+Violation a_tenant_leaves_connections_to_another();
+Violation the_only_tenant_takes_all_connections();
+Violation refused_sockets_leave_room_for_new_ones();
+Violation a_channel_to_a_silent_node_keeps_room_for_another_tenant();
 
 // level_cases.cc
 Violation the_level_stays_while_a_node_has_the_older_release();

@@ -48,6 +48,7 @@ ScriptedStores::ScriptedStores(std::uint32_t stores, std::uint32_t voters, bool 
   range::Descriptor first;
   first.id = kFirstRange;
   first.epoch = {1, 1};
+  first.level = range::kDiscardLevel;
   for (std::uint64_t voter = 1; voter <= voters; ++voter) {
     first.replicas.push_back({range::StoreId{voter}, ReplicaId{voter}, {}});
   }
@@ -157,6 +158,7 @@ Violation ScriptedStores::finish() {
   for (const auto& [machine, node] : nodes_) {
     node->hold_apply(false);
     node->hold_flush(false);
+    node->set_full(false);
     restart(machine);
   }
   for (int key = 10; key < 100 && clean(); key += 10) must_write("k" + std::to_string(key));

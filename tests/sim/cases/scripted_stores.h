@@ -16,7 +16,7 @@ namespace skald::sim {
 
 inline constexpr RangeId kFirstRange{1};
 
-class ScriptedStores final : private StoreObserver {
+class ScriptedStores : private StoreObserver {
  public:
   /// Starts idle stores, with the first range on stores 1 to `voters`. Log entries are discarded
   /// once they are flushed, so a lagging replica soon needs a snapshot.

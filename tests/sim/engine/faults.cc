@@ -6,7 +6,7 @@ namespace {
 constexpr std::array<const char*, kFaultKinds> kNames = {
     "crash",      "pause",        "partition", "reset",        "network", "disk-slow",
     "disk-stall", "disk-failure", "disk-full", "data-failure", "drift",   "membership",
-    "transfer",   "split",        "snapshot",  "damage"};
+    "transfer",   "split",        "snapshot",  "damage",       "discard"};
 
 }  // namespace
 

@@ -30,8 +30,9 @@ enum class Fault : std::uint8_t {
   kSplit,
   kSnapshot,  ///< logs are truncated early, and senders may not learn how a snapshot ended
   kDamage,    ///< a chunk of a snapshot arrives damaged
+  kDiscard,   ///< a snapshot finds no room, so the replica discards its data
 };
-inline constexpr std::size_t kFaultKinds = 16;
+inline constexpr std::size_t kFaultKinds = 17;
 using FaultSet = std::array<bool, kFaultKinds>;
 
 const char* name_of(Fault fault);

@@ -85,16 +85,17 @@ bool MqttConnection::connect(std::uint16_t loop, bool clean, const std::optional
     line += field("will", will->message) + " wt=" + will->topic +
             field("wq", static_cast<unsigned>(will->qos)) + field("wr", will->retain) +
             field("wd", will->delay_s);
-    connect.will = codec::Will{.topic = will->topic,
-                               .payload = std::to_string(will->message),
-                               .properties = {},
-                               .message_expiry_s = {},
-                               .delay_s = will->delay_s,
-                               .qos = will->qos,
-                               .retain = will->retain};
+    connect.will =
+        codec::Will{.topic = will->topic,
+                    .payload = std::to_string(will->message) + std::string(session_.padding, ' '),
+                    .properties = {},
+                    .message_expiry_s = {},
+                    .delay_s = will->delay_s,
+                    .qos = will->qos,
+                    .retain = will->retain};
   }
   if (session_.is_watched) connect.user_properties = {{"c", std::to_string(number_)}};
-  log("connect", line + flag("pr", session_.is_watched));
+  log("connect", line + tenant_field(tenant()) + flag("pr", session_.is_watched));
   send(codec::ControlPacket(connect));
   return true;
 }
@@ -253,6 +254,7 @@ void MqttConnection::on_ack(const codec::Ack& ack) {
     return;
   }
   if (!codec::is_error(ack.reason)) ++history_.acked;
+  ++(codec::is_error(ack.reason) ? refused : acked);
   std::erase_if(session_.outgoing,
                 [&ack](const auto& one) { return one.packet_id == ack.packet_id; });
 }
@@ -290,6 +292,7 @@ void MqttConnection::publish(const std::string& topic, QoS qos, bool retain, boo
                                     .qos = qos,
                                     .retain = retain,
                                     .expiry_s = expiry_s};
+  if (!empty) publish.payload.append(session_.padding, ' ');
   std::string line = field("m", message) + " t=" + topic + field("q", static_cast<unsigned>(qos)) +
                      flag("r", retain) + flag("e", empty);
   if (expiry_s) line += field("x", *expiry_s);

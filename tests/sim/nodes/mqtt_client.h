@@ -22,6 +22,11 @@ namespace skald::sim {
 
 inline constexpr std::uint32_t kNever = 0xFFFFFFFF;
 
+/// The key `tn` of a history line, which the default tenant lacks.
+inline std::string tenant_field(std::string_view tenant) {
+  return tenant == auth::kDefaultTenant ? "" : " tn=" + std::string(tenant);
+}
+
 /// Collects the history lines of all clients in chronological order.
 class MqttHistory {
  public:
@@ -74,7 +79,10 @@ struct MqttSession {
   std::set<std::uint16_t> unreleased{};  // ids of received QoS 2 messages that await PUBREL
   std::uint16_t last_packet_id = 0;
   std::map<std::string, std::uint64_t> newest{};  // the last live QoS 2 message of each topic
-  bool is_watched = false;  // the checker verifies this client's presence events
+  bool is_watched = false;                   // the checker verifies this client's presence events
+  std::string tenant{auth::kDefaultTenant};  // any other needs MqttNodeOptions::has_tenants
+  std::size_t padding = 0;                   // spaces behind the number in each payload
+  std::optional<std::string> certified_user{};  // instead of the user of `tenant`
 
   std::uint16_t next_packet_id();
   Outgoing* find(std::uint16_t packet_id);
@@ -130,15 +138,22 @@ class MqttConnection final : public MqttClientEnd {
   void set_hanging(bool hangs);
 
   const std::string& client() const { return session_.client; }
+  const std::string& tenant() const { return session_.tenant; }
   std::uint64_t number() const { return number_; }
   const MqttNode& node() const { return node_; }
   std::vector<std::string> retained_topics;  // topics of the messages received with RETAIN
   std::string fault;                         // a protocol error found in the broker's output
+  std::size_t acked = 0;                     // publishes that the broker has taken
+  std::size_t refused = 0;                   // and those that it has answered with an error
 
  private:
   void on_bytes(std::string_view bytes) override;
   void on_closed() override;
   config::Anonymous listener() const override { return session_.listener; }
+  std::optional<std::string> certified_user() const override {
+    return tenant() == auth::kDefaultTenant ? session_.certified_user
+                                            : std::optional(tenant() + "/user");
+  }
 
   void on_message(const session::testing::Message& message);
   void on_presence(const session::testing::Message& message);

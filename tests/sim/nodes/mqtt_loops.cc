@@ -84,7 +84,8 @@ void MqttNode::read_trace(Loop& loop) {
       // The checker knows by itself which messages may have expired.
       if (line.what != trace::What::dropped || line.reason == session::kExpired.words) continue;
       const std::string loser = line.client.empty() ? full_queue_in(line.reason) : line.client;
-      if (!loser.empty()) on_drop(loser, line.topic.substr(line.topic.rfind('/') + 1));
+      if (!loser.empty())
+        on_drop(auth::kDefaultTenant, loser, line.topic.substr(line.topic.rfind('/') + 1));
     }
     loop.traced = answer.last;
     more = answer.more;
@@ -95,7 +96,7 @@ void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& wha
   if (loop.has_ended) return;
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
-  loop.broker->set_disk(state().disk_full, state().cannot_commit);
+  loop.broker->set_cannot_commit(state().cannot_commit);
   loop.broker->set_drain(state().drain_rate, state().is_leaving);
   read_trace(loop);
   what(*loop.broker);
@@ -270,6 +271,8 @@ std::string MqttNode::unrest() {
   if (paused_until_ != 0) return "the node stands still";
   for (const auto& loop : loops_) {
     const broker::LoopLoad load = loop->broker->report().load;
+    tenant::Amount reserved;
+    for (const auto& [name, kept] : names_) reserved += loop->broker->accounts().of(name).under_way;
     const auto busy = [&](std::uint64_t n, const char* what) {
       return n == 0 ? "" : "loop " + std::to_string(loop->index) + ": " + std::to_string(n) + what;
     };
@@ -283,7 +286,8 @@ std::string MqttNode::unrest() {
           busy(load.delivery_channel_bytes, " bytes for other nodes are not acknowledged"),
           busy(load.feeds, " sessions are owed retained messages"),
           busy(load.receivers_behind, " receivers are behind"),
-          busy(load.publishers_held, " publishers are held")}) {
+          busy(load.publishers_held, " publishers are held"),
+          busy(reserved.disk + reserved.memory, " bytes of room are reserved")}) {
       if (!one.empty()) return one;
     }
   }

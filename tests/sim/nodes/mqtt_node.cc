@@ -10,6 +10,7 @@
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/record_writer.h"
+#include "mqtt/tenant/free_disk.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/mqtt_socket.h"
 #include "tests/sim/nodes/node_control.h"
@@ -22,8 +23,9 @@ namespace {
 /// near 0.
 constexpr std::uint64_t kWallStartUs = 1'700'000'000ULL * kSecond;
 
-auth::DirectoryRef nobody() {
-  auto made = auth::Directory::make({});
+auth::DirectoryRef nobody(bool has_tenants) {
+  auto made =
+      auth::Directory::make({.allow_anonymous = has_tenants, .certified_users = has_tenants});
   SKALD_ASSERT(made.ok());
   return *made;
 }
@@ -90,6 +92,8 @@ void MqttNode::start() {
   level_ = 1;
   refusal.clear();
   totals_ = std::make_unique<Totals>();
+  budgets_ = std::make_unique<tenant::StorageBudgets>();
+  totals_->set_connections_max(options_.connections_max);
   records_ = std::make_shared<const records::Table>();
   receivers_ = std::make_unique<dispatch::NodeReceivers>();
   hash_seed_ = random_.next();
@@ -154,6 +158,10 @@ Result<std::string> MqttNode::command(const Command& command) {
   const Status done =
       change_records({{records::key_of(records::Kind::setting, change->first), change->second}});
   return done ? answer : done.error();
+}
+
+void MqttNode::call_store(StoreKind kind, std::function<void(stores::Service&)> what) {
+  store(kind).tell(std::move(what));
 }
 
 Status MqttNode::change_records(records::Changes changes) {
@@ -321,8 +329,44 @@ void MqttNode::beat(std::uint64_t beat_ms) {
     }
     cluster_.links.tick(machine());
   }
+  if (beat_ms % timing::kClusterTickMs == 0) measure_room();
   control_->beat(beat_ms);
   tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
+}
+
+std::uint64_t MqttNode::used_disk() const {
+  std::uint64_t bytes = 0;
+  for (const auto& store : stores_) bytes += store->used_disk();
+  return bytes;
+}
+
+void MqttNode::measure_room() {
+  std::uint64_t free = capacity.disk - std::min(capacity.disk, used_disk());
+  is_disk_low_ = free == 0;
+  if (capacity.disk != kBoundless.disk) {
+    constexpr std::uint64_t kReserve = 4 << 20;  // GreedyTenant fails beyond it
+    const std::uint64_t size = capacity.disk + kReserve;
+    disk_room = {size - std::min(size, used_disk()), kReserve, used_disk()};
+    free = tenant::free_disk(disk_room, *budgets_);
+    if (trace_.loud()) {
+      std::string text = "KiB of the stores:";
+      for (const auto& store : stores_) text += " " + std::to_string(store->used_disk() >> 10);
+      trace_.say(id_.value, text);
+    }
+  }
+  for (const Notice& notice :
+       budgets_->measure({address, free, capacity.memory, state().limits_room(),
+                          capacity.disk != kBoundless.disk && disk_room.is_full()})) {
+    if (trace_.loud()) trace_.say(id_.value, notice.text);
+  }
+}
+
+tenant::Ledger::Entries MqttNode::charges() const {
+  const tenant::StorageBudgets::NodeBudgets own = budgets_->nodes().front();
+  tenant::Ledger::Entries all;
+  for (const auto& [name, bytes] : own.disk->held) all[name].disk = bytes;
+  for (const auto& [name, bytes] : own.memory.held) all[name].memory = bytes;
+  return all;
 }
 
 void MqttNode::begin_epoch(EpochNumber number) {
@@ -349,11 +393,13 @@ void MqttNode::create_loops() {
                             .epoch = epoch_,
                             .seed = seed,
                             .loops = options_.loops,
-                            .users = nobody(),
+                            .queue_memory_bytes = options_.delivery_bytes,
+                            .users = nobody(options_.has_tenants),
                             .inbox_ranges = store(StoreKind::inbox).started()->ranges,
                             .retain_ranges = store(StoreKind::retain).started()->ranges,
                             .receivers = *receivers_,
                             .usage = *totals_,
+                            .budgets = *budgets_,
                             .shared = *this,
                             .journal = loop.journal,
                             .in_memory_sessions = alone() && options_.has_in_memory_sessions
@@ -427,6 +473,13 @@ void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
     for (const StoreKind other : {StoreKind::inbox, StoreKind::retain}) {
       store(other).tell([epoch](stores::Service& service) { service.end_epoch(epoch); });
     }
+  }
+  for (const auto& passed : ready.cleanups) {
+    const bool may_end = passed.first == StoreKind::inbox &&
+                         passed.second->stages.front() == stores::Cleanup::Stage::sessions;
+    after(may_end ? cleanup_delay : 0, [this, passed] {
+      call_store(passed.first, [passed](stores::Service& to) { to.take_cleanup(passed.second); });
+    });
   }
   tell_loops(ready);
   for (auto& [requester, replies] : ready.replies)

@@ -24,6 +24,8 @@
 #include "config/base/store_kind.h"
 #include "config/options.h"
 #include "gossip/counters.h"
+#include "kv/host/disk_room.h"
+#include "kv/raft/options.h"
 #include "kv/landscape/known_node.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/connection.h"
@@ -31,6 +33,7 @@
 #include "mqtt/node/clock_difference.h"
 #include "mqtt/node/state.h"
 #include "mqtt/records/command.h"
+#include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/engine/disk.h"
 #include "tests/sim/engine/scheduler.h"
@@ -45,7 +48,8 @@ class Range;
 }
 namespace skald::stores {
 struct Ready;
-}
+class Service;
+}  // namespace skald::stores
 
 namespace skald::sim {
 
@@ -67,11 +71,15 @@ struct MqttNodeOptions {
   Micros network_delay = 2000;      // maximum delay between a client and the broker
   std::size_t socket_bytes = 8192;  // maximum bytes buffered for a client that does not read
   std::size_t flush_bytes = 4000;   // log size at which a store flushes
+  std::size_t raft_inflight_bytes = raft::Options{}.inflight_bytes_max;
   Micros clock_skew = 0;            // maximum difference between two nodes' wall clocks
   /// The topic filter to trace. Matching topics must end in the message's number, so that
   /// MqttNode::on_drop can say which message was dropped.
   std::string traced{};
-  std::uint32_t zones = 0;  ///< number of zones that nodes are assigned to in turn; 0: none
+  std::uint32_t zones = 0;   ///< number of zones that nodes are assigned to in turn; 0: none
+  bool has_tenants = false;  ///< clients may name their tenants by certificate
+  std::uint64_t delivery_bytes = UINT64_MAX;  ///< broker::Node::queue_memory_bytes
+  std::uint64_t connections_max = UINT64_MAX;
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
@@ -89,7 +97,12 @@ class MqttClientEnd {
   virtual void on_closed() = 0;
   /// The rule of the client's listener, which decides the user that it is.
   virtual config::Anonymous listener() const { return config::Anonymous::standard; }
+  /// The name in the client's certificate, as "tenant/user".
+  virtual std::optional<std::string> certified_user() const { return std::nullopt; }
 };
+
+inline constexpr tenant::Amount kBoundless{tenant::StorageBudgets::kUnlimited,
+                                           tenant::StorageBudgets::kUnlimited};
 
 class MqttNode;
 class MqttSocket;
@@ -190,6 +203,8 @@ class MqttNode final : private broker::Shared {
   std::vector<std::string> keys(StoreKind kind, const range::Range& range) const;
   /// Runs `what` in the first loop, like an operator's request. Requires: the node serves.
   void call_queues(std::function<void(broker::QueueCalls&)> what);
+  /// Runs `what` in a store. Requires: the node is up.
+  void call_store(StoreKind kind, std::function<void(stores::Service&)> what);
   /// Like a reload, but lasts only until the node restarts. Requires: the node serves.
   void set_users(const auth::DirectoryRef& users);
   /// Describes work that is still pending in the brokers or stores; empty if they are idle.
@@ -214,9 +229,17 @@ class MqttNode final : private broker::Shared {
 
   broker::Broker& broker_of(std::uint16_t loop);
   Disk& disk() { return disk_; }
+  /// The bytes in the tables and logs of all stores.
+  std::uint64_t used_disk() const;
+  /// What the node's budgets have charged to each tenant. Requires: the node is up.
+  tenant::Ledger::Entries charges() const;
+  /// The sizes of the disk without its reserve, and of the memory for stored state. They may change
+  /// at any time. Writes beyond them succeed, so compare them with used_disk().
+  tenant::Amount capacity = kBoundless;
   /// Called when the broker reports a dropped message. `client` is the id of a client or of a
   /// queue.
-  std::function<void(const std::string& client, std::string_view payload)> on_drop;
+  std::function<void(std::string_view tenant, const std::string& client, std::string_view payload)>
+      on_drop;
   /// Called when other nodes end this node's liveness epoch, even if this node is unaware of it.
   std::function<void()> on_epoch_over;
   /// Called when the node stops accepting clients.
@@ -224,7 +247,10 @@ class MqttNode final : private broker::Shared {
   /// Called when the loops have ended, before a new liveness epoch begins. If this callback is
   /// unset, the node stays in the old epoch, as if its main thread were stuck.
   std::function<void()> on_begin_anew;
-  Micros chunk_delay = 0;  ///< delay of each inbox snapshot chunk sent to this node
+  std::shared_ptr<const tenant::ExpiryLimits> expiry_limits;  ///< see stores::Node
+  Micros cleanup_delay = 0;  ///< delay of each step of a bulk deletion that may end sessions
+  Micros chunk_delay = 0;    ///< delay of each inbox snapshot chunk sent to this node
+  host::DiskRoom disk_room;  ///< as the stores see it
   const std::string& zone() const { return options_.config.node.zone; }
   std::string address;      ///< the node's network address; a change takes effect at the next start
   bool is_retired = false;  ///< if set, clients and the operator no longer treat it as a member
@@ -289,6 +315,7 @@ class MqttNode final : private broker::Shared {
   NodeId leader_at(StoreKind kind, const std::string& key) const;
   void end_as_too_old(std::string why);
   void beat(std::uint64_t beat_ms);
+  void measure_room();
   void on_peer(NodeId node, bool connected);
   void epoch_is_silent(LivenessEpoch epoch);
   LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
@@ -359,11 +386,13 @@ class MqttNode final : private broker::Shared {
   std::uint64_t records_version_ = 0;
   std::uint32_t level_ = 1;
   Micros epoch_until_ = 0;
+  bool is_disk_low_ = false;  // it had reached its reserve at the last measurement
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   class Journal;
   class Totals;
   std::unique_ptr<Totals> totals_;
+  std::unique_ptr<tenant::StorageBudgets> budgets_;
 };
 
 }  // namespace skald::sim

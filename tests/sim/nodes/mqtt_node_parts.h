@@ -19,7 +19,8 @@ class MqttNode::Journal final : public broker::Journal {
   void stalled(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
   void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
              std::uint32_t, bool dropped) override {
-    if (dropped && node.on_drop) node.on_drop(connection.session().client_id(), message.payload());
+    if (dropped && node.on_drop)
+      node.on_drop(message.tenant(), connection.session().client_id(), message.payload());
   }
   void takeover_loop(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
   bool wants_details() const override { return false; }
@@ -30,6 +31,11 @@ class MqttNode::Journal final : public broker::Journal {
 class MqttNode::Totals final : public tenant::Totals {
  public:
   bool take(std::string_view tenant, Total total) override { return usage_.take(tenant, total); }
+  bool take_connection(std::string_view tenant, bool is_shared) override {
+    return usage_.take_connection(tenant, is_shared);
+  }
+  std::uint64_t free_connections() override { return usage_.connections().free(); }
+  void set_connections_max(std::uint64_t most) { usage_.connections().resize(most); }
   void add(std::string_view tenant, Total total) override { usage_.add(tenant, total); }
   void give_back(std::string_view tenant, Total total) override { usage_.give_back(tenant, total); }
   bool spend(std::string_view tenant, Total rate, std::uint64_t amount,

@@ -504,7 +504,8 @@ MqttSession& MqttStage::session(std::string client, std::uint32_t expiry_s, bool
   sessions_.push_back(std::make_unique<MqttSession>(
       MqttSession{.client = std::move(client),
                   .version = v5 ? codec::Version::v5 : codec::Version::v311,
-                  .expiry_s = expiry_s}));
+                  .expiry_s = expiry_s,
+                  .tenant = tenant}));
   return *sessions_.back();
 }
 

@@ -29,7 +29,8 @@ class MqttStage {
   /// While this is set, clients neither publish nor go offline. They still reconnect if needed.
   bool paused = false;
   bool stopping = false;
-  std::size_t group_size = 3;  ///< number of members in the first shared group
+  std::string tenant{auth::kDefaultTenant};  ///< of new sessions
+  std::size_t group_size = 3;                ///< number of members in the first shared group
   /// If set, group queues are small enough to drop messages. Groups then use the topics "w4/#",
   /// which are traced so that the checker learns of each drop.
   bool has_small_groups = false;

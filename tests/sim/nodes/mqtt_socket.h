@@ -46,6 +46,7 @@ class MqttSocket final : public broker::ClientTransport {
   void await_room() override { awaits_room_ = true; }
   void watch(bool reading) override;
   void probe() override {}
+  void introduce(broker::Peer&, std::optional<std::string>& user) override { user = user_; }
   bool has_ended() const override { return closed_ && sent_.empty(); }
   void end_output() override { close_to_client(); }
   void end() override;
@@ -61,6 +62,7 @@ class MqttSocket final : public broker::ClientTransport {
   Around around_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
   MqttClientEnd* client_;  // null once the client has closed, or has seen the broker's close
+  const std::optional<std::string> user_ = client_->certified_user();
   Random random_;
   // From the client:
   std::string sent_;  // written by the client, not yet read by the broker

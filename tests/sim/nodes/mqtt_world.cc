@@ -11,6 +11,7 @@
 #include "tests/chaos/checker/check.h"
 #include "tests/sim/engine/partitions.h"
 #include "tests/sim/engine/trace.h"
+#include "tests/sim/nodes/greedy_tenant.h"
 #include "tests/sim/nodes/queue_checks.h"
 
 namespace skald::sim {
@@ -51,6 +52,10 @@ class MqttWorld {
     stage_.has_small_groups = options_.node.traced == kOfSmallGroups;
     const auto failures = options_.crashes + options_.kills + options_.pauses + options_.partitions;
     stage_.has_short_expiries = failures == 0 && options_.changes.empty();
+    if (options_.room) {
+      greedy_.emplace(cluster_, stage_, operator_, *options_.room);
+      schedule_clock_steps();
+    }
     watch_queues();
     if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
     if (has_presence()) begin_presence_events(stage_);
@@ -68,10 +73,16 @@ class MqttWorld {
     }
     if (!options_.changes.empty()) operator_.await_balance();
     while (kills_left_ > 0) operator_.pass(100 * kMillisecond);
+    if (greedy_) {
+      for (const checker::Silence& one : silences_)
+        operator_.pass(one.until_us - std::min(one.until_us, scheduler_.now()));
+      greedy_->make_room();
+    }
     Outcome outcome;
     outcome.violation = operator_.violation().none() ? come_to_rest() : operator_.violation();
     if (outcome.violation.none()) {
       outcome.violation = judge();
+      if (greedy_ && outcome.violation.none()) outcome.violation = greedy_->clean_up();
     } else if (trace_.loud()) {
       std::printf("%s\n", stage_.history.text().c_str());
     }
@@ -166,6 +177,22 @@ class MqttWorld {
     }
   }
 
+  /// Sets the machines' clocks back and forth by days. None falls behind the true time, because
+  /// things would then rightly expire late after a restart.
+  void schedule_clock_steps() {
+    for (MqttNode* node : operator_.members()) {
+      const auto ahead_ms = std::make_shared<std::int64_t>();
+      for (std::uint64_t n = random_.below(4); n > 0; --n) {
+        scheduler_.after(random_.below(options_.load_time), [this, node, ahead_ms] {
+          if (!node->serves()) return;
+          ++stats_[Fault::kDrift];
+          const auto to_ms = static_cast<std::int64_t>(random_.below(4)) * 86'400'000;
+          node->step_clock(to_ms - std::exchange(*ahead_ms, to_ms));
+        });
+      }
+    }
+  }
+
   void schedule_kill() {
     if (kills_left_ == 0) return;
     scheduler_.after(random_.between(10, 1000) * kMillisecond, [this] {
@@ -253,6 +280,7 @@ class MqttWorld {
     if (!history.ok()) return {"history", history.error().message};
     checker::Options options;
     options.one_copy = true;
+    if (greedy_) options.modest_tenant = kModestTenant;
     options.silences = silences_;
     options.eps_us = !silences_.empty() ? kApart
                      : !alone() && options_.crashes + options_.kills + options_.changes.size() > 0
@@ -287,6 +315,7 @@ class MqttWorld {
   MqttCluster cluster_;
   MqttStage stage_;
   Operator operator_;
+  std::optional<GreedyTenant> greedy_;
   std::vector<checker::Silence> silences_;
   std::string miscount_;  // the first error from miscount_of_queues()
   Stats stats_;
@@ -389,6 +418,26 @@ void die_often(MqttOptions& options) {
   options.crashes = options.pauses = options.partitions = 0;
 }
 
+void run_out_of_room(MqttOptions& options) {
+  Random random(mix_seed(options.seed) ^ 0xf011);
+  options.room = {random.between(12, 20) << 20, random.one_in(3) ? 2U << 20 : 64U << 20};
+  options.loads = {};
+  options.loads[random.below(kMqttLoads)] = true;
+  options.group_size = 3;
+  options.splits = random.one_in(3) ? 2 : 0;
+  MqttNodeOptions& node = options.node;
+  node.has_tenants = true;
+  // A paused node takes all entries that were in flight. They keep their default ratio to the
+  // reserve, which is 4 MiB here.
+  node.raft_inflight_bytes /= node.config.node.disk_reserve_bytes / (4 << 20);
+  node.traced = GreedyTenant::kTraced;
+  node.config.mqtt.max_group_bytes = config::MqttOptions{}.max_group_bytes;
+  // Megabytes must pass within seconds, and the modest tenant's readers must keep up.
+  node.network_delay = std::min<Micros>(node.network_delay, 512);
+  node.message_delay = std::min<Micros>(node.message_delay, 1024);
+  node.socket_bytes = 1 << 15;
+}
+
 void change_members(MqttOptions& options) {
   Random random(mix_seed(options.seed) ^ 0xc4a9);
   static constexpr std::uint32_t kFounders[] = {1, 2, 3, 3, 3, 4, 5};
@@ -432,6 +481,10 @@ std::string describe(const MqttOptions& options) {
   if (options.seed >= kFirstSeedOfPresence) text += " presence events";
   if (!options.node.traced.empty()) text += " full queues";
   for (const Change change : options.changes) text += std::string(", ") + name_of(change);
+  if (options.room) {
+    text += ", " + std::to_string(options.room->disk >> 20) + " MiB of disk, " +
+            std::to_string(options.room->memory >> 20) + " MiB of memory";
+  }
   if (options.node.zones > 0) text += ", zones";
   if (options.slow_sync > 0) text += ", a slow disk";
   if (options.group_size > 3) text += ", groups of " + std::to_string(options.group_size);

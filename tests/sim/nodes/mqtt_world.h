@@ -29,6 +29,8 @@ struct MqttOptions {
   // Membership changes. The faults above are injected anew during each change.
   std::vector<Change> changes;
   std::size_t group_size = 3;
+  // If set, the smallest node has this capacity, and a greedy tenant fills it (greedy_tenant.h).
+  std::optional<tenant::Amount> room;
   Micros slow_sync = 0;            // extra delay of each sync on one node's disk during load
   NetworkOptions network;          // the network between the nodes
   Micros load_time = 8 * kSecond;  // duration of the phase with load and faults
@@ -38,6 +40,8 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes);
 void die_often(MqttOptions& options);
 /// Configures a run in which new nodes form a cluster, and its membership then changes.
 void change_members(MqttOptions& options);
+/// Configures a run in which the workload belongs to a modest tenant, and room runs out.
+void run_out_of_room(MqttOptions& options);
 std::string describe(const MqttOptions& options);
 
 /// Runs the simulation. It fails if an invariant of the checker is broken, a client receives

@@ -36,7 +36,12 @@ MqttNode::Control::Control(MqttNode& node)
 void MqttNode::Control::beat(std::uint64_t beat_ms) {
   if (beat_ms % timing::kClusterTickMs != 0) return;
   collect();
-  tell_cluster([](cluster::Cluster& cluster) { cluster.tick(); });
+  tell_cluster([this](cluster::Cluster& cluster) {
+    // A boundless node limits nobody, and its reports would change the runs of regression seeds.
+    if (node_.capacity != kBoundless)
+      cluster.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets_->report());
+    cluster.tick();
+  });
   tell_lifecycle([](node::Lifecycle&) {});
 }
 
@@ -82,6 +87,7 @@ void MqttNode::Control::go_on() {
   for (;;) {
     lifecycle_.tick(now_us(), {.leases_until_us = std::min(node_.leases().act_until_us,
                                                            node_.leases().retain_until_us),
+                               .disk_is_low = node_.is_disk_low_,
                                .quorums_stay = !after_leaving_ || cluster_->margin() >= 0});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
@@ -281,6 +287,10 @@ void MqttNode::Control::carry_out() {
     for (Balancer& one : balancers_) {
       if (one.store == store && cluster_->controls().is_on(one.name)) balance(one, *view);
     }
+  }
+  if (ready.registry_changed) {
+    node_.budgets_->hear(cluster_->gossip().registry().values(tenant::StorageBudgets::kGossipKey,
+                                                              cluster_->peers().members_heard()));
   }
   if (ready.news.empty()) return;
   tell_lifecycle([this, news = std::move(ready.news)](node::Lifecycle& lifecycle) {

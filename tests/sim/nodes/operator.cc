@@ -56,8 +56,9 @@ void Operator::log(const std::string& what, const MqttNode& node) {
 void Operator::start(MqttNode& node) {
   kept_down_.erase(node.id());
   if (node.is_up() || node.directory().is_outdated) return;
-  node.on_drop = [this](const std::string& client, std::string_view payload) {
-    stage_.history.log("drop id=" + client + " m=" + std::string(payload));
+  node.on_drop = [this](std::string_view tenant, const std::string& client,
+                        std::string_view payload) {
+    stage_.history.log("drop id=" + client + tenant_field(tenant) + " m=" + std::string(payload));
   };
   // Log the end of a node's liveness epoch as a kill, because the effect on its clients is the
   // same.

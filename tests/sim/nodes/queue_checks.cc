@@ -37,14 +37,15 @@ std::string miscount_of(const queue::Queue& queue) {
          std::to_string(claimed.size()) + " claimed";
 }
 
-bool is_subscribed(const MqttCluster& cluster, const std::string& id, const queue::Member& member) {
-  const inbox::Name name{std::string(auth::kDefaultTenant), member.client_id};
+bool is_subscribed(const MqttCluster& cluster, const queue::Queue& queue,
+                   const queue::Member& member) {
+  const inbox::Name name{inbox::name_of(queue.prefix()).tenant, member.client_id};
   for (const MqttNode* node : cluster.in_use()) {
     for (range::Range* range : node->ranges(StoreKind::inbox)) {
       const auto state = stores::inbox_of(*range).session_state(name);
       if (!state) continue;
       for (const auto& [filter, subscription] : state->subscriptions) {
-        if (filter == queue::subscription_of(id, member)) return true;
+        if (filter == queue::subscription_of(queue.id(), member)) return true;
       }
     }
   }
@@ -64,7 +65,7 @@ std::string left_in(const queue::Queue& queue, const MqttCluster& cluster,
   }
   for (const auto& [rest, membership] : queue.members()) {
     const queue::Member member{rest.substr(1), rest.front() != 0, membership.incarnation};
-    if (!is_subscribed(cluster, queue.id(), member)) {
+    if (!is_subscribed(cluster, queue, member)) {
       return member.client_id + " is a member without a subscription";
     }
   }

@@ -25,6 +25,7 @@ void MqttNode::StoreShell::start() {
   options.store.name = std::to_string(static_cast<int>(kind_));
   options.store.host.range.keep_entries = 20;  // a short log, to exercise snapshots
   options.store.host.range.hold_entries = 40;  // a small cache, to exercise reads from disk
+  options.store.host.range.raft.inflight_bytes_max = node_.options_.raft_inflight_bytes;
   options.store.host.range.level = node_.supported_level;
   options.store.alone = node_.alone();
   options.store.apply_bytes = 4000;

@@ -56,6 +56,7 @@ class MqttNode::StoreShell final : private stores::Node {
   /// This store's initialised replicas; none while the node is down or the store has failed.
   std::vector<range::Range*> ranges() const;
   const std::optional<host::Started>& started() const { return process_->started; }
+  std::uint64_t used_disk() { return engine_->memory_bytes() + log_.size().memory_bytes; }
   Micros serve_until() const { return process_ ? process_->serve_until : 0; }
 
  private:
@@ -77,7 +78,15 @@ class MqttNode::StoreShell final : private stores::Node {
     return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
   }
   bool network_is_idle() const override { return node_.cluster_.links.is_idle(node_.machine()); }
-  bool disk_is_full() const override { return false; }
+  /// Like a real node's, the last measurement is corrected by the node's own writes since.
+  host::DiskRoom disk_room() const override {
+    host::DiskRoom room = node_.disk_room;
+    if (node_.capacity.disk == kBoundless.disk) return room;
+    room.used = node_.used_disk();
+    const std::uint64_t size = node_.capacity.disk + room.reserve;
+    room.free = size - std::min(size, room.used);
+    return room;
+  }
   std::vector<range::Descriptor> first_ranges() override;
   std::uint32_t merge_level(std::uint32_t level) override {
     return node_.level_ = std::max(node_.level_, level);
@@ -95,10 +104,12 @@ class MqttNode::StoreShell final : private stores::Node {
     node_.retained_ = messages;
     ++node_.retained_version_;
   }
+  std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() override {
+    return node_.expiry_limits;
+  }
   inbox::InMemorySessions& in_memory_sessions() override { return *node_.in_memory_sessions_; }
-  // The simulation has no memory limits and no storage quotas for tenants.
-  void add_queue_memory(std::uint64_t) override {}
-  bool wants_stored() const override { return false; }
+  tenant::StorageBudgets& budgets() override { return *node_.budgets_; }
+  // The simulation has no configured limits on what tenants store.
   void stored(std::string_view, config::TenantKey, std::int64_t) override {}
   void led(std::string_view, config::TenantKey, std::int64_t) override {}
   void set_has_all(bool) override {}

@@ -20,6 +20,7 @@ void drop(StoreOptions& options, Fault fault) {
   if (fault == Fault::kDiskSlow) options.disk.slow_per_mille = 0;
   if (fault == Fault::kSnapshot) options.range.keep_entries = 100'000;
   if (fault == Fault::kDamage) options.damage_per_mille = 0;
+  if (fault == Fault::kDiscard) options.no_room_per_mille = 0;
   if (fault != Fault::kNetwork) return;
   options.network.loss_per_mille = 0;
   options.network.duplicate_per_mille = 0;
@@ -75,6 +76,13 @@ StoreOptions draw_store_options(std::uint64_t seed) {
   options.op_interval = pick<Micros>(random, {3, 10, 50}) * kMillisecond;
   options.loss_one_in = pick<std::uint64_t>(random, {10, 50, 300});
   for (bool& on : options.faults) on = random.one_in(2);
+  options.no_room_per_mille = pick(random, {300u, 700u});
+  // Replicas with leases discard nothing, and those that get no snapshot have no reason to.
+  if (options.has(Fault::kDiscard) && options.has(Fault::kSnapshot)) {
+    options.range.serve_lease_us = options.range.keep_entries = 0;
+    options.range.hold_entries = 5;
+    options.flush_one_in = 2;
+  }
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind) {
     if (!options.faults[kind]) drop(options, static_cast<Fault>(kind));
   }

@@ -165,7 +165,14 @@ void StoreNode::on_chunk(const range::SnapshotChunk& chunk, range::StoreId from)
                               " of snapshot " + std::to_string(chunk.id) + " from store " +
                               std::to_string(from.value) + (seen == &chunk ? "" : ", damaged"));
   }
-  Result<range::SnapshotAck> ack = receivers_->on_chunk(*seen, *host_, scheduler_.now());
+  const bool has_no_room =
+      !calm_ && (is_full_ || (options_.no_room_per_mille > 0 &&
+                              random_.chance(options_.no_room_per_mille, 1000)));
+  const std::uint64_t discarded = host_->counters().discarded;
+  Result<range::SnapshotAck> ack = has_no_room
+                                       ? receivers_->refuse(*seen, *host_)
+                                       : receivers_->on_chunk(*seen, *host_, scheduler_.now());
+  counters_.discarded += host_->counters().discarded - discarded;
   if (!ack.ok()) {
     ok(ack.error());
     return;

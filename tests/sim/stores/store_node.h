@@ -37,8 +37,9 @@ struct StoreOptions {
   DiskOptions disk;
   Micros apply_delay_max = 5 * kMillisecond;
   Micros publish_delay_max = 5 * kMillisecond;
-  std::uint32_t flush_one_in = 20;     ///< on average, one in this many ticks flushes
-  std::uint32_t damage_per_mille = 0;  ///< share of snapshot chunks that arrive damaged
+  std::uint32_t flush_one_in = 20;      ///< on average, one in this many ticks flushes
+  std::uint32_t damage_per_mille = 0;   ///< share of snapshot chunks that arrive damaged
+  std::uint32_t no_room_per_mille = 0;  ///< share of snapshot chunks that find no room
   Micros safety = 20 * kSecond;
   Micros liveness = 600 * kSecond;
   Micros fault_interval = 800 * kMillisecond;
@@ -83,6 +84,7 @@ class StoreNode {
     std::uint64_t snapshots = 0;
     std::uint64_t flushes = 0;
     std::uint64_t damaged = 0;
+    std::uint64_t discarded = 0;
   };
 
   StoreNode(range::StoreId id, Scheduler& scheduler, Network& network, Trace& trace,
@@ -105,6 +107,8 @@ class StoreNode {
   void hold_apply(bool hold);
   /// While `hold` is set, only requested flushes happen.
   void hold_flush(bool hold) { flush_held_ = hold; }
+  /// A full store has no room for snapshots.
+  void set_full(bool is_full) { is_full_ = is_full; }
   /// The next write or flush of the data engine fails.
   void fail_data() { engine_->fail_next(Error{"injected"}); }
 
@@ -168,6 +172,7 @@ class StoreNode {
   bool calm_ = false;  ///< the faults have ended
   bool apply_held_ = false;
   bool flush_held_ = false;
+  bool is_full_ = false;
   Counters counters_;
 };
 

@@ -36,6 +36,7 @@ void StoreWorld::genesis() {
   range::Descriptor first;
   first.id = RangeId{1};
   first.epoch = {1, 1};
+  if (options_.no_room_per_mille > 0) first.level = range::kDiscardLevel;
   for (std::uint64_t voter = 1; voter <= options_.voters; ++voter) {
     first.replicas.push_back({range::StoreId{voter}, ReplicaId{voter}, {}});
   }
@@ -101,6 +102,7 @@ void StoreWorld::collect() {
     stats_[Count::kStarts] += node->counters().restarts;
     stats_[Count::kSyncs] += node->disk().counters().syncs;
     stats_[Fault::kDamage] += node->counters().damaged;
+    stats_[Fault::kDiscard] += node->counters().discarded;
     if (!node->up()) continue;
     stats_[Count::kMade] += node->host().counters().created;
     stats_[Count::kDestroyed] += node->host().counters().destroyed;

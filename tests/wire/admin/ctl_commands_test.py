@@ -293,8 +293,8 @@ def test_a_changed_queue_limit_holds_for_a_connected_session():
         set_size(broker, data, 5)
         reader.send(subscribe(1, ("a", 1)))
         reader.next()
-        for _ in range(7):
-            ctl(data, "publish", "a", "x")
+        for number in range(7):
+            ctl(data, "publish", "a", "x", fails=number >= 5)
         equal(len(ask(data, "queue", "reader")["messages"]), 5, "messages in the queue")
 
 

@@ -86,10 +86,13 @@ def test_a_full_queue_refuses_or_drops():
     with Served(tables) as broker:
         for way in ways:
             reasons = publish_many(broker.client(), way, JOBS)
+            if way == "refuse":  # the loop tells the queue at its next tick
+                until(lambda: broker.ask("peek", name=way)["queue"][0]["counts"]["refused"] >=
+                      reasons.count(QUOTA), "the refusals are counted")
             queue = broker.ask("peek", name=way)["queue"][0]
             kept, over = queue["waiting"], 20 - queue["waiting"]
             check(3500 < queue["bytes"] <= 4096, f"it is full: {queue}")
-            equal(reasons, [0] * kept + [QUOTA if way == "refuse" else 0] * over, way)
+            equal(reasons, [0] * kept + [0 if way == "drop_oldest" else QUOTA] * over, way)
             equal([queue["counts"]["refused"], queue["dropped"]["full"],
                    queue["dropped"]["oldest"]], [over * (way == one) for one in ways], way)
             if way == "refuse":

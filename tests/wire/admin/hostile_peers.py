@@ -9,8 +9,9 @@ import threading
 import time
 
 from tests.wire.harness import Bystander, slack
-from tools.testbed import check, equal
+from tools.testbed import PATIENCE, check, equal
 
+ANSWERS = 10
 HEAD = b"POST /api/publish HTTP/1.1\r\nContent-Length: 131072\r\n\r\n"
 # Nothing, half of a head, no token, a large body without one, an answer that nobody reads, bytes.
 REQUESTS = (b"", b"GET /api/status HTT", b"GET /api/status HTTP/1.1\r\n\r\n", HEAD + b"x" * 131_000,
@@ -80,14 +81,15 @@ def besiege(broker, shapes, tls=()):
     bystander = Bystander(broker)
     before, served, longest = broker.memory(), 0, 0.0
     with flood(broker.admin, shapes, tls):
-        end = time.monotonic() + 5
-        while time.monotonic() < end:
+        began = time.monotonic()
+        # A loaded machine answers slowly, so the flood lasts until there are enough answers.
+        while time.monotonic() - began < (5 if served >= ANSWERS else 3 * PATIENCE):
             begun = time.monotonic()
             with contextlib.suppress(OSError, http.client.HTTPException):
                 served += broker.call("GET", "clients", broker.token)[0] == 200
             longest = max(longest, time.monotonic() - begun)
             bystander.well("a client beside a flood")
     print(f"{served} answers for the operator, the slowest after {longest:.2f} s")
-    check(served >= 10, f"answers for the operator: {served}")
+    check(served >= ANSWERS, f"answers for the operator: {served}")
     check(broker.memory() < before + slack(48 << 20), "memory")
     equal(broker.ask("status")["waits"], [], "the node serves")

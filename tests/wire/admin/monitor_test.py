@@ -92,7 +92,8 @@ def exposition(text):
             check(name not in closed, f"{name} comes back")
             family = name
             continue
-        found = re.fullmatch(rf"([a-z_]+)(?:\{{({label}(?:,{label})*)\}})? ([0-9.e+-]+)", line)
+        found = re.fullmatch(rf"([a-z_]+)(?:\{{({label}(?:,{label})*)\}})? ([0-9.e+-]+|\+Inf)",
+                             line)
         check(found, f"a sample: {line!r}")
         name, labels, value = found.groups()
         parts = [family + end for end in ("_bucket", "_sum", "_count")]

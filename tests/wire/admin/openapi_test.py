@@ -132,6 +132,7 @@ def manage(api):
     for name, count in (("users", 3), ("roles", 1), ("tenants", 2), ("tokens", 2), ("bans", 1),
                         ("bridges", 0), ("sinks", 0)):
         equal(len(getattr(api.call(name), name)), count, name)
+    check(api.call("usage").budgets, "budgets")
     check(api.call("versions").nodes[0].version, "a version")
     api.refused("sink", name="none")
     api.command("unban", kind="client", name="a")
@@ -155,6 +156,9 @@ def steer(api, cluster):
         api.command(name, id="reader", filter_="more/#")
     api.command("disconnect", id="reader")
     api.command("end", id="pager")
+    api.call("end_sessions", offline="7d")
+    api.call("clear", filter_="home/#", older="7d")
+    api.call("tenant_purge", name="default", dry_run=True)
     api.command("log", level="info")
     api.command("limit", name="TotalConnections", value="1000")
     equal([one.name for one in api.call("limits").limits], ["TotalConnections"], "changed limits")

@@ -90,6 +90,9 @@ def views(page, publisher, name):
     page.run("document.querySelector('tbody a').click()")
     page.until("document.body.innerText.includes('kitchen: smoke')")
     keep(page, f"{name}-queue")
+    page.run("location.hash = '#/usage'")
+    page.until("['stored memory', 'pager'].every((one) => document.body.innerText.includes(one))")
+    keep(page, f"{name}-usage")
     page.run("location.hash = '#/ranges'")
     page.until("document.querySelector('.keys button')")
     page.run("document.querySelectorAll('.keys button')[3].click()")
@@ -287,8 +290,9 @@ def test_the_token_of_a_tenant():
         page.run("sessionStorage.clear()")
         log_in(page, broker, token, "table")
         equal(page.run("document.querySelector('nav').innerText").split(),
-              ["Overview", "Clients", "Queues", "Topics", "Users", "Bans"])
+              ["Overview", "Clients", "Queues", "Usage", "Topics", "Users", "Bans"])
         for view, text in (("nodes", "TotalConnections"), ("clients", "shop / till"),
+                           ("usage", "Largest holders"),
                            ("queues", "shop / jobs"), ("queues?name=jobs", "Purge"),
                            ("topics?topic=orders", "shop / till"), ("bans", "Nobody is banned"),
                            ("users?list=tokens", "shop/bob"), ("client?id=till", "End session")):
@@ -306,6 +310,31 @@ def test_the_token_of_a_tenant():
         backend = broker.command("token-add", name="backend", role="publish")[1]
         log_in(page, broker, backend["secrets"][0]["secret"], ".notice")
         check("only publish" in page.text(), page.text())
+
+
+@OWN
+def test_deleting_in_bulk_counts_first():
+    with Served() as broker, Chromium() as page:
+        log_in(page, broker, broker.token)
+        for view, word, values, found in (
+                ("clients", "End sessions", {"prefix": "app_"}, "1 session"),
+                ("topics", "Clear by filter", {"filter": "app/+"}, "1 retained message"),
+                ("users?list=tenants", "Purge a tenant", {"name": "default"},
+                 "1 session, 1 retained message")):
+            broker.client("app_1", 4, clean=False)
+            broker.command("publish", topic="app/1", payload="x", qos=1, retain=True)
+            page.run(f"location.hash = '#/{view}'")
+            button = ("[...document.querySelectorAll('main button')]"
+                      f".find((e) => e.textContent == {word!r})")
+            page.until(button)
+            page.run(button + ".click()")
+            for name, value in values.items():
+                page.run(f"document.querySelector('dialog [name={name}]').value = {value!r}")
+            for text in (f"would delete {found} in", f"Deleted {found} in", "would delete nothing"):
+                page.run("document.querySelector('dialog [type=submit]').click()")
+                page.until(f"document.querySelector('dialog').innerText.includes({text!r})")
+            page.run("document.querySelector('dialog').close()")
+        equal(page.complaints(), [], "errors of the page")
 
 
 if __name__ == "__main__":

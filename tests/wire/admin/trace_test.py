@@ -127,8 +127,8 @@ def test_full_queue():
         away(broker, "pager", "alarm")
         writer = broker.client("writer")
         with traced(data, "topic", "alarm") as trace:
-            for _ in range(3):
-                sends(writer, "alarm")
+            for reason in (None, None, 0x97):
+                sends(writer, "alarm", reason=reason)
             trace.tells("dropped", "queue has no room", client="pager")
             equal(len(trace.find("queued", client="pager")), 3, "messages on their way to it")
 

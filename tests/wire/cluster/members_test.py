@@ -148,7 +148,7 @@ def test_the_disk_of_one_node_is_full():
         cluster.start_all(env={"node.disk_reserve_bytes": 0})
         leave_session(cluster.nodes[1])
         try:
-            disk.fill("ballast", 32 * MB)
+            disk.fill("filler", 32 * MB)
         except OSError:
             pass  # it is full
         payloads = [bytes([number]) * 20_000 for number in range(10)]
@@ -173,7 +173,7 @@ def test_a_node_that_starts_on_a_full_disk_waits_for_room():
         order(cluster.nodes[1], b"kept")
         cluster.kill(0)
         with contextlib.suppress(OSError):
-            disk.fill("ballast", 32 * MB)
+            disk.fill("filler", 32 * MB)
         cluster.start(0, env=env).wait_for_log("No space left.*trying again")
         check("accepts writes" in ctl(cluster.data(0), "status"), "it says what it waits for")
         disk.make_room()
@@ -196,7 +196,7 @@ def test_an_epoch_that_has_ended_reads_no_queue():
         for client in range(40):  # enough for dist to flush
             other.subscriber(*[f"{client}/{number}/" + "x" * 200 for number in range(10)])
         with contextlib.suppress(OSError):
-            disk.fill("ballast", 32 * MB)
+            disk.fill("filler", 32 * MB)
         order(other, b"x" * 20_000)
         until(lambda: other.logged("its liveness epoch ends")
               or third.logged("its liveness epoch ends"), "its end")

@@ -34,6 +34,8 @@ REFUSED = (
     ("ctl --data data queue meter --after first", "--after"),
     ("ctl --data data retained --limit 1001", "--limit"),
     ("ctl --data data retained --limit 0", "--limit"),
+    *((f"ctl --data data end a {other}", "excludes")
+      for other in ("--prefix a", "--user a", "--offline 1d", "--dry-run")),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
@@ -58,7 +60,7 @@ ALWAYS = {
     "cert": "--dir",
     "token": "--role --tenant --topics",
     "import": "--data",
-    "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered "
+    "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "

@@ -54,7 +54,7 @@ class Site(Cluster):
 def disk_bytes(directory):
     total = 0
     for place, _, names in os.walk(directory):
-        for name in names:
+        for name in set(names) - {"BALLAST"}:  # it is free space
             try:
                 total += os.stat(os.path.join(place, name)).st_blocks * 512
             except FileNotFoundError:  # a compaction has removed it

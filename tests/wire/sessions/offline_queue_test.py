@@ -68,13 +68,12 @@ def test_queues_of_clients_that_are_away_do_not_take_all_memory():
             sender.send(publish("t", b"x" * 10_000, 1, number))
             here.send(puback(here.next().packet_id))
             equal(sender.next().reason, 0, "PUBACK")
-        broker.wait_for_log("queues of sessions take 16 MB of memory")
-        until(lambda: broker.metric("skald_queue_memory_bytes") > limit, "the metric")
+        until(lambda: broker.metric("skald_queue_memory_bytes") > 0.7 * limit, "the metric")
         held = broker.metric("skald_queue_memory_bytes")
-        check(held < limit * 1.5, f"{held} bytes are held")
+        check(held < 0.8 * limit, f"{held} bytes are held")
         for number in range(3):
             broker.client(f"away{number}").close()  # a clean start ends the session
-        broker.wait_for_log("queues of sessions have room again")
+        until(lambda: broker.metric("skald_queue_memory_bytes") < limit / 100, "the memory is back")
 
 
 @OWN

@@ -2,6 +2,7 @@
 
 The data directory is a small tmpfs, so this needs the right to mount one; it is skipped otherwise.
 """
+import contextlib
 import functools
 import os
 import shutil
@@ -13,7 +14,8 @@ import time
 
 from tests.wire.harness import Skip, brokers, main, memory
 from tools.testbed import Node, WireError, check, elapse, equal, until
-from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, puback, publish, suback, subscribe
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, puback, publish, suback,
+                                   subscribe)
 
 OWN = brokers(None)
 MB = 1 << 20
@@ -23,7 +25,7 @@ PAYLOAD = 16 << 10
 class SmallDisk:
     """A file system of its own, with a file that can be deleted to make room."""
 
-    def __init__(self, size, ballast):
+    def __init__(self, size, filler):
         self.path = tempfile.mkdtemp(prefix="skald-disk-")
         mounted = os.geteuid() == 0 and subprocess.run(
             ["mount", "-t", "tmpfs", "-o", f"size={size}", "skald-test", self.path],
@@ -32,14 +34,19 @@ class SmallDisk:
             os.rmdir(self.path)
             raise Skip("a tmpfs cannot be mounted here (that takes root)")
         self.data = self.path + "/data"
-        self.fill("ballast", ballast)
+        self.fill("filler", filler)
 
     def fill(self, name, size):
         with open(f"{self.path}/{name}", "wb") as file:
             for _ in range(size >> 20):
                 file.write(b"x" * MB)
 
-    def make_room(self, name="ballast"):
+    def fill_up(self):
+        """As another program would: until the disk refuses."""
+        with contextlib.suppress(OSError):
+            self.fill("filler", 1 << 40)
+
+    def make_room(self, name="filler"):
         os.remove(f"{self.path}/{name}")
 
     def free(self):
@@ -141,6 +148,23 @@ def fill_up(broker, queue, retained, transient):
     return refusals
 
 
+def fill_by_another_program(broker, disk, pattern, *writers):
+    """A tenant stops at its share, so clients alone reach neither the reserve nor 0 bytes. Sessions
+    are still written then."""
+    for _ in range(3 * MB // PAYLOAD):
+        for writer in writers:
+            writer.write()
+
+    def is_noticed():
+        with contextlib.suppress(OSError), open(disk.path + "/filler", "ab", 0) as file:
+            while True:
+                file.write(b"x" * MB)
+        broker.socket().send(connect(os.urandom(8).hex(), 4, clean=False,
+                                     will=("will", os.urandom(2000), 0, False, b"")))
+        return broker.logged(pattern)
+    until(is_noticed, f"a log line with {pattern}")
+
+
 def others_go_on(client):
     client.send(publish("transient", "x", version=4), PINGREQ)
     got = sorted([client.receive(2), client.receive(2)])
@@ -163,14 +187,14 @@ def resumes(broker, disk, *writers):
     return time.monotonic() - begun
 
 
-def full_disk(size, ballast, reserve, pattern):
-    with SmallDisk(size, ballast) as disk:
+def full_disk(size, filler, reserve, pattern):
+    with SmallDisk(size, filler) as disk:
         broker = node(disk, reserve)
         transient = broker.subscriber("transient", version=4)
         offline_session(broker)
         queue, retained = Writer(broker, "kept", False), Writer(broker, "ret", True)
+        fill_by_another_program(broker, disk, pattern, queue, retained)
         refusals = fill_up(broker, queue, retained, transient)
-        broker.wait_for_log(pattern)
         kept = len(queue.acked) + len(retained.acked)
         check(kept * PAYLOAD > 5 * MB, f"only {kept} were kept")
         left = disk.free() >> 20
@@ -206,7 +230,7 @@ def test_full_without_reserve():
 def test_queue_makes_room():
     """Below the reserve a client can still take its messages, and a retained one be cleared."""
     with SmallDisk("240m", 16 * MB) as disk:
-        broker = node(disk, 128 * MB)  # what the log has in memory, 64 MB, must fit
+        broker = node(disk, 128 * MB)
         offline_session(broker)
         heir = broker.client("heir", 4, clean=False)  # gets a clear, which keeps none from it
         heir.exchange(subscribe(1, ("ret/+", 1), version=4), suback(1, 1, version=4))
@@ -236,8 +260,9 @@ def test_stop_while_full():
         broker = node(disk)
         offline_session(broker)
         queue, retained = Writer(broker, "kept", False), Writer(broker, "ret", True)
-        fill_up(broker, queue, retained, broker.subscriber("transient", version=4))
-        broker.wait_for_log("cannot write")
+        transient = broker.subscriber("transient", version=4)
+        fill_by_another_program(broker, disk, "cannot write", queue, retained)
+        fill_up(broker, queue, retained, transient)
         code = broker.stop(40)
         equal(code, 0, "exit code after SIGTERM: " + "".join(broker.log[-5:]))
         disk.make_room()

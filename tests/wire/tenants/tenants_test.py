@@ -141,7 +141,7 @@ def test_subscriptions_a_second_of_persistent_sessions():
 
 @OWN
 def test_bytes_in_queues_are_limited():
-    """TotalPersistentSessionSpaceBytes: acked, and dropped by every queue without room; there is
+    """TotalPersistentSessionSpaceBytes: refused beyond the limit; there is
     room again for what a client has taken; the same after kill -9."""
     limit, size = 20_000, 500
     with Lasting(users() + f"[tenant.red]\nTotalPersistentSessionSpaceBytes = {limit}\n") as broker:
@@ -154,7 +154,7 @@ def test_bytes_in_queues_are_limited():
         def fill(tenant, topic, count):
             writer = broker.user(f"{tenant}/bob", "writer")
             payloads = [f"{number:5}".encode() + b"x" * size for number in range(count)]
-            equal(set(publish_many(writer, topic, payloads)), {0}, "acks")
+            return publish_many(writer, topic, payloads).count(0)
 
         def take(tenant, name, count=None):
             """How many messages came, in their order; the client finishes `count` of them."""
@@ -173,12 +173,13 @@ def test_bytes_in_queues_are_limited():
                 equal(packet.type, 13)
             leave(one)
             return len(got)
-        fill("red", "one", 30)
+        acked = fill("red", "one", 30)
         broker.kill()
-        fill("red", "one", 60)
-        fill("red", "two", 10)
+        acked += fill("red", "one", 60)
+        equal(fill("red", "two", 10), 0, "acks")
         fill("blue", "one", 90)
         held = take("red", "one", 10)
+        equal(held, acked, "what was acknowledged")
         check(limit // (size + 200) <= held <= limit // size, f"{held} messages were kept")
         equal(take("red", "two"), 0, "no room for it")
         equal(take("blue", "one"), 90, "the other tenant")

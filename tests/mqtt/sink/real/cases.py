@@ -125,7 +125,8 @@ def hanging(target, megabytes):
                 acks += send(node, [b"1" * 8000] * 128)
                 bystander.well()
             taken, growth = acks.count(0), node.status("VmHWM") - before
-            check(0.95 < taken * 8000 / (megabytes * MB) < 1, f"{taken} were taken")
+            fit = megabytes * MB / 8000  # the limit is soft by the burst that is in flight
+            check(0.95 * fit < taken < fit + 128, f"{taken} were taken")
             # Any queue takes up to 360 MB while it fills at full speed
             # (docs/reference/benchmarks.md).
             check(growth < slack(450 * MB), f"memory has grown by {growth}")

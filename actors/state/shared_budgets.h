@@ -1,0 +1,46 @@
+// The node's budgets of stored state (mqtt/tenant/storage_budgets.h) behind a lock, for all its
+// threads.
+#pragma once
+
+#include <mutex>
+
+#include "mqtt/tenant/storage_budgets.h"
+
+namespace skald::actors {
+
+class SharedBudgets final : public tenant::StorageBudgets {
+ public:
+  void charge(std::string_view tenant, tenant::Amount before, tenant::Amount now) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::charge(tenant, before, now);
+  }
+  void count_inbox_replicas(int more) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::count_inbox_replicas(more);
+  }
+  tenant::Room room(std::string_view tenant, tenant::Place place) override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::room(tenant, place);
+  }
+  std::vector<Notice> measure(const Measurement& now) override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::measure(now);
+  }
+  std::string report() const override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::report();
+  }
+  void hear(const std::map<NodeId, std::string_view>& reports) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::hear(reports);
+  }
+  std::vector<NodeBudgets> nodes() const override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::nodes();
+  }
+
+ private:
+  mutable std::mutex mutex_;
+};
+
+}  // namespace skald::actors

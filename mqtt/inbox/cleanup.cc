@@ -1,0 +1,154 @@
+// Applies the steps of bulk deletions (mqtt/stores/cleanup.h), and lowered limits of session
+// expiry.
+#include <algorithm>
+
+#include "mqtt/cleanup_guards.h"
+#include "mqtt/inbox/codec.h"
+#include "mqtt/inbox/state_machine.h"
+#include "mqtt/queue/names.h"
+
+namespace skald::inbox {
+namespace {
+
+// The bounds of one step.
+constexpr std::size_t kCleanVisits = 5000;
+constexpr std::size_t kCleanWrites = 500;
+constexpr std::size_t kCleanQueues = 16;
+/// With more pending intents and presence events, the range asks for a pause between steps.
+constexpr std::size_t kCleanBacklog = 2000;
+
+/// When the client of an offline session left; absent if the session's record does not tell.
+std::optional<std::uint64_t> left_us_of(const Session& session) {
+  if (session.reason != EndReason::unknown) return session.left_ms * 1000;
+  if (session.inbox == nullptr || session.inbox->end_due_us == 0) return std::nullopt;
+  return session.inbox->end_due_us - session.expiry_s * std::uint64_t{1'000'000};
+}
+
+bool is_selected(const Selection& wanted, const Session& session, std::uint64_t now_us) {
+  const Name name = name_of(session.key());
+  if (name.tenant != wanted.tenant) return false;
+  const bool is_own = name.client_id.starts_with(kOwnClientIds);
+  if (wanted.cause == Selection::Cause::tenant_deleted) return !is_own || !session.online();
+  if (is_own || (session.online() && session.inbox == nullptr)) return false;
+  if (!name.client_id.starts_with(wanted.prefix)) return false;
+  if (!wanted.user.empty() && session.user() != wanted.user) return false;
+  if (!wanted.offline_s || !SKALD_GUARD(cleanup::Guard::kOfflineTested)) return true;
+  return !session.online() &&
+         left_us_of(session).value_or(now_us) + *wanted.offline_s * std::uint64_t{1'000'000} <=
+             now_us;
+}
+
+bool may_delete(const Clean& clean, Incarnation birth) {
+  return birth >> kIncarnationBits < clean.born_before_us ||
+         !SKALD_GUARD(cleanup::Guard::kPurgeFenced);
+}
+
+}  // namespace
+
+void StateMachine::run(Work& work, const Clean& clean) {
+  if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
+  Cleaned done{.stamp_us = work.context.stamp_us, .after = clean.after};
+  if (outbox_.size() < kMaxOutbox)
+    done.at_end =
+        clean.of_queues ? clean_queues(work, clean, done) : clean_sessions(work, clean, done);
+  done.is_busy = outbox_.size() + events_.size() > kCleanBacklog;
+  done.is_unsettled = done.at_end && has_intents(clean.selection.tenant);
+  work.list(Result::done).answer = encode_cleaned(done, work.context.level);
+}
+
+/// Returns true at the end of the range.
+bool StateMachine::clean_sessions(Work& work, const Clean& clean, Cleaned& done) {
+  const SessionSet& all = table_.sessions();
+  const auto next = [&] {
+    return all.upper_bound(SessionOrder::Probe{done.after.hash, done.after.key});
+  };
+  auto at = next();
+  for (std::size_t left = kCleanVisits; at != all.end(); --left) {
+    if (left == 0 || work.applied.writes.size() >= kCleanWrites || !has_numbers(work)) return false;
+    Session& session = *(at++)->session;
+    done.after.hash = session.hash;
+    done.after.key = session.key();
+    if (!is_selected(clean.selection, session, work.context.stamp_us)) continue;
+    ++done.found;
+    if (session.inbox != nullptr) done.messages += session.inbox->traffic().messages.size();
+    // Loops close a deleted tenant's connections. Wait for the Detach, which follows the client's
+    // last publishes.
+    if (session.online() && clean.selection.cause == Selection::Cause::tenant_deleted) continue;
+    if (!may_delete(clean, session.birth)) continue;
+    if (clean.selection.cause != Selection::Cause::ended) session.will = {};
+    discard(work, session);
+    at = next();
+  }
+  return true;
+}
+
+/// Ends the session as a clean start does that takes it by force.
+void StateMachine::discard(Work& work, Session& session) {
+  const std::optional<Owner> owner = table_.owner_of(session);
+  if (owner && SKALD_GUARD(cleanup::Guard::kEndedEvicted))
+    evict(work, session, {.owner = *owner, .to = *owner, .intent = next_number(work)});
+  swept_.bytes += sizeof(Session) + session.key().size();
+  if (session.inbox != nullptr) swept_.bytes += session.inbox->traffic().counted_bytes;
+  session.drained = false;  // the client has not returned, so its will is due
+  Attach by_operator;
+  by_operator.take_from_others = true;
+  leave_behind(work, session, by_operator, /*resumes=*/false);
+}
+
+/// Returns true at the end of the range.
+bool StateMachine::clean_queues(Work& work, const Clean& clean, Cleaned& done) {
+  std::vector<const queue::Queue*> chosen;
+  std::size_t left = kCleanVisits;
+  const auto goes_on = [&] { return left > 0 && chosen.size() < kCleanQueues; };
+  queues_.visit(clean.after.key, [&](const std::string& tenant, const queue::Queue& one) {
+    --left;
+    done.after.key = one.prefix();
+    if (tenant != clean.selection.tenant) return goes_on();
+    ++done.found;
+    done.messages += one.backlog().waiting();
+    if (may_delete(clean, one.header().birth)) chosen.push_back(&one);
+    return goes_on();
+  });
+  step_queues(work, [&](queue::Step& step) {
+    for (const queue::Queue* one : chosen) {
+      const std::string inbox = queue::inbox_of(one->id());
+      const queue::Machine::Address address{one->prefix(), clean.selection.tenant, inbox};
+      const std::uint64_t bytes_before = one->backlog().segments().bytes();
+      queues_.apply(step, address, queue::Purge{});
+      swept_.bytes += bytes_before - one->backlog().segments().bytes();
+      if (clean.selection.cause == Selection::Cause::tenant_deleted)
+        queues_.apply(step, address, queue::Undeclare{});
+    }
+  });
+  return goes_on();
+}
+
+bool StateMachine::has_intents(const std::string& tenant) const {
+  const auto usage = usages_.find(tenant);
+  if (usage != usages_.end() && usage->second.presence_bytes > 0) return true;
+  std::string first = inbox_prefix({tenant, {}});
+  for (unsigned byte = 0; byte <= 255; ++byte) {
+    first[0] = static_cast<char>(byte);
+    const auto at = unsettled_.lower_bound(first);
+    if (at != unsettled_.end() && name_of(at->first).tenant == tenant) return true;
+  }
+  return false;
+}
+
+void StateMachine::run(Work& work, const LimitExpiry& limit) {
+  if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
+  Session* session = find(limit.name).session;
+  if (session == nullptr || session->inbox == nullptr || session->online() ||
+      session->expiry_s <= limit.expiry_s)
+    return;
+  const std::uint64_t end_us = left_us_of(*session).value_or(work.context.stamp_us) +
+                               limit.expiry_s * std::uint64_t{1'000'000};
+  session->expiry_s = limit.expiry_s;
+  // The will is due with the end of the session, except after a drain; see detach().
+  const std::uint64_t will_us =
+      session->drained ? session->will_due_us : std::min(session->will_due_us, end_us);
+  table_.set_deadlines(*session, will_us, end_us);
+  put_session(work, *session);
+}
+
+}  // namespace skald::inbox

@@ -1,0 +1,209 @@
+#include "mqtt/stores/cleanups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kv/timing.h"
+#include "mqtt/auth/authority.h"
+#include "mqtt/auth/bans.h"
+#include "mqtt/auth/stored_user.h"
+#include "mqtt/cleanup_guards.h"
+#include "mqtt/stores/dist_machine.h"
+#include "mqtt/tenant/share.h"
+
+namespace skald::stores {
+
+static_assert(inbox::kOwnClientIds == auth::kOwnClientIds);
+
+using Cause = inbox::Selection::Cause;
+using Stage = Cleanup::Stage;
+
+Cleanups::Job& Cleanups::add(const CleanupOrder& order) {
+  jobs_.push_back({order, std::make_shared<Cleanup>(Cleanup{order})});
+  return jobs_.back();
+}
+
+void Cleanups::run(const CleanupOrder& order, Told told) {
+  if (dist_.node().level() < inbox::kCleanupLevel) {
+    return told(Error{
+        "deleting in bulk needs level 2; when all nodes are upgraded, run `skald ctl level 2`"});
+  }
+  dist_.store().wake();
+  const std::uint64_t now_us = dist_.node().now_us();
+  const auto found = std::ranges::find_if(
+      jobs_, [&](const Job& one) { return one.order == order && !is_over(one); });
+  const bool is_new = found == jobs_.end();
+  if (!is_new && found->told) return told(Error{"the same deletion is under way"});
+  std::size_t held = 0, free = kJobsMax;
+  for (const Job& one : jobs_) {
+    if (!one.mark.empty() || is_over(one)) continue;
+    held += one.order.selection.tenant == order.selection.tenant;
+    --free;
+  }
+  if (is_new && !tenant::may_grow(held, free))
+    return told(Error{"too many deletions are under way; try again"});
+  Job& job = is_new ? add(order) : *found;
+  if (is_new) {
+    std::deque<Stage>& stages = job.cleanup->stages;
+    const bool is_purge = order.selection.cause == Cause::tenant_purged;
+    if (is_purge) stages.push_back(Stage::queues);
+    if (order.filter.empty()) stages.push_back(Stage::sessions);
+    if (is_purge || !order.filter.empty())
+      stages.insert(stages.end(), {Stage::list_retained, Stage::clear_retained});
+    if (!order.dry_run) job.cleanup->born_before[""] = UINT64_MAX;
+    job.stepped_us = now_us;
+  }
+  job.told = std::move(told);
+  job.asked_us = now_us;
+  go_on(job);
+}
+
+void Cleanups::stepped(const CleanupRef& cleanup) {
+  Job& job = *std::ranges::find(jobs_, cleanup, &Job::cleanup);
+  const std::uint64_t now_us = dist_.node().now_us();
+  job.is_waiting = false;
+  if (!cleanup->has_failed) job.stepped_us = now_us;
+  if (std::exchange(cleanup->is_busy, false)) job.resume_us = now_us + 1;  // with the next tick
+  if (cleanup->has_failed || cleanup->stages.empty())
+    job.resume_us = now_us + timing::kRequestRetryUs;
+  cleanup->counts.more = !cleanup->stages.empty();
+  if (job.told && now_us >= job.stepped_us + timing::kCleanupTimeoutUs) {
+    cleanup->stages.clear();
+    std::exchange(job.told, {})(
+        Error{"a range does not answer, so the work is not complete; see `status`, and repeat the "
+              "command"});
+  } else if (job.told &&
+             (!cleanup->counts.more || now_us >= job.asked_us + timing::kCleanupAnswerUs)) {
+    job.asked_us = now_us;
+    std::exchange(job.told, {})(cleanup->counts);
+  }
+  if (job.resume_us <= now_us) go_on(job);
+}
+
+void Cleanups::go_on(Job& job) {
+  if (job.is_waiting || dist_.node().now_us() < job.resume_us) return;
+  if (job.mark.empty() ? !job.told : !is_marked(job)) return;
+  job.is_waiting = true;
+  const Cleanup& last = *job.cleanup;
+  if (!last.stages.empty()) {
+    const bool is_inbox = last.stages.front() <= Stage::sessions;
+    dist_.ready().cleanups.emplace_back(is_inbox ? StoreKind::inbox : StoreKind::retain,
+                                        job.cleanup);
+    return;
+  }
+  // A node may go on admitting the tenant's clients until its serve lease ends.
+  const bool is_empty = job.round_us >= job.marked_us + timing::kServeLeaseUs &&
+                        last.counts.sessions + last.counts.queues == 0 && !last.retained &&
+                        !last.is_unsettled;
+  is_empty || !SKALD_GUARD(cleanup::Guard::kPurgedWhole) ? finish_purge(job) : begin_round(job);
+}
+
+bool Cleanups::is_over(const Job& job) {
+  if (job.is_waiting || job.told) return false;
+  if (!job.mark.empty()) return !is_marked(job);
+  return job.cleanup->stages.empty() ||
+         dist_.node().now_us() >= job.asked_us + timing::kCleanupTimeoutUs;
+}
+
+void Cleanups::tick() {
+  jobs_.remove_if([this](const Job& job) {
+    if (!is_over(job)) return false;
+    if (job.cleanup->retained) dist_.ready().to_free.push_back(std::move(job.cleanup->retained));
+    if (!job.mark.empty()) searched_.reset();
+    return true;
+  });
+  find_deleted_tenants();
+  for (Job& job : jobs_) go_on(job);
+}
+
+void Cleanups::give_up() {
+  for (Job& job : jobs_) {
+    if (job.told) std::exchange(job.told, {})(Error{"this node cannot write; ask another one"});
+  }
+}
+
+// -- deleted tenants
+
+/// This node's replica of the dist range; null unless it leads, and the node serves.
+host::Replica* Cleanups::leader() {
+  const auto& replicas = dist_.store().replicas();
+  if (dist_.store().host() == nullptr || replicas.empty() || !dist_.epoch().number) return nullptr;
+  host::Replica& replica = *replicas.begin()->second;
+  return replica.has_machine() && replica.range().leads_up_to_date() ? &replica : nullptr;
+}
+
+const records::Table* Cleanups::led_records() {
+  host::Replica* const replica = leader();
+  if (replica == nullptr) return nullptr;
+  return &static_cast<DistMachine&>(replica->range().machine()).records().table();
+}
+
+/// True if this node leads, and the tenant still has the job's mark.
+bool Cleanups::is_marked(const Job& job) {
+  const records::Table* table = led_records();
+  return table != nullptr && table->find(records::key_of(records::Kind::tenant,
+                                                         job.order.selection.tenant)) == job.mark;
+}
+
+void Cleanups::find_deleted_tenants() {
+  const records::Table* table = led_records();
+  if (table == nullptr || dist_.node().level() < inbox::kCleanupLevel ||
+      !SKALD_GUARD(cleanup::Guard::kDeletedPurged))
+    return;
+  const std::uint64_t revision = records::revision_of(*table);
+  if (std::exchange(searched_, revision) == revision) return;
+  std::size_t purges =
+      std::ranges::count_if(jobs_, [](const Job& one) { return !one.mark.empty(); });
+  table->scan(
+      records::key_of(records::Kind::tenant), {},
+      [&](std::string_view name, std::string_view state) {
+        if (purges == kPurgesMax) return false;
+        if (!auth::awaits_purge(state)) return true;
+        const CleanupOrder order{{.cause = Cause::tenant_deleted, .tenant = std::string(name)}};
+        if (std::ranges::count(jobs_, order, &Job::order) > 0) return true;
+        Job& job = add(order);
+        job.mark = state;
+        job.marked_us = dist_.node().now_us();
+        ++purges;
+        return true;
+      });
+}
+
+/// Requires: is_marked(job). go_on() tests the mark again after the read.
+void Cleanups::begin_round(Job& job) {
+  const auto confirmed = [this, &job](const range::Reply& reply) {
+    job.is_waiting = false;
+    if (reply.outcome != range::Outcome::kDone) return;
+    Cleanup& next = *job.cleanup;
+    job.round_us = dist_.node().now_us();
+    if (!next.stamps.empty()) next.born_before = std::exchange(next.stamps, {});
+    next.counts = {};
+    next.is_unsettled = false;
+    // The list comes last, because the ends of sessions change presence states.
+    next.stages = {Stage::clear_retained, Stage::queues, Stage::sessions, Stage::list_retained};
+    go_on(job);
+  };
+  dist_.store().request_here({leader()->id(), range::ReadRequest{}}, confirmed);
+}
+
+/// Erases some of the tenant's bans, and with the last ones its mark. Requires: is_marked(job).
+void Cleanups::finish_purge(Job& job) {
+  constexpr std::size_t kBansAtOnce = 256;
+  const std::string& tenant = job.order.selection.tenant;
+  records::Changes changes;
+  for (std::string& key : auth::ban_keys_of(*led_records(), tenant, kBansAtOnce))
+    changes.push_back({std::move(key)});
+  const bool is_last = changes.size() < kBansAtOnce;
+  const std::string_view purged =
+      job.mark.ends_with(auth::kTenantForgets) ? "" : auth::kTenantPurged;
+  changes.push_back({records::key_of(records::Kind::tenant, tenant),
+                     is_last ? std::string(purged) : job.mark, job.mark});
+  writer_.write(std::move(changes), [this, &job, is_last](const Status& status) {
+    job.is_waiting = false;
+    if (status && is_last)
+      dist_.store().notice(Notice::Level::info,
+                           "the deleted tenant " + job.order.selection.tenant + " is purged");
+  });
+}
+
+}  // namespace skald::stores

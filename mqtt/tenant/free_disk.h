@@ -1,0 +1,25 @@
+// The free disk that a node offers to its tenants (StorageBudgets::Measurement::free_disk).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "kv/host/disk_room.h"
+#include "mqtt/tenant/budget_guards.h"
+#include "mqtt/tenant/storage_budgets.h"
+
+namespace skald::tenant {
+
+/// A node limits nobody while it is away, so a tenant may exceed its largest share there once the
+/// node has caught up. That excess counts like garbage, and so leaves some room to the others.
+inline std::uint64_t free_disk(const host::DiskRoom& room, const StorageBudgets& budgets) {
+  const std::uint64_t size = room.free + room.used - std::min(room.free + room.used, room.reserve);
+  const std::uint64_t most =
+      SKALD_GUARD(budget::Guard::kExcessApart) ? room_of(0, size) : UINT64_MAX;
+  const BudgetUse disk = budgets.nodes().front().disk.value_or(BudgetUse{});
+  std::uint64_t within_shares = 0;
+  for (const auto& [tenant, held] : disk.held) within_shares += std::min(held, most);
+  return std::min(room.for_tenants(within_shares), StorageBudgets::kUnlimited);
+}
+
+}  // namespace skald::tenant

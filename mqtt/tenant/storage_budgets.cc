@@ -1,0 +1,206 @@
+#include "mqtt/tenant/storage_budgets.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "config/base/fields.h"
+#include "mqtt/tenant/budget_guards.h"
+
+namespace skald::tenant {
+
+namespace {
+
+constexpr Format kBudgetsReport{1, "budgets of a node"};
+
+/// The allowance is an eighth of what is free, but at least this much. On a full disk it comes out
+/// of the reserve.
+constexpr Amount kLeastAllowance{1 << 20, 64 << 10};
+
+std::uint64_t above(std::uint64_t high, std::uint64_t low) { return high - std::min(high, low); }
+
+void use_fields(auto& f, BudgetUse& use) {
+  std::vector<std::pair<std::string, std::uint64_t>> held(use.held.begin(), use.held.end());
+  f(use.size, use.free, held);
+  f.check(use.free <= StorageBudgets::kUnlimited);
+  if (f.reads()) use.held.insert(held.begin(), held.end());
+}
+
+void node_fields(auto& f, StorageBudgets::NodeBudgets& node) {
+  bool has_disk = node.disk.has_value();
+  f(node.name, node.has_inboxes, node.is_in_reserve, has_disk);
+  if (has_disk) use_fields(f, f.reads() ? node.disk.emplace() : *node.disk);
+  use_fields(f, node.memory);
+}
+
+/// Rounds down in steps of about a hundredth of what is free.
+void round_down(BudgetUse& use) {
+  const std::uint64_t step = std::bit_floor(std::max<std::uint64_t>(use.free / 64, 4096));
+  use.size -= use.size % step;
+  use.free -= use.free % step;
+  for (auto& [tenant, held] : use.held) held -= held % step;
+  std::erase_if(use.held, [](const auto& one) { return one.second == 0; });
+}
+
+}  // namespace
+
+struct StorageBudgets::Standing {
+  std::uint64_t held = 0;
+  std::uint64_t free = kUnlimited;
+  std::uint64_t unseen = 0;  // the tenant's growth that `free` may not show yet
+
+  std::uint64_t share() const {
+    return SKALD_GUARD(budget::Guard::kTenantShare) ? room_of(held, free) : free;
+  }
+  std::uint64_t allowance(std::uint64_t least) const { return std::max(free / 8, least); }
+  /// New bytes count twice, because they are in the log as well as in the tables.
+  std::uint64_t certain(std::uint64_t least_allowance) const {
+    return above(share() + allowance(least_allowance) / 4, 2 * unseen);
+  }
+};
+
+void StorageBudgets::charge(std::string_view tenant, Amount before, Amount now) {
+  auto found = holders_.find(tenant);
+  if (found == holders_.end()) found = holders_.emplace(tenant, Holder{}).first;
+  found->second.held = found->second.held + now - before;
+  total_ = total_ + now - before;
+}
+
+StorageBudgets::Standing StorageBudgets::own_standing(const Holder& holder,
+                                                      std::uint64_t Amount::*budget) const {
+  const Amount& held = holder.held;
+  if (!node_.free_disk)
+    return {held.memory + held.disk, above(node_.memory, total_.memory + total_.disk)};
+  if (budget == &Amount::memory) return {held.memory, above(node_.memory, total_.memory)};
+  return {held.disk, *node_.free_disk, above(held.disk, holder.measured.front().disk)};
+}
+
+Room StorageBudgets::room(std::string_view tenant, Place place) {
+  Room room;
+  for (const auto budget : {&Amount::disk, &Amount::memory}) find_room(tenant, place, budget, room);
+  return room;
+}
+
+void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget,
+                               Room& room) {
+  const auto found = holders_.find(tenant);
+  const Holder holder = found == holders_.end() ? Holder{} : found->second;
+  const std::uint64_t least = node_.free_disk ? kLeastAllowance.*budget : kLeastAllowance.memory;
+  std::optional<Standing> fullest;
+  std::uint64_t certain = kUnlimited, most_held = 0;
+  const auto weigh = [&](const Standing& one) {
+    if (!fullest || std::pair(one.share(), one.free) < std::pair(fullest->share(), fullest->free))
+      fullest = one;
+    certain = std::min(certain, one.certain(least));
+    most_held = std::max(most_held, one.held);
+  };
+
+  // What the tenant has lately added here, it has most likely added on the other nodes, too.
+  std::uint64_t unseen = 0;
+  for (const Amount& earlier : holder.measured)
+    unseen = std::max(unseen, (holder.held - earlier).*budget);
+  for (const auto& [id, other] : others_) {
+    if (!other.budgets || (place == Place::inboxes && !other.budgets->has_inboxes)) continue;
+    const NodeBudgets& node = *other.budgets;
+    const BudgetUse& use = budget == &Amount::disk && node.disk ? *node.disk : node.memory;
+    const auto held = use.held.find(tenant);
+    weigh({held == use.held.end() ? 0 : held->second, use.free, unseen});
+    room.is_in_reserve |= node.is_in_reserve;
+  }
+  const Standing here = own_standing(holder, budget);
+  if (!fullest || (node_.works && (place == Place::everywhere || inbox_replicas_ > 0))) {
+    weigh(here);
+    room.is_in_reserve |= node_.is_in_reserve;
+  }
+
+  room.share.*budget = fullest->share();
+  room.certain.*budget = certain;
+  room.allowance.*budget = fullest->allowance(least);
+  auto& full_at = full_at_[budget == &Amount::memory ? 1 : 0];
+  auto full = full_at.find(tenant);
+  if (fullest->share() > 0) {
+    if (full != full_at.end() && place == Place::everywhere) full_at.erase(full);
+    return;
+  }
+  most_held = std::max(most_held, here.held);
+  if (full == full_at.end()) full = full_at.emplace(tenant, most_held).first;
+  full->second = std::min(full->second, most_held);
+  room.allowance.*budget = above(room.allowance.*budget, most_held - full->second);
+}
+
+std::vector<Notice> StorageBudgets::measure(const Measurement& now) {
+  node_ = now;
+  node_.works |= !SKALD_GUARD(budget::Guard::kDrainedLeftOut);
+  std::vector<Notice> notices;
+  for (auto& [tenant, holder] : holders_) {
+    holder.measured = {holder.held, holder.measured[0], holder.measured[1]};
+    tell_if_full(tenant, holder, notices);
+  }
+  std::erase_if(holders_, [](const auto& one) { return one.second.held == Amount{}; });
+  for (const auto& full_at : std::array(full_at_)) {  // forget those that have a share again
+    for (const auto& [tenant, held] : full_at) StorageBudgets::room(tenant, Place::everywhere);
+  }
+  return notices;
+}
+
+/// A share counts as used up while less than a 32nd of it is left, and until an eighth is.
+void StorageBudgets::tell_if_full(const std::string& tenant, Holder& holder,
+                                  std::vector<Notice>& notices) const {
+  for (const auto budget : {&Amount::memory, &Amount::disk}) {
+    const Standing here = own_standing(holder, budget);
+    if (here.held == 0 && here.share() == 0 && holder.is_told_full) return;  // it has no room yet
+    if (here.share() >= here.held / (holder.is_told_full ? 7 : 31)) continue;
+    if (std::exchange(holder.is_told_full, true)) return;
+    notices.push_back({Notice::Level::warning,
+                       "the tenant " + tenant + " has used up its share of this node's " +
+                           (budget == &Amount::disk ? "disk" : "memory (node.queue_memory_bytes)") +
+                           ", with " + std::to_string(here.held >> 10) +
+                           " KiB; see `skald ctl usage`"});
+    return;
+  }
+  if (std::exchange(holder.is_told_full, false))
+    notices.push_back({Notice::Level::warning, "the tenant " + tenant + " has room again"});
+}
+
+StorageBudgets::NodeBudgets StorageBudgets::own() const {
+  const auto use_of = [this](std::uint64_t Amount::*budget, std::uint64_t size) {
+    BudgetUse use{size, own_standing({}, budget).free};
+    for (const auto& [tenant, holder] : holders_) {
+      if (const std::uint64_t held = own_standing(holder, budget).held) use.held[tenant] = held;
+    }
+    return use;
+  };
+  NodeBudgets node{node_.name, inbox_replicas_ > 0, {}, use_of(&Amount::memory, node_.memory)};
+  node.is_in_reserve = node_.is_in_reserve;
+  if (node_.free_disk) node.disk = use_of(&Amount::disk, *node_.free_disk + total_.disk);
+  return node;
+}
+
+std::string StorageBudgets::report() const {
+  if (!node_.works || !SKALD_GUARD(budget::Guard::kFullestNode)) return {};
+  NodeBudgets node = own();
+  if (node.disk) round_down(*node.disk);
+  round_down(node.memory);
+  return kBudgetsReport.encode(kNoLevel, [&](auto& f) { node_fields(f, node); });
+}
+
+void StorageBudgets::hear(const std::map<NodeId, std::string_view>& reports) {
+  std::erase_if(others_, [&reports](const auto& one) { return !reports.contains(one.first); });
+  for (const auto& [id, bytes] : reports) {
+    Other& other = others_[id];
+    if (other.bytes == bytes) continue;
+    other = {std::string(bytes), NodeBudgets{}};
+    if (!kBudgetsReport.read(bytes, [&other](auto& f) { node_fields(f, *other.budgets); }))
+      other.budgets.reset();
+  }
+}
+
+std::vector<StorageBudgets::NodeBudgets> StorageBudgets::nodes() const {
+  std::vector<NodeBudgets> all{own()};
+  for (const auto& [id, other] : others_) {
+    if (other.budgets) all.push_back(*other.budgets);
+  }
+  return all;
+}
+
+}  // namespace skald::tenant

@@ -1,0 +1,132 @@
+"""`skald ctl usage`, and the budgets in `status` and in the metrics."""
+import itertools
+import json
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.ctl_test import ask
+from tests.wire.auth.auth_test import user
+from tests.wire.harness import brokers, main, memory, on_one_and_three
+from tools.testbed import check, equal, until
+from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, publish, suback, subscribe
+
+BUDGET = 4 << 20
+
+
+class Unequal(Site):
+    """The first node has the least memory. Operators ask the last."""
+
+    def __init__(self, count):
+        super().__init__(count, user("big/u") + user("small/u"))
+
+    def start(self, index):
+        return super().start(index, env={"node.queue_memory_bytes": BUDGET << index})
+
+    def login(self, tenant, name="", **options):
+        return self.node.client(name, user_name=f"{tenant}/u", password="sesame", **options)
+
+    def abandon(self, tenant, name):
+        one = self.login(tenant, name, properties=prop(SESSION_EXPIRY, 3600))
+        one.exchange(subscribe(1, (name, 1)), suback(1, 1))
+        one.send(disconnect())
+        one.expect_end()
+        one.close()
+
+    def share(self, tenant, budget="stored_memory"):
+        return next((one for one in self.ask("usage")["tenants"]
+                     if (one["tenant"], one["budget"]) == (tenant, budget)), {})
+
+    def bottlenecks(self, index=-1):
+        return [(one["node"], one["full_tenants"])
+                for one in ask(self.data(index), "status")["room"]
+                if one["budget"] == "stored_memory"]
+
+    def has_metric(self, line):
+        return line in self.apis[0].raw("GET", "/metrics")[-1].decode().splitlines()
+
+
+@on_one_and_three
+@memory(64)
+def test_a_tenant_grows_until_it_is_full(count):
+    with Unequal(count) as site:
+        site.abandon("small", "away")
+        writer, topics = site.login("big"), map(str, itertools.count())
+
+        def retains(size):
+            return writer.ask(publish(next(topics), b"x" * size, 1, 1, retain=True)).reason < 0x80
+        until(lambda: retains(5000) and site.share("big").get("full_in_s"), "a forecast")
+        equal(site.bottlenecks(), [("node1", [])], "before it is full")
+        check(not all(retains(30_000) for _ in range(200)), "a refusal")
+        until(lambda: site.share("big")["full"], "the tenant is full")
+        big, first = site.share("big"), ask(site.data(0), "status")["self"]
+        equal((big["node"], round(big["share"] / BUDGET, 2)), (first, 0.8), "its node and share")
+        check(not site.share("small")["full"], "the other tenant has room")
+        equal(site.share("big", "connections")["held"], 1, "connections")
+        equal(sorted(one["budget"] for one in ask(site.data(-1), "usage")["budgets"]),
+              sorted(["connections", "delivery_memory", "disk", "stored_memory",
+                      "transit_memory"] * count))
+        check(any(row[:3] + row[-1:] == ["stored_memory", "big", "node1", "now"]
+                  for row in map(str.split, site.ctl("usage").splitlines())), site.ctl("usage"))
+
+        until(lambda: site.bottlenecks() == [("node1", ["big"])], "the status")
+        status = site.ctl("status")
+        check("clients   served" in status and "full tenants: big" in status, status)
+        for line in ('skald_budget_full{budget="stored_memory",tenant="big"} 1',
+                     'skald_budget_full{budget="stored_memory",tenant="small"} 0',
+                     'skald_budget_full_in_seconds{budget="stored_memory"} 0',
+                     "skald_limits_room 1"):
+            until(lambda: site.has_metric(line), line)
+        if count > 1:
+            site.ctl("drain", "node1")
+            until(lambda: site.bottlenecks() == site.bottlenecks(0) == [("node2", [])], "the drain")
+            check(not site.share("big")["full"], "a drained node does not count")
+            until(lambda: site.has_metric("skald_limits_room 0"), "the metric of the drain")
+
+
+@on_one_and_three
+def test_the_largest_holders_and_a_token_of_one_tenant(count):
+    with Unequal(count) as site:
+        site.ctl("declare", "jobs", "jobs", "--tenant", "big")
+        for tenant, name, size in (("big", "a", 4000), ("big", "jobs", 3000), ("small", "b", 2000),
+                                   ("big", "c", 1000)):
+            if name != "jobs":
+                site.abandon(tenant, name)
+            equal(site.login(tenant).ask(publish(name, b"x" * size, 1, 1)).reason, 0)
+        equal([(one["kind"], one["name"], one["messages"], one["bytes"] // 1000)
+               for one in site.ask("usage", limit=3)["holders"]],
+              [("session", "a", 1, 4), ("queue", "jobs", 1, 3), ("session", "b", 1, 2)])
+        until(lambda: site.share("small") and site.share("big"), "both tenants are measured")
+        token = site.add("token", "own", "--role", "read", "--tenant", "small")
+        own = site.api.answer("GET", "usage", token, limit=1)[1]
+        equal((own["budgets"], [one["name"] for one in own["holders"]]), ([], ["b"]))
+        check(own["tenants"] and "big" not in json.dumps(own), own)
+        equal(site.api.answer("GET", "usage", token, tenant="big")[0], 403)
+
+
+@brokers(None)
+def test_a_holder_is_measured_by_its_own_limit_too():
+    with Unequal(1) as site:
+        site.ctl("declare", "jobs", "jobs", "--tenant", "big", "--max-bytes", "10000")
+        site.ctl("limit", "big", "SessionInboxSize", "4")
+        site.abandon("big", "a")
+        for topic, size in (("jobs", 5000), ("a", 1), ("a", 1), ("a", 1)):
+            equal(site.login("big").ask(publish(topic, b"x" * size, 1, 1)).reason, 0)
+        equal([(one["name"], one["used_percent"]) for one in site.ask("usage")["holders"]],
+              [("jobs", 50), ("a", 75)])
+
+
+@brokers(None)
+def test_holders_are_found_across_the_steps_of_a_scan():
+    with Unequal(1) as site:
+        names = [f"s{number}" for number in range(1100)]
+        with ThreadPoolExecutor(32) as pool:
+            list(pool.map(lambda name: site.abandon("big", name), names))
+        writer = site.login("big")
+        for name in names[:200]:
+            equal(writer.ask(publish(name, b"x", 1, 1)).reason, 0)
+        equal({one["name"] for one in site.ask("usage", limit=1000)["holders"]}, set(names[:200]))
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
