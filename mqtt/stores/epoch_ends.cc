@@ -53,6 +53,8 @@ std::optional<EpochEnds::EndRequest> EpochEnds::answered(LivenessEpoch epoch, Ra
                                            .level = range->level}};
     }
   }
+  // The range may have split before it applied the command, and `known` may not show that yet.
+  if (!reply.descriptors.empty()) range = &reply.descriptors.front();
   driver_.on_done(epoch, static_cast<store::StoreNumber>(kind_), range->boundary);
   return std::nullopt;
 }
