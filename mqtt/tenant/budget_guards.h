@@ -1,4 +1,4 @@
-// Safety checks for the budgets, numbered 610 to 619 and 640 to 659. A test build can switch
+// Safety checks for the budgets, numbered 610 to 619 and 639 to 659. A test build can switch
 // each one off; see config/base/guard.h.
 #pragma once
 
@@ -17,6 +17,7 @@ namespace skald::budget {
   X(617, AloneTakesAll, "the only tenant may use all connections", "P9")                  \
   X(618, UnplacedGiveWay, "sockets that are not logged in leave room for new ones", "P6") \
   X(619, NamesCharged, "a long name is charged with each of its records", "P6")           \
+  X(639, RequestsCertain, "large filters fill no node between two of its reports", "P6")  \
   X(640, TenantShare, "a tenant stops at its share", "P6")                                \
   X(641, FullestNode, "the fullest working node limits all", "P9")                        \
   X(642, DrainedLeftOut, "a drained node limits nobody", "P9")                            \

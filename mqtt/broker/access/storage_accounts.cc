@@ -20,6 +20,13 @@ const tenant::Room& StorageAccounts::Account::room(tenant::Place place) {
   return rooms_[at];
 }
 
+bool StorageAccounts::Account::allows_request(tenant::Amount cost, tenant::Place place) {
+  const tenant::Room& now = room(place);
+  const bool is_certain = cost.memory <= kSmallRequestBytes || now.share.memory == 0 ||
+                          (under_way + cost).memory <= now.certain.memory;
+  return allows(cost, place) && (is_certain || !SKALD_GUARD(budget::Guard::kRequestsCertain));
+}
+
 bool StorageAccounts::admits_request(std::string_view tenant, std::uint64_t bytes,
                                      tenant::Place place, std::uint64_t loops) {
   if (bytes <= kSmallRequestBytes || !SKALD_GUARD(budget::Guard::kRequestsPaced)) return true;
@@ -48,7 +55,7 @@ StorageAccounts::Account& StorageAccounts::find(std::string_view tenant) {
 StorageAccounts::Reservation StorageAccounts::reserve(std::string_view tenant, tenant::Amount cost,
                                                       tenant::Place place) {
   Account& account = of(tenant);
-  if (!account.allows(cost, place)) return {};
+  if (!account.allows_request(cost, place)) return {};
   account.under_way += cost;
   return {&account, cost};
 }

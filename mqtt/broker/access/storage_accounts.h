@@ -53,8 +53,11 @@ class StorageAccounts {
       const tenant::Room& now = room(place);
       return (under_way + cost).fits(now.share + now.allowance);
     }
-    /// The same for the share alone, however late measurements are, and even if each of `loops`
-    /// has as much under way as this one.
+    /// Like allows(), for a session or filter. A large one also needs memory that is certain,
+    /// because a series of them could fill another node before its next report.
+    bool allows_request(tenant::Amount cost, tenant::Place place);
+    /// Like allows() for the share alone, however late measurements are, and even if each of
+    /// `loops` has as much under way as this one.
     bool has_certain_room(tenant::Amount cost, tenant::Place place, std::uint64_t loops) {
       const tenant::Room& now = room(place);
       return cost.fits(now.share) && (under_way * loops + cost).fits(now.certain);
@@ -110,7 +113,7 @@ class StorageAccounts {
   /// pace, because its `bytes` go through the log even if nothing stays. False: do not send it.
   bool admits_request(std::string_view tenant, std::uint64_t bytes, tenant::Place place,
                       std::uint64_t loops);
-  /// Reserves nothing unless Account::allows() the cost.
+  /// Reserves nothing unless Account::allows_request() the cost.
   Reservation reserve(std::string_view tenant, tenant::Amount cost, tenant::Place place);
   static void release(const Reservation& reservation) {
     if (reservation.account == nullptr) return;

@@ -122,7 +122,7 @@ bool TenantLimits::take_subscription(const Session& session, std::string_view fi
   const bool shared = topic::is_shared(filter);
   StorageAccounts::Account& account = loop_.accounts.of(session.tenant());
   if (needs_room(session, filter) && !Connection::of(session).identity()->is_own() &&
-      !account.allows(cost_on_loop(filter), tenant::Place::everywhere) &&
+      !account.allows_request(cost_on_loop(filter), tenant::Place::everywhere) &&
       SKALD_GUARD(budget::Guard::kFilterCharged)) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
                         Connection::of(session), StorageAccounts::kUsedUp);

@@ -108,7 +108,8 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
                              .id = wait.subscription.id};
   // Try even without a reservation: replacing a subscription needs no quota.
   wait.reserved = loop_.node.usage.reserve(pending.name.tenant, total_of(wait.filter));
-  const tenant::Amount cost = tenant::kSubscription + tenant::kResidentByte * wait.filter.size();
+  const tenant::Amount cost = tenant::kSubscription + tenant::kResidentByte * wait.filter.size() +
+                              tenant::cost_of_path(wait.filter);
   wait.room = loop_.accounts.reserve(pending.name.tenant, cost, tenant::Place::everywhere);
   subscribe.may_add = wait.reserved &&
                       (wait.room.account != nullptr || !SKALD_GUARD(budget::Guard::kFilterCharged));
