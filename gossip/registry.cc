@@ -42,6 +42,10 @@ Registry::Taken Registry::take(const Delta& delta) {
   if (found == nodes_.end() && !has_room()) return Taken::nothing;
   const Version newest = found == nodes_.end() ? 0 : found->second.newest;
   if (delta.entries.back().version <= newest) return Taken::nothing;
+  if (found != nodes_.end() && found->second.forgotten && delta.after > 0) {
+    nodes_.erase(found);  // the node is back, so its older entries are needed again
+    return Taken::gap;
+  }
   if (delta.after > newest) return Taken::gap;
   Known& node = nodes_[delta.node];
   node.forgotten = false;

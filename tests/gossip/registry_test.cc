@@ -76,7 +76,9 @@ BOOST_FIXTURE_TEST_CASE(a_forgotten_node_is_not_learnt_again_from_others, Fixtur
   give(three, two);
   BOOST_TEST(two.find(kOne, "a") == nullptr);
   one.set("b", "1");  // the forgotten node is still alive
+  give(one, two);     // shows a gap
   give(one, two);
+  BOOST_TEST(two.find(kOne, "a") != nullptr);
   BOOST_TEST(two.find(kOne, "b")->value == "1");
 }
 
