@@ -13,7 +13,7 @@ namespace skald::balancers {
 namespace {
 
 SplitLimits limits_of(const config::StoreOptions& settings) {
-  return {{.commands_per_s_max = settings.split_commands_per_s,
+  return {{.operations_per_s_max = settings.split_operations_per_s,
            .bytes_per_s_max = std::uint64_t{settings.split_mib_per_s} << 20,
            .stored_bytes_max = std::uint64_t{settings.split_stored_mib} << 20},
           settings.ranges_max};
@@ -28,10 +28,9 @@ const config::StoreOptions& options_of(StoreKind store, const config::Options& o
 
 std::vector<Balancer> balancers_of(StoreKind store, const config::Options& of_node) {
   const config::StoreOptions& options = options_of(store, of_node);
-  const ReplicaCount wanted{options.voter_count, options.learner_count};
   std::vector<Balancer> all;
-  all.push_back({"replica_cnt", options.replica_cnt, 0,
-                 [wanted](const View& view) { return replica_cnt(view, wanted); }});
+  all.push_back(
+      {"replica_cnt", options.replica_cnt, 0, [](const View& view) { return replica_cnt(view); }});
   all.push_back({"range_leader", options.range_leader, timing::kMoveLeaderUs, [](const View& view) {
                    const std::optional<Command> command = range_leader(view);
                    return command ? std::vector{*command} : std::vector<Command>{};

@@ -27,6 +27,17 @@ namespace skald::balancers {
     "left over")                                                                                \
   X(447, ThirdAwaited, "a third node is not ready while ranges have one voter", "readiness")    \
   X(448, SeatedAnew, "a node that begins anew gets the seats of dead voters", "replacement")    \
+  X(449, EvensOut, "replicas move from the fullest node to the emptiest", "P10")                \
+  X(450, MoveGoesOn, "a move goes on although its copy takes long", "P10")                      \
+  X(451, MoveNeedsRoom, "no replica is evened out to a node without room for it", "P9")         \
+  X(452, RangesForNodes, "there are two ranges for each node", "P10")                           \
+  X(453, CountsRecorded, "a node's file changes no count of voters", "P5")                      \
+  X(454, EdgeNeverVotes, "an edge node never votes", "edge")                                    \
+  X(455, EdgeForgotten, "a dead edge node is forgotten", "edge")                                \
+  X(456, ClientsLeaveFirst, "a removed node keeps its leases until its clients have left",      \
+    "wills")                                                                                    \
+  X(457, UnfitLast, "a node that cannot write is the last to get a seat", "removal")            \
+  X(458, LinksCounted, "two voters without a direct link count as one", "readiness")            \
   X(750, ZonesSpread, "the voters of a range are spread over the zones", "zones")               \
   X(800, AllSupportLevel, "the level is raised only if all nodes support it", "levels")         \
   X(801, SilentMayBeOlder, "the level is not raised while a member is silent", "levels")        \

@@ -32,7 +32,8 @@ std::vector<Command> node_drain(const View& view) {
     }
     if (next == leads.end()) continue;
     ++next->second;
-    commands.push_back({id, range.epoch, range::TransferTo{next->first}});
+    commands.push_back({id, range.epoch, range::TransferTo{next->first},
+                        view.name_of(view.leader_of(id)) + " is drained, or its disk is slow"});
   }
   return commands;
 }

@@ -26,7 +26,7 @@ bool has_live_quorum(const range::Descriptor& range, const std::vector<StoreInfo
 std::string why_not_removed(range::StoreId store, const std::vector<StoreInfo>& stores,
                             const Ranges& ranges) {
   const bool others = std::ranges::any_of(stores, [store](const StoreInfo& seen) {
-    return seen.store != store && seen.silent_us == 0 && !seen.leaves;
+    return seen.store != store && seen.silent_us == 0 && seen.may_vote();
   });
   if (!others) return "no other node is alive that could take over";
   const auto stuck = std::ranges::count_if(
@@ -36,11 +36,36 @@ std::string why_not_removed(range::StoreId store, const std::vector<StoreInfo>& 
          "the dead nodes first, or `recover` if they are lost for good";
 }
 
+std::string why_not_replaced(range::StoreId store, View view) {
+  const auto votes = [store](const auto& one) { return voters_among(one.second, {store}) > 0; };
+  if (!view.is_alive(store) || std::ranges::none_of(view.ranges(), votes)) return {};
+  bool is_one_silent = false;
+  for (StoreInfo& seen : view.stores) {
+    seen.leaves |= seen.store == store;
+    seen.is_suspect = false;
+    is_one_silent |= seen.may_vote() && seen.silent_us != 0;
+  }
+  for (const auto& [id, range] : view.ranges()) {
+    const Membership now = membership_of(range);
+    if (now.is_changing) continue;
+    const landscape::Size size = view.weight_of(id).size;
+    const auto plan = replica_cnt(range, view.stores, count_of(view.settings, view.spreads), size);
+    if (!plan && !now.voters.contains(store)) continue;  // other plans compete for the room
+    if (!plan || (is_one_silent && plan->voters.size() == 1 && now.voters.size() > 1))
+      return "without it, a range would have no quorum or a single copy; start or remove the "
+             "silent nodes first";
+    if (!take_room(view.stores, now, *plan, size))
+      return "the nodes that would take its place have no room, or cannot write; see `usage`, or "
+             "add a node";
+  }
+  return {};
+}
+
 std::string describe_rest(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted) {
   std::size_t left = 0, alive = 0;
   for (const StoreInfo& seen : stores) {
-    left += seen.leaves ? 0 : 1;
-    alive += !seen.leaves && seen.silent_us == 0 ? 1 : 0;
+    left += seen.may_vote() ? 1 : 0;
+    alive += seen.may_vote() && seen.silent_us == 0 ? 1 : 0;
   }
   std::string text = std::to_string(left) + (left == 1 ? " node is left" : " nodes are left");
   if (alive < left) text += ", " + std::to_string(left - alive) + " of them silent";

@@ -26,6 +26,8 @@ using Ranges = std::map<RangeId, range::Descriptor>;
 /// can be removed. `stores` has one entry per node, including dead nodes.
 std::string why_not_removed(range::StoreId store, const std::vector<StoreInfo>& stores,
                             const Ranges& ranges);
+/// Likewise, after a trial of the plans that would follow the removal.
+std::string why_not_replaced(range::StoreId store, View view);
 
 /// Tells the operator how many nodes remain, and how many node losses the ranges then survive.
 std::string describe_rest(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted);

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "balancers/guards.h"
+#include "balancers/view.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -108,6 +109,14 @@ BootstrapPlan without_seeds(const BootstrapView& view) {
   return wait("waiting for contact with a node of the cluster; " + help);
 }
 
+/// Release 1.0.0 would give an edge node a vote.
+BootstrapPlan join_as_edge(const BootstrapView& view) {
+  const Introduction* there = cluster_to_join(view);
+  if (there == nullptr) return wait("this edge node waits for contact with a node of the cluster");
+  if (there->level >= kSpreadLevel) return {Action::kJoin, there->cluster, {}, {}};
+  return wait("an edge node needs level 2; when all nodes are upgraded, run `skald ctl level 2`");
+}
+
 BootstrapPlan stay(const BootstrapView& view) {
   BootstrapPlan plan{Action::kStay, view.self.cluster, {}, {}};
   for (const Peer& peer : view.peers) {
@@ -128,6 +137,7 @@ BootstrapPlan range_bootstrap(const BootstrapView& view) {
   const Introduction& self = view.self;
   if (settled(self) || (self.cluster && !view.clustered)) return stay(view);
   if (!view.clustered) return {Action::kFound, {}, {}, {}};
+  if (self.is_edge) return join_as_edge(view);
   if (const Introduction* there = cluster_to_join(view)) {
     return {Action::kJoin, there->cluster, {}, {}};
   }

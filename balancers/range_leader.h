@@ -2,8 +2,9 @@
 //
 // A batch of commands costs frames and syncs for each node that leads one of its ranges. So under a
 // light load, all ranges follow the leader of the first one, if it is a voter of all. The load is
-// the highest StoreAnnouncement::logged_mib_per_s. Leaders spread from `spread_mib_per_s` on, and
-// gather below half of that. In between they stay, so that a steady load moves nothing.
+// the operations of all ranges, and the highest StoreAnnouncement::logged_mib_per_s. Leaders spread
+// when either reaches its limit, and gather when both are below half of it. In between they stay,
+// so that a steady load moves nothing.
 //
 // A pure function that moves one leadership at a time. To spread, it moves from a store that leads
 // many ranges to a voter that leads few, choosing the largest difference. Dead stores and drained

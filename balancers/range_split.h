@@ -1,5 +1,6 @@
 // RangeSplit: halves a range that is too busy or too large, so that another node can lead one half,
-// and a new replica is copied in smaller pieces.
+// and a new replica is copied in smaller pieces. It also keeps two ranges for each node, by halving
+// the widest, so that there is enough to even out.
 //
 // A pure function. A busy range is split at the median key of its recent commands, a large range in
 // the middle of its keys. Only the leader's node knows a range's load, so only that node plans the
@@ -21,6 +22,9 @@ struct SplitLimits {
 };
 
 std::vector<Command> range_split(const View& view, const SplitLimits& limits);
+
+/// The command that splits an inbox range in the middle of its keys.
+Command split_in_half(const range::Descriptor& range);
 
 /// Returns the id of the new range that a split of `range` creates. Every split raises
 /// `boundary_ver`, so successive splits get different ids. A retried command gets the same id, so

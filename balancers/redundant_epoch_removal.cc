@@ -13,6 +13,7 @@ std::vector<Command> redundant_epoch_removal(const View& view) {
     Command& command = commands.emplace_back();  // in place, to avoid a false GCC 12 warning
     command.range = id;
     command.epoch = range.epoch;
+    command.reason = "the range does not name this node";
     command.body.emplace<MembershipRequest>().stores = membership_of(range).voters;
   }
   return commands;

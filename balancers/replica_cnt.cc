@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "balancers/even_out.h"
 #include "balancers/guards.h"
 #include "kv/timing.h"
 
@@ -27,7 +28,10 @@ struct Topology {
   /// The time for which each store has been silent; 0 if it is alive. Has an entry for every node
   /// and for every member of the range.
   std::map<StoreId, std::uint64_t> silent_us;
-  std::set<StoreId> leaving;
+  std::set<StoreId> leaving;    ///< all that are to have no vote
+  std::set<StoreId> reading{};  ///< those of them that need a copy to serve their clients
+  std::set<StoreId> unfit{};
+  std::set<StoreId> avoided{};  ///< drained, or short of room
   std::set<StoreId> starting{};
   std::set<StoreId> replaced{};
   std::map<StoreId, std::string_view> zones{};  ///< only stores that have a zone
@@ -46,13 +50,12 @@ struct Topology {
   }
 
   /// Sorts candidates by preference: stores of starting nodes first, then learners, which already
-  /// have most of the data.
+  /// have most of the data. Avoided stores follow the others, and unfit ones come last.
   void sort(std::vector<StoreId>& stores) const {
-    std::sort(stores.begin(), stores.end(), [this](StoreId a, StoreId b) {
-      if (starting.contains(a) != starting.contains(b)) return starting.contains(a);
-      const bool learns = now.learners.contains(a);
-      if (learns != now.learners.contains(b)) return learns;
-      return rank(range, a) < rank(range, b);
+    std::ranges::sort(stores, {}, [this](StoreId one) {
+      const bool learns = now.learners.contains(one);
+      return std::tuple(unfit.contains(one), avoided.contains(one) && !learns,
+                        !starting.contains(one), !learns, rank(range, one));
     });
   }
 };
@@ -76,10 +79,10 @@ std::vector<StoreId> candidates_for(const Topology& topology, const std::set<Sto
   return candidates;
 }
 
-std::set<StoreId> choose_voters(const Topology& topology, std::uint32_t wanted) {
+std::set<StoreId> choose_voters(const Topology& topology, const ReplicaCount& wanted) {
   const std::vector<StoreId> candidates = candidates_for(topology, topology.now.voters);
   std::set<StoreId> voters = topology.now.voters;
-  std::size_t count = std::max(voters_wanted({}, topology.nodes()), voters.size());
+  std::size_t count = voters_wanted(wanted, std::max(topology.nodes(), voters.size()));
   auto candidate = candidates.begin();
   // There may not be enough candidates, so replace the most urgent voters first. Among dead voters,
   // start with the one that has been silent longest, as it is the least likely to return.
@@ -92,7 +95,7 @@ std::set<StoreId> choose_voters(const Topology& topology, std::uint32_t wanted) 
     const bool leaves = topology.leaving.contains(voter);
     if (leaves) {
       voters.erase(voter);
-      count = voters_wanted({}, topology.nodes());
+      count = voters_wanted(wanted, topology.nodes());
     }
     if (candidate == candidates.end()) continue;
     const bool learns = topology.now.learners.contains(*candidate);
@@ -105,7 +108,6 @@ std::set<StoreId> choose_voters(const Topology& topology, std::uint32_t wanted) 
     voters.erase(voter);
     voters.insert(*candidate++);
   }
-  if (wanted != 0) count = wanted;
   std::optional<StoreId> added;
   while (voters.size() < count && candidate != candidates.end()) {
     added = *candidate;
@@ -124,6 +126,9 @@ std::set<StoreId> choose_voters(const Topology& topology, std::uint32_t wanted) 
 void spread_over_zones(const Topology& topology, std::set<StoreId>& voters) {
   for (;;) {
     std::vector<StoreId> candidates = candidates_for(topology, voters);
+    std::erase_if(candidates, [&](StoreId one) {
+      return topology.unfit.contains(one) && !topology.now.voters.contains(one);
+    });
     if (candidates.empty() || voters.empty()) return;
     const StoreId from = std::ranges::max(voters, {}, [&](StoreId voter) {
       return std::tuple(topology.neighbours(voter, voters), topology.is_dead(voter),
@@ -148,17 +153,17 @@ std::set<StoreId> choose_learners(const Topology& topology, const std::set<Store
   for (const auto& [store, silent] : topology.silent_us) {
     // A dead store cannot become a learner, but an existing learner stays one while it is away.
     const bool may = silent == 0 || topology.now.learners.contains(store);
-    if (may && !topology.leaving.contains(store) && !voters.contains(store))
-      others.push_back(store);
+    const bool stays = !topology.leaving.contains(store) || topology.reading.contains(store);
+    if (may && stays && !voters.contains(store)) others.push_back(store);
   }
   topology.sort(others);
+  std::ranges::stable_partition(others,
+                                [&](StoreId one) { return topology.now.learners.contains(one); });
   if (wanted >= 0 && others.size() > static_cast<std::size_t>(wanted)) {
     others.resize(static_cast<std::size_t>(wanted));
   }
   return {others.begin(), others.end()};
 }
-
-bool is_willing(const StoreInfo& seen) { return !seen.leaves && !seen.declines; }
 
 bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
   return stores >= std::max<std::ptrdiff_t>(3, wanted.voters);
@@ -171,9 +176,9 @@ bool are_enough(std::ptrdiff_t stores, const ReplicaCount& wanted) {
 ///   survive a failure.
 void spare_those_that_decline(Topology& topology, const std::vector<StoreInfo>& stores,
                               const ReplicaCount& wanted) {
-  const auto willing = std::ranges::count_if(stores, is_willing);
+  const auto willing = std::ranges::count_if(stores, &StoreInfo::is_willing);
   const auto alive = std::ranges::count_if(
-      stores, [](const StoreInfo& seen) { return is_willing(seen) && seen.silent_us == 0; });
+      stores, [](const StoreInfo& seen) { return seen.is_willing() && seen.silent_us == 0; });
   for (const StoreInfo& seen : stores) {
     const bool votes = topology.now.voters.contains(seen.store);
     if (seen.declines && are_enough(votes || seen.starts ? alive : willing, wanted))
@@ -181,17 +186,44 @@ void spare_those_that_decline(Topology& topology, const std::vector<StoreInfo>& 
   }
 }
 
+bool needs_copy(const StoreInfo& seen, const range::Descriptor& range) {
+  if (seen.leaves) return seen.lingers && range.on(seen.store) != nullptr;
+  return seen.is_edge &&
+         (seen.silent_us < timing::kForgetEdgeUs || !SKALD_GUARD(Guard::kEdgeForgotten));
+}
+
+std::string reason_for(const range::ChangeReplicas& next, const Membership& now, const View& view) {
+  for (const StoreInfo& seen : view.stores) {
+    const StoreId one = seen.store;
+    const bool loses =
+        !next.voters.contains(one) &&
+        (now.voters.contains(one) || (now.learners.contains(one) && !next.learners.contains(one)));
+    if (!loses) continue;
+    if (seen.leaves) return view.name_of(one) + " is being removed";
+    if (seen.silent_us != 0) return view.name_of(one) + " is silent";
+    if (seen.declines) return view.name_of(one) + " has hold_replicas = false";
+  }
+  if (next.voters.size() != now.voters.size())
+    return "voter_count and the number of nodes ask for that";
+  if (next.voters != now.voters) return "its voters were not spread over the zones";
+  return "learner_count and the number of nodes ask for that";
+}
+
 }  // namespace
+
+ReplicaCount count_of(const config::StoreOptions& settings, bool spreads) {
+  return {settings.voter_count, settings.learner_count, spreads ? 3U : 5U};
+}
 
 std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes) {
   if (wanted.voters != 0) return wanted.voters;
-  if (nodes >= 5) return 5;
+  if (nodes >= 5) return wanted.automatic_max;
   return nodes >= 3 ? 3 : 1;
 }
 
 std::size_t holders_of(const std::vector<StoreInfo>& stores, const ReplicaCount& wanted) {
-  const auto willing = std::ranges::count_if(stores, is_willing);
-  const auto stay = std::ranges::count(stores, false, &StoreInfo::leaves);
+  const auto willing = std::ranges::count_if(stores, &StoreInfo::is_willing);
+  const auto stay = std::ranges::count_if(stores, &StoreInfo::may_vote);
   return static_cast<std::size_t>(are_enough(willing, wanted) ? willing : stay);
 }
 
@@ -213,7 +245,7 @@ std::string zone_with_majority(const range::Descriptor& range,
   const std::set<StoreId> voters = membership_of(range).voters;
   std::map<std::string, std::size_t> seats;
   for (const StoreInfo& seen : stores) {
-    if (!seen.zone.empty()) seats[seen.zone] += voters.count(seen.store);
+    if (!seen.zone.empty() && !seen.is_edge) seats[seen.zone] += voters.count(seen.store);
   }
   for (const auto& [zone, count] : seats) {
     if (seats.size() >= 3 && 2 * count > voters.size()) return zone;
@@ -223,7 +255,7 @@ std::string zone_with_majority(const range::Descriptor& range,
 
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreInfo>& stores,
-                                                 const ReplicaCount& wanted) {
+                                                 const ReplicaCount& wanted, landscape::Size size) {
   Topology topology{range.id, membership_of(range), {}, {}};
   // Plan nothing while a store is suspect (silent, but not yet declared dead). We will know within
   // seconds whether it is alive. Making that store a voter could block the range for a minute, and
@@ -235,8 +267,12 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
     topology.silent_us[seen.store] = seen.silent_us;
     if (seen.starts && SKALD_GUARD(Guard::kSuccessorSeated)) topology.starting.insert(seen.store);
     if (seen.is_replaced && seen.silent_us != 0) topology.replaced.insert(seen.store);
-    if (seen.leaves) topology.leaving.insert(seen.store);
+    if (!seen.may_vote()) topology.leaving.insert(seen.store);
+    if (needs_copy(seen, range)) topology.reading.insert(seen.store);
     if (!seen.zone.empty()) topology.zones[seen.store] = seen.zone;
+    if (!SKALD_GUARD(Guard::kUnfitLast)) continue;
+    if (!seen.fits(size, range.on(seen.store) != nullptr)) topology.unfit.insert(seen.store);
+    if (seen.drains || !seen.fits_well(size)) topology.avoided.insert(seen.store);
   }
   spare_those_that_decline(topology, stores, wanted);
   // If we have not heard from a member since this node started, treat it as if it had just died.
@@ -247,7 +283,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
       topology.now.voters, [&](StoreId voter) { return !topology.is_dead(voter); }));
   if (2 * alive <= topology.now.voters.size()) return std::nullopt;
   Membership next;
-  next.voters = choose_voters(topology, wanted.voters);
+  next.voters = choose_voters(topology, wanted);
   if (SKALD_GUARD(Guard::kZonesSpread)) spread_over_zones(topology, next.voters);
   next.learners = choose_learners(topology, next.voters, wanted.learners);
   const auto will_live = static_cast<std::size_t>(std::ranges::count_if(
@@ -256,13 +292,33 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
   return range::ChangeReplicas{std::move(next.voters), std::move(next.learners)};
 }
 
-std::vector<Command> replica_cnt(const View& view, const ReplicaCount& wanted) {
-  std::vector<Command> commands;
-  for (const auto& [id, range] : view.ranges()) {
-    if (view.leader_of(id) != view.self) continue;
-    auto change = replica_cnt(range, view.stores, wanted);
-    if (change) change_replicas(commands, range, std::move(*change));
+bool take_room(std::vector<StoreInfo>& stores, const Membership& now,
+               const range::ChangeReplicas& next, landscape::Size size) {
+  bool fits = true;
+  for (StoreInfo& seen : stores) {
+    if (!next.voters.contains(seen.store) || now.voters.contains(seen.store)) continue;
+    fits &= seen.fits(size, now.learners.contains(seen.store));
+    seen.take(size);
   }
+  return fits;
+}
+
+std::vector<Command> replica_cnt(const View& view) {
+  std::vector<Command> commands;
+  std::vector<StoreInfo> stores = view.stores;
+  for (const auto& [id, range] : view.ranges()) {
+    const Membership now = membership_of(range);
+    ReplicaCount wanted = count_of(view.settings, view.spreads);
+    if (!view.are_settings_current) wanted.voters = static_cast<std::uint32_t>(now.voters.size());
+    auto change = replica_cnt(range, stores, wanted, view.weight_of(id).size);
+    if (!change) continue;
+    take_room(stores, now, *change, view.weight_of(id).size);
+    if (change->voters == now.voters && SKALD_GUARD(Guard::kMoveGoesOn) &&
+        continue_move(view, range, commands))
+      continue;
+    change_replicas(commands, range, *change, reason_for(*change, now, view));
+  }
+  if (commands.empty() && SKALD_GUARD(Guard::kEvensOut)) begin_move(view, commands);
   return commands;
 }
 

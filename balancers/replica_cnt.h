@@ -1,6 +1,6 @@
 // ReplicaCnt: brings the voters and learners of a range to the configured counts, replaces dead
 // voters, and moves replicas off a node that an operator removes. It spreads the voters over the
-// zones as evenly as the live stores allow.
+// zones as evenly as the live stores allow. When no such repair is due, it evens out (even_out.h).
 //
 // A pure function. All nodes compute the same plan, and the store that leads the range acts on it.
 // It never proposes a configuration with exactly two voters, nor one that the live voters could not
@@ -20,10 +20,14 @@ namespace skald::balancers {
 
 struct ReplicaCount {
   /// The wanted number of voters. 0 means automatic: 1 voter with fewer than three nodes, 3 with
-  /// three or four nodes, and 5 with more. A dead node never lowers the count.
+  /// three or four nodes, and `automatic_max` with more. A dead node never lowers the count.
   std::uint32_t voters = 0;
   std::int32_t learners = -1;  ///< wanted number of learners; -1 means all non-voting nodes
+  std::uint32_t automatic_max = 5;
 };
+
+/// Ranges that spread over the nodes (View::spreads) have three voters, unless `settings` differ.
+ReplicaCount count_of(const config::StoreOptions& settings, bool spreads);
 
 /// The number of voters that a range should have in a cluster of `nodes` nodes.
 std::size_t voters_wanted(const ReplicaCount& wanted, std::size_t nodes);
@@ -47,8 +51,13 @@ std::string zone_with_majority(const range::Descriptor& range,
 /// none or cannot be changed now. `stores` has one entry per node, including dead nodes.
 std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
                                                  const std::vector<StoreInfo>& stores,
-                                                 const ReplicaCount& wanted);
-/// Plans the commands for all ranges that `view.self` leads.
-std::vector<Command> replica_cnt(const View& view, const ReplicaCount& wanted);
+                                                 const ReplicaCount& wanted,
+                                                 landscape::Size size = {});
+/// Takes `size` from the room of the new voters, for the plans of further ranges. Returns false if
+/// it does not fit.
+bool take_room(std::vector<StoreInfo>& stores, const Membership& now,
+               const range::ChangeReplicas& next, landscape::Size size);
+/// Plans the commands for all ranges.
+std::vector<Command> replica_cnt(const View& view);
 
 }  // namespace skald::balancers

@@ -1,7 +1,8 @@
 // The numeric settings of a balancer that an operator can change while the cluster runs.
 //
 // They are the keys of its section in the configuration, with the same names and bounds:
-// "inbox.range_split" has those of [store.inbox.balancer.range_split]. Pure.
+// "inbox.range_split" has those of [store.inbox.balancer.range_split]. ReplicaCnt also has the
+// counts of its store. Pure.
 #pragma once
 
 #include <string_view>
@@ -14,6 +15,9 @@ namespace skald::balancers {
 
 /// The balancer's keys, except `enabled`. Empty if it has none, or if there is no such balancer.
 std::vector<const config::Key*> settings_of(std::string_view balancer);
+
+/// True for `voter_count` and `learner_count`, which are always records of the cluster.
+inline bool is_count(const config::Key& key) { return key.name.ends_with("_count"); }
 
 /// Sets `key` to `value` in `options`. If the value is invalid, changes nothing and returns an
 /// Error that names the allowed values. Requires: `key` comes from settings_of().

@@ -7,8 +7,8 @@
 // are valid only during the call. Calls come from different threads, one at a time. A library that
 // has not returned after about 10 s is switched off.
 //
-// This header is C, and may be copied into other projects. The version grows when anything in it
-// changes; a library of another version is not used.
+// This header is C, and may be copied into other projects. Each version only adds to it, so a
+// library of an earlier version keeps working. One of a later version is not used.
 #pragma once
 
 #include <stddef.h>
@@ -18,7 +18,7 @@
 extern "C" {
 #endif
 
-#define SKALD_BALANCER_VERSION 1
+#define SKALD_BALANCER_VERSION 2
 #define SKALD_REPLICAS_MAX 16
 
 // One node's store of the kind that is being balanced.
@@ -37,6 +37,19 @@ struct skald_range {
   size_t learner_count;
 };
 
+struct skald_store_details {
+  const char* zone;     // "" if it has none
+  int is_drained;       // also while its disk is slow
+  int takes_votes;      // 0 for an edge node, with `hold_replicas = false`, and while it is removed
+  uint64_t free_bytes;  // of its disk, rounded; very large unless the kind is "inbox"
+};
+
+// Rounded by up to an eighth, and 0 unless the kind is "inbox".
+struct skald_range_details {
+  uint64_t operations_per_second;
+  uint64_t bytes;
+};
+
 struct skald_view {
   const char* kind;
   uint64_t self;  // the store of this node
@@ -44,12 +57,16 @@ struct skald_view {
   size_t store_count;
   const struct skald_range* ranges;
   size_t range_count;
+  // Since version 2. They have the order of `stores` and of `ranges`.
+  const struct skald_store_details* store_details;
+  const struct skald_range_details* range_details;
 };
 
 enum skald_action {
   SKALD_NOTHING = 0,
   SKALD_TRANSFER = 1,  // make the voter `stores[0]` the leader
-  SKALD_REPLICAS = 2   // The first `voter_count` of `stores` become voters, the rest learners.
+  SKALD_REPLICAS = 2,  // The first `voter_count` of `stores` become voters, the rest learners.
+  SKALD_SPLIT = 3      // halve an inbox range, while there are fewer than `max_ranges`
 };
 
 struct skald_command {

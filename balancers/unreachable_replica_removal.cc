@@ -19,7 +19,8 @@ std::vector<Command> unreachable_replica_removal(const View& view) {
       next.learners.erase(replica.store);
     }
     if (next == now || next.voters.empty()) continue;
-    change_replicas(commands, range, {std::move(next.voters), std::move(next.learners)});
+    change_replicas(commands, range, {std::move(next.voters), std::move(next.learners)},
+                    "a node has lost its replica");
   }
   return commands;
 }

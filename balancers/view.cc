@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/base/hex.h"
+
 namespace skald::balancers {
 
 bool View::is_alive(range::StoreId store) const {
@@ -15,9 +17,36 @@ range::StoreId View::leader_of(RangeId range) const {
   return view == nullptr ? range::StoreId{} : view->leader;
 }
 
-range::StoreId View::leader_of_first() const {
-  const range::Descriptor* first = landscape->find("");
-  return first == nullptr ? range::StoreId{} : leader_of(first->id);
+range::StoreId View::leader_at(std::string_view key) const {
+  const range::Descriptor* range = landscape->find(key);
+  return range == nullptr ? range::StoreId{} : leader_of(range->id);
+}
+
+landscape::Weight View::weight_of(RangeId range) const {
+  const landscape::RangeView* view = landscape->view(range);
+  return view == nullptr ? landscape::Weight{} : view->weight;
+}
+
+void View::count_held() {
+  for (const auto& [id, range] : ranges()) {
+    const landscape::Size size = weight_of(id).size;
+    const Membership now = membership_of(range);
+    for (StoreInfo& seen : stores) {
+      if (now.voters.contains(seen.store))
+        seen.held = {seen.held.disk + size.disk, seen.held.memory + size.memory};
+    }
+  }
+}
+
+bool View::is_moving(const range::Descriptor& range) const {
+  const Membership now = membership_of(range);
+  return now.is_changing ||
+         (settings.learner_count >= 0 && std::ssize(now.learners) > settings.learner_count);
+}
+
+std::string View::name_of(range::StoreId store) const {
+  const auto name = names.find(store);
+  return name == names.end() ? hex_id(store.value) : name->second;
 }
 
 range::ManageRequest request_of(const Command& command) {
@@ -37,18 +66,17 @@ std::string describe(const Command& command, const View& view) {
   }
   if (std::holds_alternative<range::SplitAt>(command.body)) return "will be split";
   if (std::holds_alternative<MembershipRequest>(command.body)) return "needs no replica here";
-  const range::StoreId to = std::get<range::TransferTo>(command.body).store;
-  const auto name = view.names.find(to);
-  return "will be led by " + (name == view.names.end() ? std::to_string(to.value) : name->second);
+  return "will be led by " + view.name_of(std::get<range::TransferTo>(command.body).store);
 }
 
 /// Builds the command in place, because GCC 12 wrongly warns that a temporary's moved variant is
 /// uninitialised.
 void change_replicas(std::vector<Command>& commands, const range::Descriptor& range,
-                     range::ChangeReplicas members) {
+                     range::ChangeReplicas members, std::string reason) {
   Command& command = commands.emplace_back();
   command.range = range.id;
   command.epoch = range.epoch;
+  command.reason = std::move(reason);
   std::get<range::ChangeReplicas>(command.body) = std::move(members);
 }
 

@@ -5,11 +5,13 @@
 // its own store leads (balancers/pace.h says when).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -19,6 +21,10 @@
 #include "kv/range/requests.h"
 
 namespace skald::balancers {
+
+/// From this level on, replicas, sinks and bridges spread over all nodes, the counts of replicas
+/// are records of the cluster, and edge nodes may join.
+inline constexpr std::uint32_t kSpreadLevel = 2;
 
 struct StoreInfo {
   range::StoreId store;
@@ -42,6 +48,32 @@ struct StoreInfo {
   bool is_replaced = false;
   /// The node's `node.zone` setting. A store without a zone is its own failure domain.
   std::string zone{};
+  /// An edge node is only a learner of the ranges that are on all nodes.
+  bool is_edge = false;
+  /// The node leaves, but still serves from its copies of the ranges that are on all nodes.
+  bool lingers = false;
+  bool cannot_write = false;
+  landscape::Size free = landscape::kUnknownRoom;
+  landscape::Size held{};  ///< by the ranges in which it votes
+
+  bool may_vote() const { return !leaves && !is_edge; }
+  bool is_willing() const { return may_vote() && !declines; }
+  /// False if a new replica of this size would probably never catch up. Once its copy `has_begun`,
+  /// `free` lacks an unknown part of it, so only a small rest must fit.
+  bool fits(landscape::Size size, bool has_begun = false) const {
+    const std::uint64_t parts = has_begun ? 8 : 1;
+    return !cannot_write && free.disk > size.disk / parts && free.memory > size.memory / parts;
+  }
+  /// True if the store is still half empty with that replica. A fuller one may soon limit all.
+  bool fits_well(landscape::Size size) const {
+    return fits({held.disk + 2 * size.disk, held.memory + 2 * size.memory});
+  }
+  /// Counts a replica that the store is about to get.
+  void take(landscape::Size size) {
+    held = {held.disk + size.disk, held.memory + size.memory};
+    free = {free.disk - std::min(free.disk, size.disk),
+            free.memory - std::min(free.memory, size.memory)};
+  }
 };
 
 struct View {
@@ -50,18 +82,28 @@ struct View {
   std::vector<StoreInfo> stores;
   std::shared_ptr<const landscape::Landscape> landscape;
   std::map<range::StoreId, std::string> names = {};  ///< the node name of each store
-  /// The loads of the ranges that `self` leads. They are not gossiped, because they change all the
-  /// time.
+  /// The loads of the ranges that `self` leads. Only a rough weight_of() is gossiped.
   std::map<RangeId, range::LoadReport> loads = {};
   /// The configured settings, with any changes by operators (balancers/settings.h).
   config::StoreOptions settings = {};
+  /// False if the cluster may have newer `settings` than this node has seen.
+  bool are_settings_current = true;
+  /// True for the inbox store from kSpreadLevel on.
+  bool spreads = false;
 
   bool is_alive(range::StoreId store) const;
   /// Returns the store that leads `range`, or 0 if no leader is known.
   range::StoreId leader_of(RangeId range) const;
-  /// The leader of the first range in key order. The node that leads the first inbox range runs the
-  /// cluster's bridges.
-  range::StoreId leader_of_first() const;
+  /// The leader of the range that holds `key`, or 0.
+  range::StoreId leader_at(std::string_view key) const;
+  /// The store whose node runs the sink or bridge that has its queue or session at `key`.
+  range::StoreId runner_of(std::string_view key) const { return leader_at(spreads ? key : ""); }
+  landscape::Weight weight_of(RangeId range) const;
+  /// Sets StoreInfo::held of all `stores` from the landscape.
+  void count_held();
+  /// True while the range changes its members, or has a learner that it keeps only for that.
+  bool is_moving(const range::Descriptor& range) const;
+  std::string name_of(range::StoreId store) const;
   const std::map<RangeId, range::Descriptor>& ranges() const {
     return landscape->routes().ranges();
   }
@@ -81,8 +123,11 @@ struct Command {
   RangeId range;
   range::Epoch epoch;
   std::variant<range::ChangeReplicas, range::TransferTo, range::SplitAt, MembershipRequest> body;
+  std::string reason{};  ///< for operators
 
-  bool operator==(const Command&) const = default;
+  bool operator==(const Command& other) const {
+    return range == other.range && epoch == other.epoch && body == other.body;
+  }
 };
 
 /// Converts the command to a request for the range's leader. Requires: it is not a
@@ -91,7 +136,7 @@ range::ManageRequest request_of(const Command& command);
 
 /// Adds the command to give the range these members.
 void change_replicas(std::vector<Command>& commands, const range::Descriptor& range,
-                     range::ChangeReplicas members);
+                     range::ChangeReplicas members, std::string reason);
 
 /// Describes a command for the log: "has 3 voters and 0 learners", "will be led by node2".
 std::string describe(const Command& command, const View& view);

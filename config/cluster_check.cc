@@ -22,6 +22,7 @@ class Check {
     check_voters("store.dist", loaded_.options.dist_store);
     check_voters("store.inbox", loaded_.options.inbox_store);
     check_voters("store.retain", loaded_.options.retain_store);
+    check_role();
     if (cluster_.port == 0) {
       check_alone();
       return;
@@ -87,6 +88,15 @@ class Check {
         origin_of(loaded_.origins, section, "voter_count") + ": [" + std::string(section) +
         "] voter_count = " + std::to_string(store.voter_count) +
         ": must be odd: an even number tolerates no more failures than the odd number below it");
+  }
+
+  void check_role() {
+    const bool can_join =
+        !cluster_.bootstrap && !(cluster_.seed_endpoints.empty() && cluster_.domain_name.empty());
+    if (loaded_.options.node.role != NodeRole::edge || can_join) return;
+    errors_.push_back(origin_of(loaded_.origins, "node", "role") +
+                      ": [node] role = \"edge\": an edge node only joins a cluster, so it needs "
+                      "[cluster] seed_endpoints or domain_name, and no bootstrap");
   }
 
   void check_alone() {

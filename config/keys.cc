@@ -90,6 +90,7 @@ constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
 constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
 constexpr std::string_view kSinkKeys[] = {"topic", "client_id"};
 constexpr std::string_view kSinkSasl[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
+constexpr std::string_view kNodeRoles[] = {"core", "edge"};
 constexpr std::string_view kLevels[] = {"error", "warning", "notice", "info", "debug"};
 constexpr std::string_view kFormats[] = {"text", "json"};
 
@@ -117,6 +118,9 @@ constexpr Key kKeys[] = {
    "memory that tenants share for stored state; connected sessions get as much again, and copies "
    "on their way half of it; 0 = a quarter of the memory that the process may use",
    {}},
+  {"node", "role", in<kNode, &N::role>, 0, 0, "",
+   "an edge node serves clients, but never votes or stores sessions; the cluster forgets it when "
+   "it is gone", kNodeRoles},
   {"node", "zone", in<kNode, &N::zone>, 0, 64, "",
    "zone, rack or room of this node; the voters of each range are spread over the zones; empty = "
    "none", {}},
@@ -381,11 +385,13 @@ constexpr Key kKeys[] = {
 
   {"store.dist", "voter_count", in<kDist, &S::voter_count>, 0, 7, "",
    "voting copies of the subscriptions, an odd number; 0 = 1 below three nodes, 3 from three, 5 "
-   "from five", {}},
-  {"store.dist", "learner_count", in<kDist, &S::learner_count>, -1, 1000, "",
+   "from five. All counts belong to the cluster: its founder's file gives the first value, and "
+   "`skald ctl tune` changes it", {}},
+  {"store.dist", "learner_count", in<kDist, &S::learner_count>, -1, -1, "each node needs a copy",
    "copies of the subscriptions without a vote; -1 = on all other nodes", {}},
   {"store.inbox", "voter_count", in<kInbox, &S::voter_count>, 0, 7, "",
-   "voting copies of persistent sessions and their queues; 0 as for `store.dist`", {}},
+   "voting copies of persistent sessions and their queues; 0 = 1 below three nodes, otherwise 3",
+   {}},
   {"store.inbox", "learner_count", in<kInbox, &S::learner_count>, -1, 1000, "",
    "copies of persistent sessions without a vote; -1 = on all other nodes", {}},
   {"store.inbox", "hold_replicas", in<kInbox, &S::hold_replicas>, 0, 0, "",
@@ -393,7 +399,8 @@ constexpr Key kKeys[] = {
    "are served all the same", {}},
   {"store.retain", "voter_count", in<kRetain, &S::voter_count>, 0, 7, "",
    "voting copies of retained messages; 0 as for `store.dist`", {}},
-  {"store.retain", "learner_count", in<kRetain, &S::learner_count>, -1, 1000, "",
+  {"store.retain", "learner_count", in<kRetain, &S::learner_count>, -1, -1,
+   "each node needs a copy",
    "copies of retained messages without a vote; -1 = on all other nodes", {}},
 
   {"store.dist.balancer.replica_cnt", "enabled", in<kDist, &S::replica_cnt>, 0, 1, "",
@@ -407,6 +414,8 @@ constexpr Key kKeys[] = {
    "replaces replicas that are assigned to a live node but missing there", {}},
   {"store.inbox.balancer.replica_cnt", "enabled", in<kInbox, &S::replica_cnt>, 0, 1, "",
    "as for `store.dist`", {}},
+  {"store.inbox.balancer.replica_cnt", "max_difference", in<kInbox, &S::difference_max>, 1, 1000,
+   "", "move replicas while two nodes differ by more than this many; 1000 never evens out", {}},
   {"store.inbox.balancer.range_leader", "enabled", in<kInbox, &S::range_leader>, 0, 1, "",
    "places the leaders of the ranges of persistent sessions: on one node while the load is light, "
    "and spread over the nodes otherwise", {}},
@@ -414,15 +423,18 @@ constexpr Key kKeys[] = {
    0, 100'000, "",
    "spread the leaders when a node's inbox log grows this fast, and gather them below half of it. "
    "0 always spreads them, which costs more CPU", {}},
+  {"store.inbox.balancer.range_leader", "spread_operations_per_second",
+   in<kInbox, &S::spread_operations_per_s>, 0, 100'000'000, "",
+   "likewise, for the operations of all ranges together", {}},
   {"store.inbox.balancer.unreachable_replica_removal", "enabled",
    in<kInbox, &S::unreachable_replica_removal>, 0, 1, "",
    "as for `store.dist`", {}},
   {"store.inbox.balancer.range_split", "enabled", in<kInbox, &S::range_split>, 0, 1, "",
-   "halves a range that is too busy or too large, so that two nodes share its work", {}},
+   "halves a range that is too busy or too large, and keeps two ranges for each node", {}},
   {"store.inbox.balancer.range_split", "max_commands_per_second",
-   in<kInbox, &S::split_commands_per_s>, 1, 10'000'000, "",
-   "split a range above this rate of commands; one command batches the operations of several "
-   "clients", {}},
+   in<kInbox, &S::split_operations_per_s>, 1, 10'000'000, "",
+   "split a range above this rate of operations: each message, ack or login counts, however they "
+   "are batched", {}},
   {"store.inbox.balancer.range_split", "max_mib_per_second", in<kInbox, &S::split_mib_per_s>, 1,
    100'000, "", "likewise", {}},
   {"store.inbox.balancer.range_split", "max_stored_mib", in<kInbox, &S::split_stored_mib>, 1,
@@ -662,7 +674,7 @@ std::string allowed(const Key& key) {
   }
   const std::string range = std::to_string(key.min) + " to " + std::to_string(key.max);
   if (type == "string") return "a string of " + range + " bytes";
-  std::string text = "an integer from " + range;
+  std::string text = key.min == key.max ? std::to_string(key.min) : "an integer from " + range;
   if (!key.unit.empty()) text.append(" (").append(key.unit).append(")");
   return text;
 }

@@ -14,6 +14,8 @@
 
 namespace skald::config {
 
+enum class NodeRole : std::uint8_t { core, edge };
+
 /// `[node]`
 struct NodeOptions {
   std::string name = "skald";
@@ -23,6 +25,7 @@ struct NodeOptions {
   std::uint32_t founding_level = 0;
   std::uint64_t disk_reserve_bytes = 256 << 20;
   std::uint64_t queue_memory_bytes = 0;
+  NodeRole role = NodeRole::core;
   std::string zone;
   std::string public_address;
   std::uint32_t stop_grace_s = 0;
@@ -348,12 +351,14 @@ struct StoreOptions {
   bool range_leader = true;
   bool unreachable_replica_removal = true;
   bool range_split = true;  // this and the split limits apply only to `[store.inbox]`
-  // A range that gets more commands per second than this is split.
-  std::uint32_t split_commands_per_s = 10'000;
+  // A range that gets more operations per second than this is split.
+  std::uint32_t split_operations_per_s = 10'000;
   std::uint32_t split_mib_per_s = 32;
   std::uint32_t split_stored_mib = 1024;  // a range that holds more on disk is split
   std::uint32_t ranges_max = 64;          // no splits beyond this many ranges
   std::uint32_t spread_mib_per_s = 4;     // see balancers/range_leader.h
+  std::uint32_t spread_operations_per_s = 20'000;
+  std::uint32_t difference_max = 1;  // see balancers/even_out.h
 
   bool operator==(const StoreOptions&) const = default;
 };

@@ -241,6 +241,11 @@ inline constexpr std::uint64_t kBalanceAgainMaxUs = 600'000'000;
 /// a new replica is created after kToNewCopyUs.
 inline constexpr std::uint64_t kToLearnerUs = 10'000'000;
 inline constexpr std::uint64_t kToNewCopyUs = 300'000'000;
+/// A silent edge node loses its replicas after this long, and is then forgotten.
+inline constexpr std::uint64_t kForgetEdgeUs = 30'000'000;
+/// A starting node waits up to this long for direct links to the voters before it reports ready.
+/// DNS caches keep the old address of a restarted node for about half as long.
+inline constexpr std::uint64_t kAwaitLinksUs = 60'000'000;
 /// Once a removed node has given up its last replica, it has this long to close its clients and
 /// connections.
 inline constexpr std::uint64_t kPartingUs = 10'000'000;

@@ -63,14 +63,7 @@ caf::behavior AdminActor::make_behavior() {
         });
   }
   return {
-      [this](ClusterInfo& info) {
-        if (info.round != round_) return;
-        status_.cluster = info.cluster;
-        status_.nodes = std::move(info.nodes);
-        status_.balancers_off = std::move(info.balancers_off);
-        status_.balancer_settings = std::move(info.balancer_settings);
-        if (--awaited_ == 0) complete();
-      },
+      [this](ClusterInfo& info) { take_cluster(info); },
       [this](RangesInfo& info) {
         if (info.round != round_) return;
         std::ranges::move(info.ranges, std::back_inserter(status_.ranges));
@@ -141,7 +134,7 @@ void AdminActor::tick() {
   gatherings_.tick(Clock::cluster_us());
   carry_out_gatherings();
   std::erase_if(requesters_,
-                [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });
+                [now_us](const auto& one) { return now_us > one.second.since_us + kForgetUs; });
 }
 
 /// Turns an admin socket connection into an MQTT connection, by handing it to the acceptor. Returns
@@ -397,6 +390,16 @@ void AdminActor::begin_status() {
   for (const caf::actor& actor : whom) send(actor, StatusWanted{round_});
 }
 
+void AdminActor::take_cluster(ClusterInfo& info) {
+  if (info.round != round_) return;
+  status_.cluster = info.cluster;
+  status_.nodes = std::move(info.nodes);
+  status_.balancers_off = std::move(info.balancers_off);
+  status_.balancer_settings = std::move(info.balancer_settings);
+  range_states_ = std::move(info.ranges);
+  if (--awaited_ == 0) complete();
+}
+
 void AdminActor::complete() {
   status_.self = node_.epoch.node;
   status_.version = kRelease.version;
@@ -420,6 +423,14 @@ void AdminActor::complete() {
     status_.nodes.back().certificates = expiries.summary();
   }
   add_epochs(epochs_);
+  for (admin::RangeInfo& range : status_.ranges) {
+    const cluster::RangeState& state = range_states_[range.id];
+    range.stored_bytes = state.weight.size.disk;
+    range.operations_per_s = state.weight.operations_per_s;
+    range.incoming = state.incoming;
+    range.outgoing = state.outgoing;
+  }
+  admin::drop_lost_leaders(status_);
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);
   status_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
   status_.waits = waits();
@@ -470,11 +481,10 @@ std::vector<std::string> AdminActor::waits() const {
     what.emplace_back("this node does not reach the leaders of the dist and retain ranges");
   }
   if (node_.state().is_drained()) {
-    std::uint64_t connections = 0;
-    for (const auto& count : node_.connections) connections += count;
     const std::string why =
         node_.state().is_leaving ? "this node is stopping" : "an operator is draining this node";
-    what.push_back(why + "; connections that are left: " + std::to_string(connections));
+    what.push_back(why +
+                   "; connections that are left: " + std::to_string(node_.open_connections()));
   }
   const auto leaderless = std::ranges::count(status_.ranges, NodeId{}, &admin::RangeInfo::leader);
   if (leaderless > 0) {

@@ -73,6 +73,7 @@ class AdminActor final : public Pinned {
   void use_records(std::uint64_t requester, admin::Question question);
   void commit(std::uint64_t requester, records::Changes changes, admin::Answer done);
   void begin_status();
+  void take_cluster(ClusterInfo& info);
   void complete();
   std::vector<std::string> waits() const;
   void add_epochs(const std::vector<LivenessEpoch>& epochs);
@@ -108,6 +109,7 @@ class AdminActor final : public Pinned {
   // one may not show the effect of a command that they have just run.
   std::vector<std::uint64_t> waiting_;
   admin::ClusterStatus status_;
+  std::map<RangeId, cluster::RangeState> range_states_;
   std::vector<LivenessEpoch> epochs_;
   std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
   // The gateway for `skald console`. It is opened on demand and closed when idle.

@@ -6,6 +6,9 @@
 
 #include "actors/process/entropy.h"
 #include "config/base/assert.h"
+#include "config/queues.h"
+#include "kv/host/store_id.h"
+#include "mqtt/inbox/keys.h"
 
 namespace skald::actors {
 
@@ -49,9 +52,14 @@ void BridgeActor::take(const BridgeWanted& wanted) {
   tick();
 }
 
-/// True if this node should run the bridge. In a cluster, one node runs all bridges.
-/// mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
-bool BridgeActor::runs_here() const { return node_.network == nullptr || node_.bridges.run_here(); }
+/// The name of the node that should run the bridge, if its configuration lacks it; otherwise empty.
+std::string BridgeActor::runner_without_it(std::string_view key) const {
+  const auto view = node_.inboxes.newest();
+  const range::StoreId runner = view == nullptr ? range::StoreId{} : view->runner_of(key);
+  return node_.bridges.lacks(node_of(runner), core_->settings().options.name)
+             ? view->name_of(runner)
+             : "";
+}
 
 void BridgeActor::end() {
   take({});
@@ -67,12 +75,17 @@ void BridgeActor::on_tick(evutil_socket_t, short, void* self) noexcept {
 
 void BridgeActor::tick() {
   if (!core_) return;
-  if (runs_here()) {
+  const bridge::Settings& settings = core_->settings();
+  const std::string key =
+      inbox::inbox_prefix({std::string(config::tenant_of({.tenant = settings.options.tenant})),
+                           settings.local_client_id()});
+  // mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
+  if (node_.runs(key)) {
     core_->start(now_ms());
     core_->tick(now_ms());
   } else {
     core_->stop();
-    core_->stand_by(node_.bridges.runner_without(core_->settings().options.name), now_ms());
+    core_->stand_by(runner_without_it(key), now_ms());
   }
   settle();
   report();

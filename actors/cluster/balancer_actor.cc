@@ -26,10 +26,11 @@ caf::behavior BalancerActor::make_behavior() {
 
 void BalancerActor::look(const balancers::View& view) {
   for (balancers::Command& command : pace_.due(balancer_.plan(view), view, Clock::cluster_us())) {
-    std::string& asked = asked_[command.range];
-    asked = describe(command, view);
+    const std::string asked = describe(command, view);
+    asked_[command.range] =
+        asked + " (" + balancer_.name + ")" + (command.reason.empty() ? "" : ": ") + command.reason;
     node_.balancers.decided(full_name_, node_.clock.now_ms(),
-                            "range " + hex_id(command.range.value) + " " + asked);
+                            "range " + hex_id(command.range.value) + " " + asked, command.reason);
     const bool is_for_leader = !std::holds_alternative<balancers::MembershipRequest>(command.body);
     actor_stats().say(
         full_name_ + ", last command: " +
@@ -48,8 +49,8 @@ void BalancerActor::answered(const RangeManaged& managed) {
   if (!is_done) return;
   pace_.answered(managed.range);
   if (asked.empty()) return;
-  spdlog::info("store {}: range {:016x} {} ({})", store_name(store_), managed.range.value,
-               asked.mapped(), balancer_.name);
+  spdlog::info("store {}: range {:016x} {}", store_name(store_), managed.range.value,
+               asked.mapped());
 }
 
 }  // namespace skald::actors

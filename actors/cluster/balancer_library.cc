@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "balancers/range_split.h"
 #include "balancers/skald_balancer.h"
 
 namespace skald::actors {
@@ -58,6 +59,7 @@ class ClusterStatus {
       const auto name = view.names.find(info.store);
       stores_.push_back({info.store.value, name == view.names.end() ? "" : name->second.c_str(),
                          info.silent_us == 0 ? 1 : 0});
+      store_details_.push_back({info.zone.c_str(), info.drains, info.is_willing(), info.free.disk});
     }
     members_.reserve(view.ranges().size());
     for (const auto& [id, range] : view.ranges()) {
@@ -67,9 +69,10 @@ class ClusterStatus {
       for (const StoreId one : membership.learners) learners.push_back(one.value);
       ranges_.push_back({id.value, view.leader_of(id).value, voters.data(), voters.size(),
                          learners.data(), learners.size()});
+      range_details_.push_back({view.weight_of(id).operations_per_s, view.weight_of(id).size.disk});
     }
-    whole_ = {kind.c_str(),   view.self.value, stores_.data(),
-              stores_.size(), ranges_.data(),  ranges_.size()};
+    whole_ = {kind.c_str(),   view.self.value, stores_.data(),        stores_.size(),
+              ranges_.data(), ranges_.size(),  store_details_.data(), range_details_.data()};
   }
   const skald_view* get() const { return &whole_; }
 
@@ -77,6 +80,8 @@ class ClusterStatus {
   std::vector<skald_store> stores_;
   std::vector<std::pair<std::vector<std::uint64_t>, std::vector<std::uint64_t>>> members_;
   std::vector<skald_range> ranges_;
+  std::vector<skald_store_details> store_details_;
+  std::vector<skald_range_details> range_details_;
   skald_view whole_{};
 };
 
@@ -92,6 +97,7 @@ Result<Command> command_of(const skald_command& from, const View& view) {
     stores.push_back(StoreId{from.stores[i]});
     const auto known = std::ranges::find(view.stores, stores.back(), &balancers::StoreInfo::store);
     if (known == view.stores.end()) return Error{"it names a store that does not exist"};
+    if (known->is_edge && i < from.voter_count) return Error{"it gives an edge node a vote"};
   }
   const RangeId id = range->first;
   const range::Epoch epoch = range->second.epoch;
@@ -102,6 +108,7 @@ Result<Command> command_of(const skald_command& from, const View& view) {
     }
     return Command{id, epoch, range::TransferTo{stores.front()}};
   }
+  if (from.action == SKALD_SPLIT) return balancers::split_in_half(range->second);
   if (from.action != SKALD_REPLICAS) return Error{"it wants an unknown action"};
   if (from.voter_count % 2 == 0) return Error{"it wants an even number of voters"};
   const auto first_learner = stores.begin() + static_cast<std::ptrdiff_t>(from.voter_count);
@@ -125,6 +132,10 @@ Wanted ask(Balance balance, const View& view, const std::string& kind) {
     return Error{"it threw an unknown exception"};
   }
   if (command.action == SKALD_NOTHING) return std::optional<Command>{};
+  if (command.action == SKALD_SPLIT) {
+    if (kind != "inbox") return Error{"only inbox ranges can be split"};
+    if (view.ranges().size() >= view.settings.ranges_max) return std::optional<Command>{};
+  }
   Result<Command> wanted = command_of(command, view);
   if (!wanted) return wanted.error();
   return std::optional<Command>{std::move(*wanted)};
@@ -176,7 +187,7 @@ Result<balancers::Balancer> open_balancer(const std::string& path, const std::st
   if (version == nullptr || library->balance == nullptr) {
     return Error{"balancer " + path + ": skald_balancer_version or skald_balance is missing"};
   }
-  if (*version != SKALD_BALANCER_VERSION) {
+  if (*version < 1 || *version > SKALD_BALANCER_VERSION) {
     return Error{"balancer " + path + ": made for version " + std::to_string(*version) +
                  " of skald_balancer.h; this is version " + std::to_string(SKALD_BALANCER_VERSION)};
   }

@@ -171,8 +171,9 @@ ClusterInfo ClusterActor::look(StatusWanted wanted) {
     info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
                           one.drains, one.zone, one.reload_failed, one.has_other_files, one.denies,
-                          one.certificates});
+                          one.certificates, one.is_edge});
   }
+  info.ranges = cluster_.ranges();
   return info;
 }
 
@@ -241,6 +242,11 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   for (const gossip::Outgoing& one : ready.gossip)
     send_to(one.to, Port::gossip, !one.is_routine, encode(one.message));
   for (const landscape::KnownNode& gone : ready.gone) network.forget(gone.node, gone.endpoint);
+  for (const NodeId node : ready.lapsed) network.release(node);
+  if (!ready.first_settings.empty()) {
+    send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+         RecordsWanted{records::creations(records::Kind::setting, ready.first_settings), {}, {}});
+  }
   if (ready.bootstrap) send(bootstrap_, BootstrapWanted{std::move(*ready.bootstrap)});
   for (auto& [store, landscape] : ready.landscapes) {
     send(node_.stores[static_cast<std::size_t>(store)], StoresInfo{std::move(landscape)});
@@ -267,7 +273,10 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
 }
 
 void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::View>& view) {
-  if (store == StoreKind::inbox) place_bridges(*view);
+  if (store == StoreKind::inbox) {
+    node_.inboxes.publish(view);
+    exchange_bridges();
+  }
   for (const Balancer& one : balancers_) {
     if (one.store != store) continue;
     const bool is_on = cluster_.controls().is_on(one.name);
@@ -277,17 +286,13 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
   }
 }
 
-/// Decides which node runs the bridges: the leader of the first inbox range. Also gossips the names
-/// of this node's bridges. That lets each node notice if one of its bridges is missing from the
-/// leader's configuration.
-void ClusterActor::place_bridges(const balancers::View& inboxes) {
+/// Gossips the names of this node's bridges. That lets each node notice if one of its bridges is
+/// missing from the configuration of the node that should run it.
+void ClusterActor::exchange_bridges() {
   constexpr std::string_view kKey = "bridges";
-  if (node_.state().has_loops()) cluster_.gossip().set(kKey, node_.bridges.names());
-  const NodeId runner = node_of(inboxes.leader_of_first());
-  const bool is_here = runner == cluster_.self().node;
-  const gossip::Entry* names = is_here ? nullptr : cluster_.gossip().registry().find(runner, kKey);
-  node_.bridges.set_runner(is_here, names ? cluster_.peers().find(runner).name : "",
-                           names ? names->value : "");
+  gossip::Gossip& gossip = cluster_.gossip();
+  if (node_.state().has_loops()) gossip.set(kKey, node_.bridges.names());
+  node_.bridges.set_elsewhere(gossip.registry().values(kKey, cluster_.peers().connected()));
 }
 
 }  // namespace skald::actors

@@ -43,6 +43,8 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   std::uint64_t now_us() const override { return Clock::cluster_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
+  bool is_relayed(NodeId node) const override { return node_.network->is_relayed(node); }
+  std::uint64_t clients() const override { return node_.open_connections(); }
   std::string refusal() const override { return node_.network->refusal(); }
   bool is_own(const std::string& endpoint) const override {
     return node_.network->is_own(endpoint);
@@ -69,7 +71,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   /// after the main thread has applied and stored the news.
   void carry_out(std::function<void(const Status&)> then = nullptr);
   void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);
-  void place_bridges(const balancers::View& inboxes);
+  void exchange_bridges();
 
   NodeState& node_;
   caf::actor main_;

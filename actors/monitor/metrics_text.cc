@@ -319,6 +319,8 @@ struct StoreMetric {
 };
 constexpr StoreMetric kStoreMetrics[] = {
     {"skald_store_ranges", "ranges with a replica here", false, &StoreLoad::ranges},
+    {"skald_store_operations_total", "operations that the inbox replicas here have applied", true,
+     &StoreLoad::operations_total},
     {"skald_store_requests_waiting", "requests not answered yet", false, &StoreLoad::asks},
     {"skald_store_routes", "routes of filters to nodes, groups and inboxes", false,
      &StoreLoad::routes},

@@ -190,10 +190,8 @@ void Monitor::publish_stats() {
   stats->measured_ms = node_.clock.now_ms();
   stats->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
   stats->clients = whole.stats.clients;
-  for (const StoreReport& store : stores_) {
-    stats->sessions += store.led.persistent;
-    stats->queued += store.led.messages;
-  }
+  stats->sessions = whole.led.persistent;
+  stats->queued = whole.led.messages;
   stats->retained = whole.retained.messages;
   stats->received = traffic.publishes_received;
   stats->sent = traffic.deliveries;

@@ -28,7 +28,7 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
   // After a node fails, its sessions still count as online until the cluster declares it dead (ends
   // its liveness epoch).
   const std::uint64_t offline =
-      tenant.inboxes.sessions - std::min(tenant.inboxes.sessions, tenant.inboxes.online);
+      tenant.led.sessions - std::min(tenant.led.sessions, tenant.led.online);
   most_clients_ = std::max(most_clients_, connected + offline);
   SysValues out;
   const auto text = [&out](const char* name, std::string value) {
@@ -45,13 +45,13 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
   number("clients/active", connected);
   number("clients/inactive", offline);
   number("clients/maximum", most_clients_);
-  number("clients/expired", tenant.inboxes.expired);
+  number("clients/expired", tenant.led.expired);
   number("messages/received", traffic.packets_received);
   number("messages/sent", traffic.packets_sent);
-  const std::uint64_t stored = tenant.inboxes.messages + tenant.retained.messages;
+  const std::uint64_t stored = tenant.led.messages + tenant.retained.messages;
   number("messages/stored", stored);
   number("store/messages/count", stored);
-  number("store/messages/bytes", tenant.inboxes.bytes + tenant.retained.bytes);
+  number("store/messages/bytes", tenant.led.bytes + tenant.retained.bytes);
   number("publish/messages/received", traffic.publishes_received);
   number("publish/messages/sent", traffic.deliveries);
   number("publish/messages/dropped", tenant.dropped());
@@ -59,8 +59,8 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
   number("publish/bytes/sent", traffic.payload_bytes_sent);
   number("bytes/received", traffic.bytes_received);
   number("bytes/sent", traffic.bytes_sent);
-  number("subscriptions/count", tenant.subscriptions());
-  number("shared_subscriptions/count", tenant.shared_subscriptions());
+  number("subscriptions/count", tenant.stats.subscriptions + tenant.led.subscriptions);
+  number("shared_subscriptions/count", tenant.stats.shared + tenant.led.shared);
   number("retained messages/count", tenant.retained.messages);
   if (node != nullptr) {
     number("connections/socket/count", node->sockets);

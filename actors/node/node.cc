@@ -586,11 +586,9 @@ class Node {
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
   }
 
-  /// Returns the interface through which sinks use this node. In a cluster, sinks run on the node
-  /// that runs the bridges.
+  /// Returns the interface through which sinks use this node.
   SinkHost sink_host() {
-    return {&state_.sinks,
-            [this] { return state_.network == nullptr || state_.bridges.run_here(); },
+    return {&state_.sinks, [this](std::string_view key) { return state_.runs(key); },
             [acceptor = state_.acceptor](int fd, const std::string& tenant) {
               caf::anon_send(acceptor,
                              OwnClient{fd, auth::own_identity(auth::ClientKind::sink, tenant)});

@@ -30,8 +30,9 @@ struct NodeInfo {
   /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
   /// unknown.
   std::string certificates{};
+  bool edge = false;  ///< see `node.role`
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files, denies, certificates)
+               other_files, denies, certificates, edge)
 };
 
 /// A range, and this node's copy of it.
@@ -53,8 +54,14 @@ struct RangeInfo {
   std::string halted;       ///< why this copy has halted; empty if it has not
   std::string start;        ///< prefix of the range's first key, in hexadecimal; empty: unbounded
   std::uint64_t level = 1;
+  /// Of an inbox range, rounded, as its leader tells them. The bytes are without garbage.
+  std::uint64_t stored_bytes = 0;
+  std::uint64_t operations_per_s = 0;
+  std::vector<NodeId> incoming{};  ///< nodes that are about to become voters
+  std::vector<NodeId> outgoing{};  ///< voters that are about to go
   SKALD_RECORD(store, id, conf_ver, boundary_ver, leader, voters, learners, changing, here, applied,
-               last, bytes, halted, start, level)
+               last, bytes, halted, start, level, stored_bytes, operations_per_s, incoming,
+               outgoing)
 };
 
 /// A numeric balancer setting that operators can change with `skald ctl tune`.

@@ -75,6 +75,9 @@ struct RemoveNode {
   static constexpr OperationInfo kInfo{
       .name = "remove",
       .help = "permanently remove a node, running or not, from the cluster",
+      .details =
+          "Its clients and replicas move to the other nodes. Keep it running until no range names "
+          "it: `skald ctl` waits for that, the API does not.",
       .role = config::Role::operate,
       .handler = {Handler::cluster}};
 

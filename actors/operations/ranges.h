@@ -77,7 +77,8 @@ struct BalancerInfo {
   std::uint64_t decided_ms = 0;  ///< time of the last decision, in ms since 1970; 0: none yet
   std::string decision;          ///< the last decision, worded for operators
   std::string outcome;           ///< the result of that decision, worded for operators
-  SKALD_RECORD(name, node, on, decided_ms, decision, outcome)
+  std::string reason{};          ///< why it was made
+  SKALD_RECORD(name, node, on, decided_ms, decision, outcome, reason)
 };
 
 struct Balancers {
@@ -100,11 +101,12 @@ struct ListBalancers {
   }
   static std::string view(const Balancers& answer, const ClusterStatus& status) {
     if (answer.balancers.empty()) return "There are no balancers: this node is in no cluster.\n";
-    Rows rows = {{"BALANCER", "NODE", "ON", "DECIDED (UTC)", "LAST DECISION", "OUTCOME"}};
+    Rows rows = {{"BALANCER", "NODE", "ON", "DECIDED (UTC)", "LAST DECISION", "OUTCOME", "WHY"}};
     for (const BalancerInfo& one : answer.balancers) {
+      if (one.node != status.self && one.on && one.outcome.empty()) continue;
       rows.push_back({one.name, name_of(status, one.node), one.on ? "yes" : "no",
                       one.decided_ms == 0 ? "-" : time_text(one.decided_ms), or_dash(one.decision),
-                      or_dash(one.outcome)});
+                      or_dash(one.outcome), or_dash(one.reason)});
     }
     return table(rows) + below(answer.scope, status, false);
   }

@@ -54,6 +54,7 @@ TenantSummary whole_of(const NodeSummary& summary) {
   for (const auto& [name, tenant] : summary.tenants) {
     add_all(whole.stats, tenant.stats);
     add_all(whole.inboxes, tenant.inboxes);
+    add_all(whole.led, tenant.led);
     add_all(whole.queues, tenant.queues);
     add_all(whole.retained, tenant.retained);
   }
@@ -84,6 +85,7 @@ NodeSummary summary_of(const std::vector<LoopReport>& loops,
     for (const auto& [name, usage] : store.inboxes) {
       add_all(sum.tenants[name].inboxes, usage);
     }
+    for (const auto& [name, usage] : store.led) add_all(sum.tenants[name].led, usage);
     for (const auto& [name, usage] : store.retained) {
       add_all(sum.tenants[name].retained, usage);
     }

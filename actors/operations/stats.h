@@ -42,6 +42,7 @@ struct StoreLoad {
   std::uint64_t batches_total = 0;
   std::uint64_t writes_total = 0;
   std::uint64_t flushes_total = 0;
+  std::uint64_t operations_total = 0;
   std::uint64_t garbage = 0;        // key intervals that wait to be deleted
   std::uint64_t copies = 0;         // open copies of ranges, for backups
   std::uint64_t deletions = 0;      // bulk deletions under way
@@ -73,7 +74,7 @@ struct StoreReport {
   std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
   /// Inbox usage in only those ranges that this node leads. Summing it over all nodes therefore
   /// counts each session once.
-  inbox::Usage led;
+  std::map<std::string, inbox::Usage, std::less<>> led;
   QueuesReport queues;
 };
 
@@ -81,6 +82,7 @@ struct StoreReport {
 struct TenantSummary {
   TenantStats stats;
   inbox::Usage inboxes;
+  inbox::Usage led;  ///< see StoreReport::led
   queue::Usage queues;
   retain::StateMachine::Usage retained;
 

@@ -13,17 +13,19 @@ namespace skald::admin {
 namespace {
 
 constexpr std::size_t kIdDigits = 4;  // minimum length of an abbreviated id
+/// After this time, every replica has noticed that a node is lost. It is well beyond an election.
+constexpr std::uint64_t kNoticedMs = 3000;
 
 bool is_reached(const ClusterStatus& status, const NodeInfo& node) {
   return node.connected || node.id == status.self;
 }
 
-/// True if this node has a copy of the range, but cannot reach a majority of its voters.
+/// True if this node cannot reach a majority of the range's voters.
 bool lacks_quorum(const ClusterStatus& status, const RangeInfo& range) {
   const auto alive = std::ranges::count_if(status.nodes, [&](const NodeInfo& node) {
     return is_reached(status, node) && std::ranges::count(range.voters, node.id) > 0;
   });
-  return range.here && 2 * static_cast<std::size_t>(alive) <= range.voters.size();
+  return 2 * static_cast<std::size_t>(alive) <= range.voters.size();
 }
 
 std::string state_of(const ClusterStatus& status, const NodeInfo& node) {
@@ -52,6 +54,10 @@ std::string may_fail_text(const ClusterStatus& status, bool all_are_led) {
     return std::to_string(status.may_fail) + (status.may_fail == 1 ? " more node" : " more nodes");
   }
   if (!all_are_led) return "no node: ranges are without a leader already";
+  const auto is_single = [](const SettingInfo& one) {
+    return one.name == "voter_count" && one.value == 1;
+  };
+  if (std::ranges::any_of(status.balancer_settings, is_single)) return "no node: voter_count is 1";
   return "no node: start or add one, or `remove` those that are gone for good";
 }
 
@@ -162,10 +168,20 @@ std::vector<RangeInfo> ranges_without_quorum(const ClusterStatus& status) {
   return lost;
 }
 
+void drop_lost_leaders(ClusterStatus& status) {
+  const auto is_lost = [&status](NodeId id) {
+    const auto node = std::ranges::find(status.nodes, id, &NodeInfo::id);
+    return node == status.nodes.end() || node->name.empty() || node->silent_ms >= kNoticedMs;
+  };
+  for (RangeInfo& range : status.ranges) {
+    if (range.here && std::ranges::count(range.voters, status.self) > 0) continue;
+    if (is_lost(range.leader) ||
+        2 * std::ranges::count_if(range.voters, is_lost) >= std::ssize(range.voters))
+      range.leader = {};
+  }
+}
+
 bool is_losing_quorum(const ClusterStatus& status) {
-  // Time after which every replica has noticed that a node is lost. It is well beyond an election
-  // timeout.
-  constexpr std::uint64_t kNoticedMs = 3000;
   const bool is_lately = std::ranges::any_of(status.nodes, [&](const NodeInfo& node) {
     return !is_reached(status, node) && !node.name.empty() && node.silent_ms < kNoticedMs;
   });
@@ -227,6 +243,13 @@ std::string status_text(const ClusterStatus& status) {
   if (status.cluster) {
     line("may fail", may_fail_text(status, led == std::ssize(status.ranges)));
   }
+  const auto moving = std::ranges::count_if(
+      status.ranges, [](const RangeInfo& one) { return !one.incoming.empty(); });
+  if (moving > 0) line("moves", "ranges that are being copied: " + std::to_string(moving));
+  for (const NodeInfo& node : status.nodes) {
+    if (node.leaves) line("moves", name_of(status, node.id) + " is being removed");
+    if (node.edge && node.id == status.self) line("role", "edge");
+  }
   if (!status.ranges.empty()) line("level", level_text(status));
   line("clients",
        status.waits.empty() && status.expired.empty() ? "served" : "not served, or not fully:");
@@ -265,12 +288,15 @@ std::string nodes_text(const ClusterStatus& status) {
   const bool has_zones =
       std::ranges::any_of(status.nodes, [](const NodeInfo& node) { return !node.zone.empty(); });
   if (has_zones) rows.back().emplace_back("ZONE");
+  const bool has_edges = std::ranges::any_of(status.nodes, &NodeInfo::edge);
+  if (has_edges) rows.back().emplace_back("ROLE");
   for (const NodeInfo& node : status.nodes) {
     const bool serves = node.epoch && is_reached(status, node);
     rows.push_back({name_of(status, node.id), hex_id(node.id.value),
                     node.address.empty() ? "-" : config::escaped(node.address),
                     state_of(status, node), serves ? time_text(node.epoch.value) : "-"});
     if (has_zones) rows.back().push_back(or_dash(node.zone));
+    if (has_edges) rows.back().emplace_back(node.edge ? "edge" : "core");
   }
   return table(rows);
 }
@@ -278,7 +304,7 @@ std::string nodes_text(const ClusterStatus& status) {
 std::string ranges_text(const ClusterStatus& status) {
   Rows rows = {
       {"STORE", "RANGE", "EPOCH", "LEADER", "VOTERS", "LEARNERS", "APPLIED", "BEHIND", "SIZE"}};
-  std::string halted;
+  std::string notes;
   for (const RangeInfo& range : status.ranges) {
     const std::string epoch =
         std::to_string(range.conf_ver) + "." + std::to_string(range.boundary_ver);
@@ -287,13 +313,23 @@ std::string ranges_text(const ClusterStatus& status) {
         {config::escaped(range.store), hex_id(range.id.value), epoch, name_of(status, range.leader),
          names_of(status, range.voters) + (range.changing ? " (changing)" : ""),
          names_of(status, range.learners), range.here ? std::to_string(range.applied) : "-",
-         range.here ? std::to_string(behind) : "-", range.here ? size_text(range.bytes) : "-"});
+         range.here ? std::to_string(behind) : "-",
+         range.here || range.stored_bytes > 0
+             ? size_text(range.stored_bytes > 0 ? range.stored_bytes : range.bytes)
+             : "-"});
+    if (!range.incoming.empty()) {
+      notes +=
+          "range " + hex_id(range.id.value) + " is being copied to " +
+          names_of(status, range.incoming) +
+          (range.outgoing.empty() ? "" : ", and then leaves " + names_of(status, range.outgoing)) +
+          "\n";
+    }
     if (!range.halted.empty()) {
-      halted += "range " + hex_id(range.id.value) +
-                " is halted on this node: " + config::escaped(range.halted) + "\n";
+      notes += "range " + hex_id(range.id.value) +
+               " is halted on this node: " + config::escaped(range.halted) + "\n";
     }
   }
-  return table(rows) + halted;
+  return table(rows) + notes;
 }
 
 std::string payload_text(const std::string& payload, std::uint64_t bytes) {

@@ -49,9 +49,10 @@ Result<NodeId> find_node(const ClusterStatus& status, std::string_view word);
 /// Finds a range by a prefix of its id.
 Result<RangeInfo> find_range(const ClusterStatus& status, std::string_view word);
 
-/// Returns the leaderless ranges that have a copy on this node and too few reachable voters to
-/// elect a leader.
+/// Returns the leaderless ranges that have too few reachable voters to elect a leader.
 std::vector<RangeInfo> ranges_without_quorum(const ClusterStatus& status);
+/// Clears each leader that is silent or has lost its quorum. Only voters notice that by themselves.
+void drop_lost_leaders(ClusterStatus& status);
 /// True if a range has just lost its quorum, but still reports a leader. ranges_without_quorum()
 /// does not list such a range yet.
 bool is_losing_quorum(const ClusterStatus& status);

@@ -53,6 +53,7 @@ class Call {
   Call& operator=(const Call&) = delete;
 
   const config::Endpoint& address() const { return address_; }
+  bool has_met(const Peer* peer) const { return peer_ == peer; }
   std::uint64_t begun_us() const { return begun_us_; }
 
  private:

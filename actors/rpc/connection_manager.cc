@@ -126,7 +126,9 @@ caf::behavior ConnectionManager::make_behavior() {
           },
           [this](const PeerFrames& frames) { relays_.hear(frames, loop().awake_us()); },
           [this](const PeerChanged& change) { relays_.connection_changed(change.node); },
-          [this](const ForgetNode& gone) { forget(gone.node, gone.address); },
+          [this](const ForgetNode& gone) {
+            gone.may_return ? release(gone.node) : forget(gone.node, gone.address);
+          },
           [this](const TlsRenewed& renewed) { renew_tls(renewed.context); },
           [this](HangUp) { hang_up(); }};
 }
@@ -245,6 +247,27 @@ void ConnectionManager::forget(NodeId node, const config::Endpoint& address) {
   peer.lose(peer.pairing().pair(), "an operator has removed it");
   if (const auto send_queue = send_queues_->find(node)) send_queue->set_peer(nullptr);
   send_queues_->forget(node);
+}
+
+void ConnectionManager::release(NodeId node) {
+  const auto known = peers_.find(node);
+  const auto is_back = [this](Peer* peer) {
+    return !peer->pairing().is_idle() || std::ranges::any_of(inbound_, [peer](const auto& one) {
+      return one.second.peer == peer;
+    }) || std::ranges::any_of(calls_, [peer](const auto& one) {
+      return one.second->has_met(peer);
+    });
+  };
+  if (hang_up_us_ != 0 || (known != peers_.end() && is_back(known->second.peer))) return;
+  if (const auto send_queue = send_queues_->find(node)) send_queue->set_peer(nullptr);
+  send_queues_->release(node);
+  counters_.change([&](gossip::Counters& counters) {
+    counters.seen.erase(node);
+    hello_.counters = counters;
+  });
+  if (known == peers_.end()) return;
+  caf::anon_send_exit(known->second.handle, caf::exit_reason::user_shutdown);
+  peers_.erase(known);
 }
 
 /// Switches to the new TLS context and rechecks the established connections. Connections still in

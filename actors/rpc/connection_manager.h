@@ -82,6 +82,7 @@ class ConnectionManager final : public KjPinned,
   void judge(Peer& peer, const gossip::Hello& theirs);
   void learn(const gossip::Hello& theirs);
   void take_time_of(const gossip::Hello& theirs);
+  void release(NodeId node);
   void forget(NodeId node, const config::Endpoint& address);
   void renew_tls(std::shared_ptr<SSL_CTX> context);
   void give_up_calls(std::uint64_t begun_before_us, const std::string& reason);

@@ -30,10 +30,11 @@ struct HelloChanged {
   std::optional<std::uint64_t> accounts_digest;
 };
 
-/// RpcNetwork -> connection manager: see Network::forget().
+/// RpcNetwork -> connection manager: see Network::forget() and release().
 struct ForgetNode {
   NodeId node;
   config::Endpoint address;
+  bool may_return = false;
 };
 
 /// RpcNetwork -> connection manager: see Network::renew_tls().

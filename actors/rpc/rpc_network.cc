@@ -117,6 +117,15 @@ void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
   caf::anon_send(connection_manager_, ForgetNode{node, address.value_or(config::Endpoint{})});
 }
 
+void RpcNetwork::release(NodeId node) {
+  caf::anon_send(connection_manager_, ForgetNode{node, {}, true});
+}
+
+bool RpcNetwork::is_relayed(NodeId node) const {
+  const std::shared_ptr<SendQueue> send_queue = send_queues_->find(node);
+  return send_queue != nullptr && send_queue->is_reached() && !send_queue->is_connected();
+}
+
 void RpcNetwork::renew_tls(std::shared_ptr<SSL_CTX> context) {
   caf::anon_send(connection_manager_, TlsRenewed{std::move(context)});
 }

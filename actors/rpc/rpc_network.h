@@ -63,6 +63,8 @@ class RpcNetwork final : public Network {
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;
   void forget(NodeId node, const std::string& endpoint) override;
+  void release(NodeId node) override;
+  bool is_relayed(NodeId node) const override;
   void renew_tls(std::shared_ptr<SSL_CTX> context) override;
   std::string refusal() const override { return send_queues_->refusal(); }
   bool is_own(const std::string& endpoint) const override { return send_queues_->is_own(endpoint); }

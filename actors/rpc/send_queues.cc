@@ -89,6 +89,11 @@ void SendQueues::forget(NodeId node) {
   forgotten_.insert(node);
 }
 
+void SendQueues::release(NodeId node) {
+  const std::unique_lock lock(mutex_);
+  send_queues_.erase(node);
+}
+
 std::shared_ptr<SendQueue> SendQueues::want(NodeId node) {
   if (std::shared_ptr<SendQueue> send_queue = find(node)) return send_queue;
   return make(node);

@@ -64,6 +64,8 @@ class SendQueues {
   void release_listeners();
   /// Forgets the node, including its stats.
   void forget(NodeId node);
+  /// Likewise, but make() accepts the node again.
+  void release(NodeId node);
   void set_refusal(std::string reason);
   void add_own(const std::string& endpoint);
   void set_removed() { is_removed_ = true; }

@@ -12,6 +12,8 @@
 #include "actors/process/clock.h"
 #include "actors/process/entropy.h"
 #include "config/sinks.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::actors {
 namespace {
@@ -20,10 +22,16 @@ constexpr std::uint64_t kSinkTickMs = 100;
 constexpr std::uint64_t kLastBatchMs = 500;
 constexpr std::uint64_t kThreadEndMs = 2000;
 
+std::string key_of_queue(const config::QueueOptions& queue) {
+  return inbox::inbox_prefix({std::string(config::tenant_of(queue)),
+                              queue::inbox_of(queue::id_of(queue.name, config::filter_of(queue)))});
+}
+
 }  // namespace
 
 SinkThread::SinkThread(config::SinkOptions options, SinkHost host)
     : options_(std::move(options)),
+      queue_key_(key_of_queue(config::queue_of(options_))),
       with_secrets_(with_secrets(options_)),
       boot_ms_(Clock::boot_ms()),
       host_(std::move(host)),
@@ -140,7 +148,7 @@ void SinkThread::send(const sink::Batch& batch) {
 
 bool SinkThread::runs_here() {
   const std::lock_guard lock(mutex_);
-  return host_ && host_->runs_here();
+  return host_ && host_->runs_here(queue_key_);
 }
 
 void SinkThread::report() {
@@ -154,7 +162,7 @@ void SinkThread::report() {
       {.name = options_.name,
        .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),
        .type = std::string(config::kSinkTypes[static_cast<std::size_t>(options_.type)]),
-       .state = host_->runs_here() ? core_.state() : "standby",
+       .state = host_->runs_here(queue_key_) ? core_.state() : "standby",
        .last_error = stats.last_error,
        .last_error_ms =
            stats.last_error_ms == 0 ? 0 : stats.last_error_ms - boot_ms_ + Clock::boot_ms(),

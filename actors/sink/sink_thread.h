@@ -48,6 +48,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   std::uint64_t now_ms() const;
 
   const config::SinkOptions options_;
+  const std::string queue_key_;
   const Result<config::SinkOptions> with_secrets_;
   const std::uint64_t boot_ms_;  // boot time, in ms since 1970
   std::mutex mutex_;

@@ -19,7 +19,8 @@ class SinkThread;
 /// The parts of the node that a sink's thread uses. All members may be used from any thread.
 struct SinkHost {
   SinkStatus* status = nullptr;
-  std::function<bool()> runs_here;
+  /// True if this node runs the sink whose queue is at `key` of the inbox store.
+  std::function<bool(std::string_view key)> runs_here;
   /// Hands the socket to the node, which serves it as the sink's MQTT connection.
   std::function<void(int fd, const std::string& tenant)> serve;
 };

@@ -19,11 +19,13 @@ class BalancerStatus {
     const std::lock_guard lock(mutex_);
     entry(name).on = on;
   }
-  void decided(const std::string& name, std::uint64_t now_ms, std::string decision) {
+  void decided(const std::string& name, std::uint64_t now_ms, std::string decision,
+               std::string reason) {
     const std::lock_guard lock(mutex_);
     admin::BalancerInfo& seen = entry(name);
     seen.decided_ms = now_ms;
     seen.decision = std::move(decision);
+    seen.reason = std::move(reason);
     seen.outcome = "asked";
   }
   void answered(const std::string& name, std::string outcome) {

@@ -1,13 +1,14 @@
 // The stats of all bridges of a node, for its metrics and its status.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "config/base/ids.h"
 
 namespace skald::actors {
 
@@ -26,7 +27,7 @@ struct BridgeStats {
   std::string remote_text{};            // bridge::Bridge::remote_text()
 };
 
-/// Holds the latest stats of each bridge, and records which node runs the bridges. Thread-safe.
+/// Holds the latest stats of each bridge, and the names of those on other nodes. Thread-safe.
 class BridgeStatus {
  public:
   void set(const std::string& bridge, const BridgeStats& stats) {
@@ -58,28 +59,21 @@ class BridgeStatus {
     for (const auto& [name, stats] : stats_) all.append(name).push_back('/');
     return all;
   }
-  /// Records which node runs the cluster's bridges. If it is another node, `node` is its name, and
-  /// `names` lists the bridges configured there, in the format of names().
-  void set_runner(bool is_here, std::string node, std::string names) {
+  /// Records the names() of the other nodes.
+  void set_elsewhere(const std::map<NodeId, std::string_view>& names) {
     const std::lock_guard lock(mutex_);
-    run_here_ = is_here;
-    runner_ = std::move(node);
-    names_of_runner_ = std::move(names);
+    elsewhere_ = {names.begin(), names.end()};
   }
-  bool run_here() const { return run_here_; }
-  /// Returns the name of the node that runs the cluster's bridges, if that is another node whose
-  /// configuration lacks `bridge`. In all other cases, returns an empty string.
-  std::string runner_without(const std::string& bridge) const {
+  /// True if `node` has told its names, and `bridge` is not among them.
+  bool lacks(NodeId node, const std::string& bridge) const {
     const std::lock_guard lock(mutex_);
-    const bool knows = names_of_runner_.find('/' + bridge + '/') != std::string::npos;
-    return knows ? std::string() : runner_;
+    const auto names = elsewhere_.find(node);
+    return names != elsewhere_.end() && names->second.find('/' + bridge + '/') == std::string::npos;
   }
 
  private:
   mutable std::mutex mutex_;
-  std::atomic<bool> run_here_{false};
-  std::string runner_;
-  std::string names_of_runner_;
+  std::map<NodeId, std::string> elsewhere_;
   std::map<std::string, BridgeStats> stats_;
 };
 

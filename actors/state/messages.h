@@ -219,6 +219,7 @@ struct ClusterInfo {
   std::vector<admin::NodeInfo> nodes;  // NodeInfo::epoch is left for the admin actor to fill in
   std::vector<std::string> balancers_off;
   std::vector<admin::SettingInfo> balancer_settings{};
+  std::map<RangeId, cluster::RangeState> ranges{};
 };
 struct RangesInfo {
   std::uint64_t round = 0;

@@ -119,6 +119,10 @@ class Network {
   virtual void forget(NodeId node, const std::string& endpoint) {
     static_cast<void>(node), static_cast<void>(endpoint);
   }
+  /// Frees all that is kept for a node that is not connected. Unlike after forget(), it may return.
+  virtual void release(NodeId /*node*/) {}
+  /// True if `node` is reached only by way of a third node. Thread-safe.
+  virtual bool is_relayed(NodeId /*node*/) const { return false; }
   /// Uses this context (actors/net/node_certificates.h) for new connections, and closes connections
   /// whose certificates it refuses. Requires: the network was opened with TLS.
   virtual void renew_tls(std::shared_ptr<ssl_ctx_st> context) { static_cast<void>(context); }

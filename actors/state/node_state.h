@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -160,6 +161,9 @@ struct NodeState {
   SharedRetained retained;
   /// Open connections per loop. The acceptor picks the loop with the fewest.
   std::vector<std::atomic<std::uint64_t>> connections;
+  std::uint64_t open_connections() const {
+    return std::accumulate(connections.begin(), connections.end(), std::uint64_t{0});
+  }
   std::atomic<std::uint64_t> connections_refused{0};  // refused because of connections_max
   /// The time at which all loops and stores last answered the monitor, by CLOCK_BOOTTIME. Initially
   /// the start time.
@@ -182,6 +186,12 @@ struct NodeState {
   SharedCounters counters;
   /// The network to other nodes; null without a cluster.
   Network* network = nullptr;
+  Published<balancers::View> inboxes;  // by the cluster actor
+  /// True if this node runs the sink or bridge whose queue or session is at `key`.
+  bool runs(std::string_view key) const {
+    const auto view = inboxes.newest();
+    return network == nullptr || (view != nullptr && view->runner_of(key) == view->self);
+  }
   WaitsFor waits_for;  // why the node does not serve clients yet; empty once it does
   /// The times at which this node's leases expire, by Clock::cluster_us():
   /// * serve_until_us: until then, its copies of routes and retained messages count as current.

@@ -208,7 +208,7 @@ void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
     // Only the leader adds to `to.led` and `to.lost_sessions`, so that the cluster counts each
     // session once.
     if (!range.leads_up_to_date()) return;
-    for (const auto& [tenant, usage] : machine.usages()) add(to.led, usage);
+    for (const auto& [tenant, usage] : machine.usages()) add(to.led[tenant], usage);
     std::ranges::move(lost, std::back_inserter(to.lost_sessions));
   }
 }
@@ -250,6 +250,7 @@ StoreReport report_of(stores::Service& service) {
                  .batches_total = data.batches,
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,
+                 .operations_total = service.operations(),
                  .garbage = data.garbage_intervals};
   if (const stores::Cleanups* cleanups = service.cleanups())
     report.load.deletions = cleanups->size();

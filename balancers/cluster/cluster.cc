@@ -17,24 +17,8 @@ using balancers::StoreInfo;
 using Level = Notice::Level;
 
 constexpr std::uint64_t kDrainRateMax = 100'000;
-
-/// The gossip key under which a node says whether it is configured to hold replicas of `store`
-/// ("yes" or "no").
-std::string holds_key(StoreKind store) { return std::string("holds.") + store_name(store); }
-
-/// Under this gossip key, a node publishes "yes" once it is a voter in all ranges that need it as
-/// one, and "no" before that.
-constexpr std::string_view kSeatedKey = "seated";
-/// The gossip key under which a node says whether it is about to stop.
-constexpr std::string_view kStopsKey = "stops";
-/// The gossip keys for a node's zone, the digest of its configuration files, and the result of its
-/// last reload.
-constexpr std::string_view kZoneKey = "zone";
-constexpr std::string_view kFilesKey = "files";
-constexpr std::string_view kReloadKey = "reload";
-constexpr std::string_view kDeniesKey = "denies";  // see set_denies()
-/// The gossip key under which a node says whether its certificates are valid, expiring or expired.
-constexpr std::string_view kCertificatesKey = "certificates";
+/// A removed node sends this many clients away in a second, unless it is drained faster.
+constexpr std::uint32_t kRemovalRate = 1000;
 
 std::string title_of(const KnownNode& node) {
   return node.name + " (" + hex_id(node.node.value) + ")";
@@ -52,7 +36,10 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
       peers_(std::move(start.members), environment, ready_),
       landscapes_(self_.node, gossip_, ready_),
       controls_(options, environment, ready_),
-      removals_(std::move(start.removed)) {}
+      removals_(std::move(start.removed)) {
+  self_.is_edge = options.node.role == config::NodeRole::edge;
+  gossip_.set(kRoleKey, self_.is_edge ? "edge" : "core");
+}
 
 void Cluster::tick() {
   if (status_.gives_up) return;
@@ -87,6 +74,9 @@ void Cluster::tick() {
   follow_settings();
   if (is_starting()) wait_for(missing());
   landscapes_.share();
+  record_counts();
+  gossip_.set(kUnlinkedKey, gossip::encode(states_.unlinked()));
+  gossip_.set(kServesKey, serves_ && !is_vacated() ? "yes" : "no");
   if (serves_ && !status_.has_its_seats) {
     const std::string lacks = lacks_for_seats();
     status_.has_its_seats = lacks.empty();
@@ -94,13 +84,29 @@ void Cluster::tick() {
     if (lacks.empty()) gossip_.set(kSeatedKey, "yes");
   }
   status_.inboxes_have_leaders = inboxes_have_leaders();
-  if (entry_of(self_.node, kStopsKey) == "yes") ready_.margin = margin();
+  if (states_.entry_of(self_.node, kStopsKey) == "yes") ready_.margin = margin();
   if (serves_ && now_us - balanced_us_ < timing::kBalanceUs) return;
   balanced_us_ = now_us;
   balance();
   ready_.margin = margin();
   remove_replaced();
   part_from_removed();
+  forget_edges();
+}
+
+/// The leader of the dist range writes the first counts. In a new cluster, that is the founder.
+void Cluster::record_counts() {
+  const balancers::View dist = landscapes_.view(StoreKind::dist);
+  if (dist.landscape == nullptr || dist.leader_at("") != dist.self) return;
+  if (!controls_.knows_settings() || environment_.now_us() < record_us_) return;
+  if (std::ranges::any_of(kStoreKinds, [this](StoreKind of) { return landscapes_.has_gaps(of); }))
+    return;
+  for (const StoreKind store : kStoreKinds) {
+    if (controls_.is_on(std::string(store_name(store)) + ".replica_cnt"))
+      ready_.first_settings.merge(controls_.first_counts(store, landscapes_.ranges(store)));
+  }
+  if (!ready_.first_settings.empty())
+    record_us_ = environment_.now_us() + timing::kRequestTimeoutUs;
 }
 
 bool Cluster::is_starting() const {
@@ -219,6 +225,7 @@ void Cluster::hear(const Introduction& says) {
   peers_changed_ |= peers_.hear(says);
   if (!peers_.is_member(says.node)) return;
   learn_removals(says.removed);
+  if (says.is_edge) return;
   peers_.remember(says, [this](NodeId node) { return landscapes_.may_have_replicas(node); });
 }
 
@@ -270,6 +277,7 @@ Result<LevelVerdict> Cluster::check_level(std::uint64_t wanted) const {
     // connections, the peer may have restarted with another release.
     const bool is_current =
         peers_.is_heard(node) && peers_.introduced_us(node) > peers_.connected_us(node);
+    if (!is_current && states_.is_edge(node)) continue;
     const std::string name = peers_.find(node).name;
     levels.push_back({name.empty() ? hex_id(node.value) : name,
                       is_current ? peers_.all().at(node).says.supported_level : 0});
@@ -317,16 +325,16 @@ bool Cluster::ranges_have_voters() const {
   // Wait for the operators' settings, which may say that this node is being drained.
   if (!controls_.knows_settings()) return false;
   // Counts this node and the reachable peers that are members or have no cluster yet.
-  std::size_t nodes = 1;
+  std::size_t nodes = self_.is_edge ? 0 : 1;
   for (const auto& [node, peer] : peers_.all()) {
     const bool joins = !peer.says.cluster || peers_.is_member(node);
-    nodes += joins && !removals_.has(node) && peers_.is_heard(node) ? 1 : 0;
+    nodes += joins && !peer.says.is_edge && !removals_.has(node) && peers_.is_heard(node) ? 1 : 0;
   }
   std::set<range::StoreId> known = {store_of(self_.node)};
   for (const KnownNode& member : peers_.members()) known.insert(store_of(member.node));
   return std::ranges::all_of(kStoreKinds, [&](StoreKind store) {
     const balancers::Ranges& ranges = landscapes_.ranges(store);
-    const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
+    const balancers::ReplicaCount wanted = controls_.count(store);
     return !ranges.empty() && std::ranges::all_of(ranges, [&](const auto& range) {
       return balancers::survives_a_loss(range.second, wanted, nodes, known);
     });
@@ -343,7 +351,9 @@ bool Cluster::ranges_have_voters() const {
 std::string Cluster::lacks_for_seats() const {
   for (const StoreKind store : kStoreKinds) {
     if (!SKALD_GUARD(Guard::kSeatsAwaited)) break;
-    std::vector<std::vector<StoreInfo>> outcomes = {stores_heard(store), stores_info(store)};
+    const balancers::View view = view_of(store);
+    if (view.landscape == nullptr) continue;
+    std::vector<std::vector<StoreInfo>> outcomes = {states_.as_heard(view.stores), view.stores};
     for (const std::size_t with_zones : {0U, 1U}) {
       outcomes.push_back(outcomes[with_zones]);
       for (StoreInfo& seen : outcomes.back()) seen.zone.clear();
@@ -351,13 +361,14 @@ std::string Cluster::lacks_for_seats() const {
     for (std::vector<StoreInfo>& stores : outcomes) {
       for (StoreInfo& seen : stores) seen.is_suspect = false;
     }
-    const balancers::ReplicaCount wanted{controls_.options(store).voter_count, 0};
+    const balancers::ReplicaCount wanted = controls_.count(store);
     const bool is_on = controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
     for (const auto& [id, range] : landscapes_.ranges(store)) {
       const balancers::Membership now = balancers::membership_of(range);
       const range::StoreId self = store_of(self_.node);
       const auto gives_seat = [&, &range = range](const std::vector<StoreInfo>& stores) {
-        const auto plan = balancers::replica_cnt(range, stores, wanted);
+        const auto plan =
+            balancers::replica_cnt(range, stores, wanted, view.weight_of(range.id).size);
         return plan && plan->voters.contains(self) && !now.voters.contains(self);
       };
       if (now.is_changing || (is_on && std::ranges::any_of(outcomes, gives_seat))) {
@@ -374,6 +385,12 @@ std::string Cluster::lacks_for_seats() const {
   if (!landscapes_.has_caught_up(self_.node)) {
     return "this node serves; it is ready when its copies have caught up";
   }
+  const gossip::Nodes unlinked = states_.unlinked();
+  if (!self_.is_edge && !unlinked.empty() &&
+      environment_.now_us() - started_us_ < timing::kAwaitLinksUs) {
+    return "this node serves; it is ready when it has a direct link to " +
+           title_of(peers_.find(*unlinked.begin()));
+  }
   // Check quorums separately. replica_cnt() plans nothing for a range without a quorum, so the loop
   // above wrongly concludes that such a range is fine.
   if (hears_quorums()) return {};
@@ -385,11 +402,12 @@ std::string Cluster::lacks_for_seats() const {
 /// node is silent. If this node reported ready meanwhile, an operator might stop the only voter.
 bool Cluster::awaits_a_third() const {
   const auto staying =
-      std::ranges::count_if(stores_info(StoreKind::dist), [this](const StoreInfo& seen) {
-        return !seen.leaves &&
+      std::ranges::count_if(states_.stores(StoreKind::dist), [this](const StoreInfo& seen) {
+        return seen.may_vote() &&
                (seen.silent_us == 0 || landscapes_.may_have_replicas(node_of(seen.store)));
       });
-  return staying >= 3 && std::ranges::any_of(kStoreKinds, [this](StoreKind store) {
+  return staying >= 3 && !self_.is_edge &&
+         std::ranges::any_of(kStoreKinds, [this](StoreKind store) {
            const bool grows = controls_.options(store).voter_count != 1 &&
                               controls_.is_on(std::string(store_name(store)) + ".replica_cnt");
            return grows &&
@@ -416,30 +434,8 @@ bool Cluster::hears_quorums() const {
   return margin_of(landscapes_, heard) >= 0;
 }
 
-bool Cluster::starts(NodeId node) const { return entry_of(node, kSeatedKey) == "no"; }
-
-/// Returns the value that `node` has gossiped under `key`, or an empty string if there is none.
-std::string Cluster::entry_of(NodeId node, std::string_view key) const {
-  const gossip::Entry* entry = gossip_.registry().find(node, key);
-  return entry == nullptr ? std::string() : entry->value;
-}
-
 std::int64_t Cluster::margin(NodeId without) const {
-  gossip::Nodes able = peers_.members_heard();
-  able.insert(self_.node);
-  std::erase_if(able, [&](NodeId node) {
-    const bool cannot_write = landscapes_.has_slow_disk(node) && !landscapes_.has_caught_up(node);
-    // Do not count a newly connected node, because gossip may still show its state from before a
-    // restart.
-    // Make an exception while this node is stopping. Otherwise a fast rolling update would look
-    // like a loss of quorum, and we would disconnect all clients at once instead of gradually.
-    const bool has_just_come =
-        node != self_.node && entry_of(self_.node, kStopsKey) != "yes" &&
-        environment_.now_us() - peers_.connected_us(node) < 2 * timing::kGossipRoundUs;
-    return node == without || starts(node) || cannot_write || has_just_come ||
-           entry_of(node, kStopsKey) == "yes";
-  });
-  return margin_of(landscapes_, able);
+  return margin_of(landscapes_, states_.able(without));
 }
 
 Result<std::string> Cluster::may_stop(NodeId node) const {
@@ -451,12 +447,16 @@ Result<std::string> Cluster::may_stop(NodeId node) const {
         "a range has no quorum already. Start the nodes that are down; if they are lost for good, "
         "see `recover`"};
   }
+  if (removals_.has(node) && landscapes_.votes(node) &&
+      (node == self_.node || peers_.is_heard(node)))
+    return Error{name + " is being removed, and its copies have not moved yet"};
   if (left >= 0) {
     return name + " may stop; nodes that may fail besides it: " + std::to_string(left);
   }
-  return Error{"without " + name +
-               ", a range would have no quorum now. Wait until the other "
-               "nodes are ready, add one, or `remove` those that are gone for good"};
+  return Error{
+      "without " + name +
+      ", a range would have no quorum now. Wait until the other "
+      "nodes are ready and have direct links, add one, or `remove` those that are gone for good"};
 }
 
 // -- the balancers' views -------------------------------------------------------------------------
@@ -470,12 +470,8 @@ void Cluster::balance() {
   }
   ready_.voters.emplace();
   for (const StoreKind store : kStoreKinds) {
-    auto view = std::make_shared<balancers::View>(landscapes_.view(store));
+    auto view = std::make_shared<balancers::View>(view_of(store));
     if (view->landscape == nullptr) continue;
-    view->stores = stores_info(store);
-    view->settings = controls_.options(store);
-    view->names[view->self] = self_.name;
-    for (const auto& [node, peer] : peers_.all()) view->names[store_of(node)] = peer.says.name;
     count_voters(store, *view);
     warn_of_crowded_zone(store, *view);
     if (store == StoreKind::inbox) warn_if_not_spared(*view);
@@ -483,53 +479,41 @@ void Cluster::balance() {
   }
 }
 
-/// Lists the store of every member node, and any other store that has a replica.
-std::vector<StoreInfo> Cluster::stores_info(StoreKind of) const {
-  const std::uint64_t now_us = environment_.now_us();
-  std::map<range::StoreId, std::uint64_t> silent_us;
-  for (const auto& [id, descriptor] : landscapes_.ranges(of)) {
-    for (const range::Replica& replica : descriptor.replicas) {
-      silent_us[replica.store] = now_us - started_us_;
-    }
-  }
-  const gossip::Members& members = gossip_.members();
-  for (const NodeId node : gossip_.registry().nodes()) {
-    silent_us[store_of(node)] = members.is_dead(node, now_us) ? members.silent_us(node, now_us) : 0;
-  }
-  std::vector<StoreInfo> stores;
-  for (const auto& [store, silent] : silent_us) {
-    const NodeId node = node_of(store);
-    const gossip::Entry* holds = gossip_.registry().find(node, holds_key(of));
-    const bool has_successor = peers_.successor_of(node) != NodeId{};
-    stores.push_back(
-        {.store = store,
-         .silent_us = silent,
-         .leaves = removals_.has(node),
-         .drains = controls_.drain_rate(node) ||
-                   (landscapes_.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
-         .declines = holds != nullptr && holds->value == "no",
-         .starts = starts(node),
-         .is_suspect = silent == 0 && (has_successor || members.silent_us(node, now_us) != 0),
-         .is_replaced = has_successor,
-         .zone = entry_of(node, kZoneKey)});
-  }
-  return stores;
+balancers::View Cluster::view_of(StoreKind store) const {
+  balancers::View view = landscapes_.view(store);
+  view.stores = states_.stores(store);
+  if (view.landscape != nullptr) view.count_held();
+  view.settings = controls_.options(store);
+  view.are_settings_current = controls_.knows_counts(store);
+  view.spreads = controls_.spreads(store);
+  view.names[view.self] = self_.name;
+  for (const auto& [node, peer] : peers_.all()) view.names[store_of(node)] = peer.says.name;
+  return view;
 }
 
-/// Like stores_info(), but a silent node counts as dead at once. Gossip takes seconds to declare it
-/// dead, and answers to operators must not count on that node meanwhile.
-std::vector<StoreInfo> Cluster::stores_heard(StoreKind of) const {
-  std::vector<StoreInfo> stores = stores_info(of);
-  for (StoreInfo& seen : stores) {
-    const NodeId node = node_of(seen.store);
-    if (seen.silent_us == 0 && node != self_.node && !peers_.is_heard(node)) seen.silent_us = 1;
+std::map<RangeId, RangeState> Cluster::ranges() const {
+  std::map<RangeId, RangeState> all;
+  for (const StoreKind store : kStoreKinds) {
+    const balancers::View view = view_of(store);
+    if (view.landscape == nullptr) continue;
+    for (const auto& [id, range] : view.ranges()) all[id].weight = view.weight_of(id);
+    if (!controls_.is_on(std::string(store_name(store)) + ".replica_cnt")) continue;
+    for (const balancers::Command& command : balancers::replica_cnt(view)) {
+      const auto& next = std::get<range::ChangeReplicas>(command.body).voters;
+      const auto now = balancers::membership_of(view.ranges().at(command.range)).voters;
+      RangeState& state = all[command.range];
+      for (const StoreInfo& seen : view.stores) {
+        if (next.contains(seen.store) == now.contains(seen.store)) continue;
+        (now.contains(seen.store) ? state.outgoing : state.incoming).push_back(node_of(seen.store));
+      }
+    }
   }
-  return stores;
+  return all;
 }
 
 void Cluster::count_voters(StoreKind store, const balancers::View& view) {
-  const balancers::ReplicaCount count{view.settings.voter_count, 0};
-  std::vector<StoreInfo> heard = stores_heard(store);
+  const balancers::ReplicaCount count = controls_.count(store);
+  std::vector<StoreInfo> heard = states_.as_heard(view.stores);
   std::erase_if(heard, [](const StoreInfo& seen) { return seen.silent_us != 0; });
   std::set<range::StoreId> alive;
   for (const StoreInfo& seen : heard) alive.insert(seen.store);
@@ -553,12 +537,13 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
 /// that.
 void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view) {
   if (std::ranges::any_of(view.stores, &StoreInfo::is_suspect)) return;
-  const balancers::ReplicaCount wanted{view.settings.voter_count, view.settings.learner_count};
+  const balancers::ReplicaCount wanted = controls_.count(store);
   std::string crowded;
   for (const auto& [id, range] : view.ranges()) {
     std::string zone = balancers::zone_with_majority(range, view.stores);
     if (zone.empty() || balancers::membership_of(range).is_changing) continue;
-    if (!balancers::replica_cnt(range, view.stores, wanted)) crowded = std::move(zone);
+    if (!balancers::replica_cnt(range, view.stores, wanted, view.weight_of(id).size))
+      crowded = std::move(zone);
   }
   if (std::exchange(crowded_zones_[store], crowded) == crowded || crowded.empty()) return;
   note(Level::warning,
@@ -567,9 +552,14 @@ void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view)
 }
 
 void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
-  if (inboxes.settings.hold_replicas || !serves_) return;
+  if (self_.is_edge && landscapes_.votes(self_.node) && std::exchange(is_spared_, false)) {
+    note(Level::warning,
+         "[node] role = \"edge\" has no effect, because this node is a voter; `remove` it, and "
+         "start it with an empty data directory");
+  }
+  if (inboxes.settings.hold_replicas || self_.is_edge || !serves_) return;
   const std::size_t holders =
-      balancers::holders_of(inboxes.stores, {inboxes.settings.voter_count, 0});
+      balancers::holders_of(inboxes.stores, controls_.count(StoreKind::inbox));
   const bool is_spared =
       std::cmp_less(holders, std::ranges::count(inboxes.stores, false, &StoreInfo::leaves));
   if (!std::exchange(is_spared_, is_spared) || is_spared) return;
@@ -581,13 +571,15 @@ void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
 std::vector<NodeInfo> Cluster::nodes() const {
   std::vector<NodeInfo> nodes;
   const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
-    const std::string files = is_connected ? entry_of(known.node, kFilesKey) : "";
+    const std::string files = is_connected ? states_.entry_of(known.node, kFilesKey) : "";
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
-                     controls_.drain_rate(known.node).has_value(), entry_of(known.node, kZoneKey),
-                     is_connected && entry_of(known.node, kReloadKey) == "failed",
-                     !files.empty() && files != entry_of(self_.node, kFilesKey),
-                     is_connected && entry_of(known.node, kDeniesKey) == "yes",
-                     is_connected ? entry_of(known.node, kCertificatesKey) : ""});
+                     controls_.drain_rate(known.node).has_value(),
+                     states_.entry_of(known.node, kZoneKey),
+                     is_connected && states_.entry_of(known.node, kReloadKey) == "failed",
+                     !files.empty() && files != states_.entry_of(self_.node, kFilesKey),
+                     is_connected && states_.entry_of(known.node, kDeniesKey) == "yes",
+                     is_connected ? states_.entry_of(known.node, kCertificatesKey) : "",
+                     states_.is_edge(known.node)});
   };
   const std::uint64_t now_us = environment_.now_us();
   add({self_.node, self_.endpoint, self_.name}, true, 0);
@@ -635,7 +627,8 @@ Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rat
 /// only while another node can take the clients, so that clients always find a node.
 void Cluster::follow_drain() {
   const bool has_refuge = has_refuge_from(self_.node) || !SKALD_GUARD(Guard::kDrainNeedsRefuge);
-  const auto rate = has_refuge ? controls_.drain_rate(self_.node) : std::nullopt;
+  auto rate = has_refuge ? controls_.drain_rate(self_.node) : std::nullopt;
+  if (has_refuge && removals_.has(self_.node)) rate = std::max(rate.value_or(0), kRemovalRate);
   if (std::exchange(status_.drain_rate, rate) == rate) return;
   balanced_us_ = 0;
   note(Level::warning,
@@ -664,10 +657,10 @@ Result<std::string> Cluster::remove(NodeId node) {
   if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   learn_removals({peers_.find(node)});
-  return "the ranges of " + name +
-         " move to the other nodes; `skald ctl nodes` lists it until then. " +
-         balancers::describe_rest(stores_heard(StoreKind::dist),
-                                  {options_.inbox_store.voter_count, 0});
+  return "the clients and ranges of " + name +
+         " move to the other nodes; keep it running until no range names it. " +
+         balancers::describe_rest(states_.as_heard(states_.stores(StoreKind::dist)),
+                                  controls_.count(StoreKind::inbox));
 }
 
 std::string Cluster::why_not_removed(NodeId node) const {
@@ -679,7 +672,11 @@ std::string Cluster::why_not_removed(NodeId node) const {
   for (const StoreKind store : kStoreKinds) {
     const balancers::Ranges& ranges = landscapes_.ranges(store);
     is_known = is_known || balancers::has_replicas(store_of(node), ranges);
-    std::string why = balancers::why_not_removed(store_of(node), stores_heard(store), ranges);
+    balancers::View view = view_of(store);
+    view.stores = states_.as_heard(view.stores);
+    std::string why = balancers::why_not_removed(store_of(node), view.stores, ranges);
+    if (why.empty() && view.landscape != nullptr)
+      why = balancers::why_not_replaced(store_of(node), view);
     if (!why.empty()) return why;
   }
   return is_known ? std::string() : "this node does not know it";
@@ -692,9 +689,11 @@ void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {
   for (std::size_t i = known; i < removals_.all().size(); ++i) {
     const KnownNode& node = removals_.all()[i];
     if (node.node == self_.node) {
+      clients_gone_us_ = environment_.now_us() + timing::kAwaitCommitsUs +
+                         environment_.clients() * 1'000'000 / kRemovalRate;
       note(Level::error,
-           "an operator is removing this node: its ranges move to the other nodes, then it closes "
-           "its clients. To use it again, empty " +
+           "an operator is removing this node: its clients and ranges move to the other nodes. "
+           "To use it again, empty " +
                options_.node.data_dir);
     } else if (serves_) {
       // Log only while serving. A joining node learns of all past removals, and would report each
@@ -715,7 +714,8 @@ void Cluster::remove_replaced() {
   for (const KnownNode& member : peers_.members()) {
     const NodeId next = peers_.successor_of(member.node);
     if (!next || peers_.find(next).name != member.name || removals_.has(member.node)) continue;
-    const bool is_seated = gossip_.registry().find(next, kSeatedKey) != nullptr && !starts(next);
+    const bool is_seated =
+        gossip_.registry().find(next, kSeatedKey) != nullptr && !states_.starts(next);
     // In a cluster of two, waiting for the new node would deadlock. The new node mistakes its old
     // id for a silent third node, and does not become ready until that id is removed.
     const bool is_awaited =
@@ -733,6 +733,35 @@ void Cluster::remove_replaced() {
         SKALD_GUARD(Guard::kReplacedRemoved)) {
       learn_removals({member});
     }
+  }
+}
+
+/// True if this node is removed, and needs its leases no more. Without them its liveness epoch
+/// ends as in a crash, which publishes wills. Its own clients never leave, hence the deadline.
+bool Cluster::is_vacated() const {
+  return removals_.has(self_.node) &&
+         (environment_.clients() == 0 || environment_.now_us() >= clients_gone_us_) &&
+         !balancers::has_replicas(store_of(self_.node), landscapes_.ranges(StoreKind::inbox));
+}
+
+/// Forgets the dead edge nodes whose replicas ReplicaCnt has dropped.
+void Cluster::forget_edges() {
+  gossip::Nodes edges;
+  for (const NodeId node : gossip_.registry().nodes()) {
+    if (states_.entry_of(node, kRoleKey) == "edge") edges.insert(node);
+  }
+  for (const auto& [node, peer] : peers_.all()) {
+    if (peer.says.is_edge) edges.insert(node);
+  }
+  for (const NodeId node : edges) {
+    if (peers_.connected().contains(node) || landscapes_.may_have_replicas(node) ||
+        !gossip_.members().is_dead(node, environment_.now_us()))
+      continue;
+    note(Level::info, "the edge node " + title_of(peers_.find(node)) + " is gone");
+    ready_.lapsed.push_back(node);
+    peers_.forget(node);
+    gossip_.forget(node);
+    landscapes_.forget(node);
   }
 }
 

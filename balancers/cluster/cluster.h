@@ -17,6 +17,7 @@
 #include "balancers/cluster/controls.h"
 #include "balancers/cluster/landscapes.h"
 #include "balancers/cluster/levels.h"
+#include "balancers/cluster/node_states.h"
 #include "balancers/cluster/peers.h"
 #include "balancers/cluster/ready.h"
 
@@ -42,6 +43,7 @@ struct NodeInfo {
   bool has_other_files = false;  ///< its configuration or user files differ from ours
   bool denies = false;           ///< see Cluster::set_denies()
   std::string certificates{};    ///< see Cluster::set_files()
+  bool is_edge = false;
 };
 
 class Cluster {
@@ -90,7 +92,7 @@ class Cluster {
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
   /// Returns how many more nodes may fail before a range loses its quorum, assuming that the node
   /// `without` is already down. Negative if a quorum is already lost. A node also counts as down if
-  /// it is silent, not ready, unable to write, or stopping.
+  /// it is silent, not ready, unable to write, stopping, or without a direct link to another voter.
   std::int64_t margin(NodeId without = {}) const;
   /// Returns an Error if the cluster would not survive a stop of `node` now.
   Result<std::string> may_stop(NodeId node) const;
@@ -101,6 +103,7 @@ class Cluster {
   /// Lists all nodes, starting with this one. If a disconnected node shares its name with another
   /// node, its id is appended to the name.
   std::vector<NodeInfo> nodes() const;
+  std::map<RangeId, RangeState> ranges() const;
 
   const Introduction& self() const { return self_; }
   const Peers& peers() const { return peers_; }
@@ -118,12 +121,10 @@ class Cluster {
   bool awaits_a_third() const;
   bool inboxes_have_leaders() const;
   bool hears_quorums() const;
-  bool starts(NodeId node) const;
-  std::string entry_of(NodeId node, std::string_view key) const;
 
   void balance();
-  std::vector<balancers::StoreInfo> stores_info(StoreKind of) const;
-  std::vector<balancers::StoreInfo> stores_heard(StoreKind of) const;
+  balancers::View view_of(StoreKind store) const;
+  void record_counts();
   void count_voters(StoreKind store, const balancers::View& view);
   void warn_of_crowded_zone(StoreKind store, const balancers::View& view);
   void warn_if_not_spared(const balancers::View& inboxes);
@@ -135,6 +136,8 @@ class Cluster {
   std::string why_not_removed(NodeId node) const;
   void learn_removals(const std::vector<KnownNode>& nodes);
   void remove_replaced();
+  bool is_vacated() const;
+  void forget_edges();
   void part_from_removed();
 
   const config::Options& options_;
@@ -148,6 +151,8 @@ class Cluster {
   Landscapes landscapes_;
   Controls controls_;
   balancers::Removals removals_;
+  const NodeStates states_{self_.node, started_us_, environment_, gossip_,
+                           peers_,     landscapes_, controls_,    removals_};
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;
@@ -167,6 +172,8 @@ class Cluster {
   bool peers_changed_ = false;  // a peer has changed since RangeBootstrap last ran
   std::uint64_t introduced_us_ = 0;
   std::uint64_t balanced_us_ = 0;
+  std::uint64_t record_us_ = 0;        // when record_counts() may try again
+  std::uint64_t clients_gone_us_ = 0;  // see is_vacated()
 };
 
 }  // namespace skald::cluster

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "balancers/cluster/peers.h"
+#include "balancers/guards.h"
 #include "balancers/settings.h"
 #include "config/base/hex.h"
 
@@ -18,7 +20,13 @@ std::string number_key(const std::string& balancer, const config::Key& key) {
   return "tune." + balancer + "." + std::string(key.name);
 }
 
+std::string replica_cnt_of(StoreKind store) {
+  return std::string(store_name(store)) + ".replica_cnt";
+}
+
+/// A count of -1 stands for all nodes.
 std::uint32_t number_in(const std::string& text) {
+  if (text == "-1") return kNodesMax;
   std::uint32_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
@@ -79,12 +87,15 @@ Result<std::string> Controls::tune(const std::string& balancer, const std::strin
   if (!done) return done.error();
   std::string text;
   for (const config::Key* key : balancers::settings_of(balancer)) {
-    const std::string* changed = key->name == setting ? &value : find(number_key(balancer, *key));
+    const std::string* changed =
+        key->name == setting ? &change_->second : find(number_key(balancer, *key));
     const bool is_tuned = changed != nullptr && !changed->empty();
     text += (text.empty() ? "" : ", ") + std::string(key->name) + " = " +
             (is_tuned ? *changed : config::value_text(*key, options_, 0)) + " (" +
             (is_tuned ? kEverywhere : "as configured") + ")";
   }
+  if (setting == "voter_count" && change_->second == "1")
+    text += ". With one voter, the loss of a disk loses acknowledged messages";
   return text.empty() ? balancer + " has no settings" : text;
 }
 
@@ -96,6 +107,8 @@ std::vector<Controls::Number> Controls::numbers() const {
       all.push_back({name, std::string(key->name), number_in(config::value_text(*key, tuned_, 0)),
                      number_in(config::value_text(*key, options_, 0)),
                      changed != nullptr && !changed->empty()});
+      if (balancers::is_count(*key))
+        all.back().is_tuned = all.back().value != all.back().configured;
     }
   }
   return all;
@@ -111,8 +124,48 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
   if (config::Options trial; !value.empty()) {
     if (Status valid = balancers::change_setting(trial, **key, value); !valid) return valid;
   }
-  change_ = {number_key(balancer, **key), value};
+  const bool is_count = balancers::is_count(**key);
+  if (is_count && !records_counts())
+    return Error{setting + " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
+  change_ = {number_key(balancer, **key),
+             is_count && value.empty() ? config::value_text(**key, options_, 0) : value};
   return {};
+}
+
+bool Controls::knows_counts(StoreKind store) const {
+  return !records_counts() || (are_settings_current_ && first_counts(store, {}).empty());
+}
+
+Settings Controls::first_counts(StoreKind store, const balancers::Ranges& ranges) const {
+  Settings missing;
+  if (!records_counts() || !SKALD_GUARD(balancers::Guard::kCountsRecorded)) return missing;
+  std::size_t voters = 0;
+  for (const auto& [id, range] : ranges) voters = std::max(voters, config_of(range).voters.size());
+  const bool would_shrink = voters > balancers::voters_wanted(count(store), kNodesMax);
+  for (const config::Key* key : balancers::settings_of(replica_cnt_of(store))) {
+    const std::string name = number_key(replica_cnt_of(store), *key);
+    if (!balancers::is_count(*key) || find(name) != nullptr) continue;
+    missing[name] = key->name == "voter_count" && would_shrink
+                        ? std::to_string(voters | 1)
+                        : config::value_text(*key, options_, 0);
+  }
+  return missing;
+}
+
+void Controls::warn_of_file(const Settings& before) {
+  for (const StoreKind store : kStoreKinds) {
+    for (const config::Key* key : balancers::settings_of(replica_cnt_of(store))) {
+      if (!balancers::is_count(*key) || config::has_same_value(*key, options_, tuned_, 0) ||
+          before.contains(number_key(replica_cnt_of(store), *key)))
+        continue;
+      ready_.notices.push_back(
+          {Notice::Level::warning,
+           "cluster: " + config::title_of(key->section) + " " + std::string(key->name) + " = " +
+               config::value_text(*key, options_, 0) + " has no effect, because the cluster has " +
+               config::value_text(*key, tuned_, 0) + "; see `skald ctl tune " +
+               replica_cnt_of(store) + "`"});
+    }
+  }
 }
 
 void Controls::take_numbers() {
@@ -151,9 +204,13 @@ void Controls::follow() {
   // The order matters: first ask whether the settings are current, then read them. The store
   // publishes new settings before it marks them as current. If we read first, we could mistake
   // stale settings for current ones.
-  knows_settings_ |= environment_.are_settings_current();
+  are_settings_current_ = environment_.are_settings_current();
+  knows_settings_ |= are_settings_current_;
+  level_ = environment_.level();
   const Settings before = std::exchange(settings_, environment_.settings());
-  if (before != settings_) take_numbers();
+  if (before == settings_) return;
+  take_numbers();
+  warn_of_file(before);
 }
 
 }  // namespace skald::cluster

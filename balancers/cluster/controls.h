@@ -4,6 +4,9 @@
 // A part of Cluster (cluster.h). The settings are stored in the dist range. This class only
 // validates an operator's command. The caller commits the result of take_change(), and then answers
 // the operator.
+//
+// From balancers::kSpreadLevel on, the counts of voters and learners are always such settings, so
+// that all leaders agree on them.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +19,7 @@
 
 #include "balancers/balancer.h"
 #include "balancers/cluster/ready.h"
+#include "balancers/node_removal.h"
 #include "config/base/result.h"
 
 namespace skald::cluster {
@@ -57,6 +61,17 @@ class Controls {
     return balancers::options_of(store, tuned_);
   }
 
+  /// See balancers::View::spreads.
+  bool spreads(StoreKind store) const { return store == StoreKind::inbox && records_counts(); }
+  balancers::ReplicaCount count(StoreKind store) const {
+    return balancers::count_of(options(store), spreads(store));
+  }
+  /// False while the cluster may have other counts than count().
+  bool knows_counts(StoreKind store) const;
+  /// The counts that the cluster has no record of yet, with their first values: those of this
+  /// node's file, unless that would take a voter from one of `ranges`.
+  Settings first_counts(StoreKind store, const balancers::Ranges& ranges) const;
+
   /// The rate at which `node` is being drained, in clients per second; nullopt if it is not
   /// drained.
   std::optional<std::uint32_t> drain_rate(NodeId node) const;
@@ -80,7 +95,9 @@ class Controls {
   Status check(const std::string& balancer) const;
   Status change_number(const std::string& balancer, const std::string& setting,
                        const std::string& value);
+  bool records_counts() const { return level_ >= balancers::kSpreadLevel; }
   void take_numbers();
+  void warn_of_file(const Settings& before);
   const std::string* find(const std::string& name) const;
 
   const config::Options& options_;
@@ -90,7 +107,9 @@ class Controls {
   // The configuration with the changes made by tune(). Only its store options are filled in.
   config::Options tuned_;
   Settings settings_;
+  std::uint32_t level_ = 1;
   bool knows_settings_ = false;
+  bool are_settings_current_ = false;
   std::set<std::string> off_here_;
   std::optional<Change> change_;
 };

@@ -80,6 +80,20 @@ bool Landscapes::may_have_replicas(NodeId node) const {
   });
 }
 
+bool Landscapes::votes(NodeId node) const {
+  return std::ranges::any_of(kStoreKinds, [&](StoreKind store) {
+    return std::ranges::any_of(ranges(store), [node](const auto& range) {
+      const range::Replica* there = range.second.on(store_of(node));
+      return there != nullptr && there->role != range::Replica::Role::kLearner;
+    });
+  });
+}
+
+landscape::Size Landscapes::free_room(NodeId node, StoreKind store) const {
+  const landscape::StoreView* seen = of(store).landscape.store(store_of(node));
+  return seen == nullptr ? landscape::kUnknownRoom : seen->last.free;
+}
+
 bool Landscapes::has_slow_disk(NodeId node) const {
   return std::ranges::any_of(kinds_, [node](const Kind& kind) {
     const landscape::StoreView* store = kind.landscape.store(store_of(node));

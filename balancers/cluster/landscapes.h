@@ -40,6 +40,10 @@ class Landscapes {
   /// True if `node` is a member of some range. Also true if we cannot tell, because we do not know
   /// all ranges.
   bool may_have_replicas(NodeId node) const;
+  /// True if `node` has a vote in a known range, or is gaining or losing one.
+  bool votes(NodeId node) const;
+  landscape::Size free_room(NodeId node, StoreKind store) const;
+  bool cannot_write(NodeId node) const { return has_slow_disk(node) && !has_caught_up(node); }
   /// True if any of the node's stores reports a slow disk.
   bool has_slow_disk(NodeId node) const;
   /// True if the node reports that its replica of `range` has no data.

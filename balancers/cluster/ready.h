@@ -33,6 +33,10 @@ class Environment {
   virtual std::uint64_t wall_us() const = 0;  ///< the node's wall-clock time
   /// The time since a connected node last answered.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
+  /// True if a connected node is reached only by way of a third one.
+  virtual bool is_relayed(NodeId /*node*/) const { return false; }
+  /// The number of MQTT connections to this node.
+  virtual std::uint64_t clients() const { return 0; }
   /// The reason that another node last gave for refusing our connection. Empty if no node has
   /// refused us, or if one has accepted us since.
   virtual std::string refusal() const = 0;
@@ -61,6 +65,13 @@ struct RangeVoters {
   std::size_t wanted = 0;
 };
 
+/// What the balancers know and plan of a range, for operators.
+struct RangeState {
+  landscape::Weight weight{};
+  std::vector<NodeId> incoming{};  ///< about to become voters
+  std::vector<NodeId> outgoing{};
+};
+
 /// Changes for the node's Lifecycle and its data directory. An absent field has not changed.
 struct Changes {
   std::optional<std::vector<KnownNode>> members;  ///< the other nodes, to be stored
@@ -79,6 +90,9 @@ struct Ready {
   bool is_urgent = false;                    ///< send the introduction at once, without batching
   std::vector<gossip::Outgoing> gossip;
   std::vector<KnownNode> gone;  ///< removed nodes that the network must forget
+  std::vector<NodeId> lapsed;   ///< dead edge nodes, likewise; but these may come back
+  /// Settings to commit, on condition that none of them exists. Repeated until they do.
+  Settings first_settings;
 
   /// The input of RangeBootstrap, whose plan goes to Cluster::decide().
   std::optional<balancers::BootstrapView> bootstrap;

@@ -23,6 +23,7 @@ struct Introduction {
   std::vector<KnownNode> removed = {};  ///< the removed nodes that the sender knows of
   std::uint32_t level = 1;            ///< the format level of its cluster, as far as the node knows
   std::uint32_t supported_level = 1;  ///< the highest format level that its release understands
+  bool is_edge = false;               ///< `node.role`
 
   bool operator==(const Introduction&) const = default;
 };

@@ -28,7 +28,7 @@ bool Landscape::announce(const StoreAnnouncement& announcement) {
                               ? replica.term < view.term
                               : view.leader && replica.descriptor.epoch != newest->epoch;
     if (is_older) continue;
-    view = {announcement.store, std::max(replica.term, view.term)};
+    view = {announcement.store, std::max(replica.term, view.term), replica.weight};
   }
   return true;
 }

@@ -11,6 +11,7 @@
 // It holds at most kStoresMax stores and route::kRangesMax ranges. Further ones are ignored.
 #pragma once
 
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -22,6 +23,24 @@
 namespace skald::landscape {
 
 inline constexpr std::size_t kStoresMax = 10'000;
+
+/// Bytes of disk and of memory.
+struct Size {
+  std::uint64_t disk = 0;
+  std::uint64_t memory = 0;
+};
+inline constexpr Size kUnknownRoom{std::uint64_t{1} << 56, std::uint64_t{1} << 56};
+
+/// What a range asks of each store that has a replica. Only inbox ranges tell it.
+struct Weight {
+  Size size{};  ///< without garbage
+  std::uint64_t operations_per_s = 0;
+};
+
+/// Keeps the four highest bits of a measurement, because each change is sent to all nodes.
+constexpr std::uint64_t rounded(std::uint64_t amount) {
+  return amount < 16 ? amount : amount - amount % (std::bit_floor(amount) / 8);
+}
 
 /// A store's announcement about itself. `version` grows with each one, also over restarts.
 struct StoreAnnouncement {
@@ -36,12 +55,14 @@ struct StoreAnnouncement {
     range::Descriptor descriptor;
     bool leads = false;
     std::uint64_t term = 0;  ///< Raft term
+    Weight weight{};         ///< only if it leads
   };
   std::vector<Replica> replicas;
   std::vector<RangeId> empty;  ///< ranges whose replica awaits its first snapshot
   /// How much the store has lately written to its logs, rounded down. Followers write as much as
   /// leaders, so this does not change when a leader moves.
   std::uint32_t logged_mib_per_s = 0;
+  Size free = kUnknownRoom;  ///< the room of its node
 };
 
 struct StoreView {
@@ -54,6 +75,7 @@ struct StoreView {
 struct RangeView {
   range::StoreId leader;   ///< the store that claims to lead the range; 0 if none does
   std::uint64_t term = 0;  ///< the newest term in which a store claimed to lead
+  Weight weight{};         ///< by the latest leader
 };
 
 class Landscape {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace skald::range {
 namespace {
@@ -30,7 +31,6 @@ std::uint64_t Rate::per_s(std::uint64_t now_us) {
 }
 
 bool LoadMeter::on_command(std::size_t bytes, std::uint64_t now_us) {
-  commands_.add(1, now_us);
   bytes_.add(bytes, now_us);
   if (now_us - sampled_us_ < kSampleEveryUs) return false;
   sampled_us_ = now_us;
@@ -50,8 +50,12 @@ void LoadMeter::sample(std::string_view key) {
 
 LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
   std::erase_if(samples_, [&boundary](const std::string& key) { return !boundary.contains(key); });
+  if (std::exchange(boundary_, boundary).value_or(boundary) != boundary) {
+    operations_.halve();
+    bytes_.halve();
+  }
   LoadReport report;
-  report.commands_per_s = commands_.per_s(now_us);
+  report.operations_per_s = operations_.per_s(now_us);
   report.bytes_per_s = bytes_.per_s(now_us);
   if (samples_.size() < kSamples / 2) return report;
   std::vector<std::string> sorted = samples_;
@@ -62,8 +66,8 @@ LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
 }
 
 std::optional<std::string> split_hint(const LoadReport& load, const SplitPolicy& policy) {
-  const bool busy =
-      load.commands_per_s > policy.commands_per_s_max || load.bytes_per_s > policy.bytes_per_s_max;
+  const bool busy = load.operations_per_s > policy.operations_per_s_max ||
+                    load.bytes_per_s > policy.bytes_per_s_max;
   if (busy && load.median) return load.median;
   const auto& [middle, below, above] = load.stored;
   const bool large = below + above > policy.stored_bytes_max;

@@ -32,7 +32,7 @@ struct StoredHalves {
 };
 
 struct LoadReport {
-  std::uint64_t commands_per_s = 0;
+  std::uint64_t operations_per_s = 0;
   std::uint64_t bytes_per_s = 0;  ///< total size of the commands per second
   /// The median key of recent commands. Unset if there are too few samples, or if a split at that
   /// key would leave almost no load in the lower half.
@@ -48,6 +48,7 @@ class Rate {
  public:
   void add(std::uint64_t amount, std::uint64_t now_us);
   std::uint64_t per_s(std::uint64_t now_us);
+  void halve() { sum_ /= 2; }
 
  private:
   std::uint64_t at_us_ = 0;
@@ -58,25 +59,30 @@ class LoadMeter {
  public:
   explicit LoadMeter(Random random) : random_(random) {}
 
-  /// Counts a command. If this returns true, pass a key of the command to sample(). Only some
+  /// Counts the operations of applied commands. Followers count, too: they may lead next.
+  void on_applied(std::uint64_t operations, std::uint64_t now_us) {
+    operations_.add(operations, now_us);
+  }
+  /// Counts a command's bytes. If this returns true, pass one of its keys to sample(). Only some
   /// commands are sampled, because decoding a key costs more than counting.
   bool on_command(std::size_t bytes, std::uint64_t now_us);
   void sample(std::string_view key);
-  /// Returns the current load. Discards sampled keys that lie outside `boundary` after a split.
+  /// Returns the current load. After a split, half of it is left, and the keys in `boundary`.
   LoadReport report(const Boundary& boundary, std::uint64_t now_us);
 
  private:
   Random random_;
   std::uint64_t sampled_us_ = 0;
-  Rate commands_;
+  Rate operations_;
   Rate bytes_;
+  std::optional<Boundary> boundary_;  // at the last report
   std::vector<std::string> samples_;
 };
 
 /// The load or size at which a range should be split. The state machine chooses the exact split
 /// key.
 struct SplitPolicy {
-  std::uint64_t commands_per_s_max = 10'000;
+  std::uint64_t operations_per_s_max = 10'000;
   std::uint64_t bytes_per_s_max = 32 << 20;
   std::uint64_t stored_bytes_max = 1 << 30;
 };

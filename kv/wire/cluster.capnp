@@ -18,6 +18,7 @@ struct Introduction {
   removed @7 :List(RemovedNode);
   level @8 :UInt32 = 1;
   supportedLevel @9 :UInt32 = 1;
+  isEdge @10 :Bool;
 }
 
 struct RemovedNode {
@@ -32,10 +33,15 @@ struct Store {
   hasSlowDisk @2 :Bool;
   hasCaughtUp @3 :Bool;
   loggedMibPerS @4 :UInt32 = 0xffffffff;  # a build without this field always spreads the leaders
+  freeDisk @5 :UInt64 = 0x100000000000000;
+  freeMemory @6 :UInt64 = 0x100000000000000;
 }
 
 struct Replica {
   descriptor @0 :Data;  # kv/range/descriptor.h
   leads @1 :Bool;
   term @2 :UInt64;  # the Raft term; 0: unknown
+  disk @3 :UInt64;
+  memory @4 :UInt64;
+  operationsPerS @5 :UInt64;
 }

@@ -18,6 +18,7 @@ std::string encode(const landscape::Introduction& node) {
   to.setBootstrap(node.bootstrap);
   to.setLevel(node.level);
   to.setSupportedLevel(node.supported_level);
+  to.setIsEdge(node.is_edge);
   auto seeds = to.initSeeds(static_cast<unsigned>(node.seeds.size()));
   for (unsigned i = 0; i < seeds.size(); ++i) seeds.set(i, blob(node.seeds[i]));
   auto removed = to.initRemoved(static_cast<unsigned>(node.removed.size()));
@@ -41,6 +42,7 @@ Result<landscape::Introduction> decode_introduction(std::string_view bytes) {
         node.bootstrap = from.getBootstrap();
         node.level = from.getLevel();
         node.supported_level = from.getSupportedLevel();
+        node.is_edge = from.getIsEdge();
         for (const auto seed : from.getSeeds()) node.seeds.emplace_back(text(seed));
         for (const auto one : from.getRemoved()) {
           node.removed.push_back({NodeId{one.getNode()}, std::string(text(one.getEndpoint())),
@@ -59,7 +61,12 @@ std::string encode(const landscape::StoreAnnouncement& store) {
     replicas[i].setDescriptor(blob(range::encode(replica.descriptor)));
     replicas[i].setLeads(replica.leads);
     replicas[i].setTerm(replica.term);
+    replicas[i].setDisk(replica.weight.size.disk);
+    replicas[i].setMemory(replica.weight.size.memory);
+    replicas[i].setOperationsPerS(replica.weight.operations_per_s);
   }
+  to.setFreeDisk(store.free.disk);
+  to.setFreeMemory(store.free.memory);
   to.setHasCaughtUp(store.has_caught_up);
   to.setLoggedMibPerS(store.logged_mib_per_s);
   to.setHasSlowDisk(store.has_slow_disk);
@@ -75,10 +82,12 @@ Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes) {
         store.has_caught_up = from.getHasCaughtUp();
         store.logged_mib_per_s = from.getLoggedMibPerS();
         store.has_slow_disk = from.getHasSlowDisk();
+        store.free = {from.getFreeDisk(), from.getFreeMemory()};
         for (const auto one : from.getReplicas()) {
           Result<range::Descriptor> range = range::decode_descriptor(text(one.getDescriptor()));
           if (!range) return range.error();
-          store.replicas.push_back({std::move(*range), one.getLeads(), one.getTerm()});
+          const landscape::Weight weight{{one.getDisk(), one.getMemory()}, one.getOperationsPerS()};
+          store.replicas.push_back({std::move(*range), one.getLeads(), one.getTerm(), weight});
         }
         for (const std::uint64_t range : from.getEmpty()) store.empty.push_back(RangeId{range});
         return store;

@@ -93,7 +93,7 @@ void Bridge::stand_by(const std::string& runner, std::uint64_t now_ms) {
   if (!orphan_ms_) orphan_ms_ = now_ms;
   if (now_ms - *orphan_ms_ < kOrphanMs) return;
   const std::string report = "does not run: the node " + config::escaped(runner) +
-                             " runs the cluster's bridges, and has no such [[bridge]]; write it "
+                             " should run it, and has no such [[bridge]]; write it "
                              "into the configuration of all nodes";
   if (std::exchange(orphan_, report) != report) log(true, report);
 }

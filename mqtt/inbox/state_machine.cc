@@ -24,6 +24,13 @@ OperationResult& StateMachine::Work::list(Result result, std::uint32_t target) {
   return applied.reply.results.back();
 }
 
+static std::size_t operations_in(const Operation& operation) {
+  if (const auto* insert = std::get_if<Insert>(&operation)) return insert->targets.size();
+  const auto* call = std::get_if<QueueCall>(&operation);
+  const auto* append = call == nullptr ? nullptr : std::get_if<queue::Append>(&call->operation);
+  return append == nullptr ? 1 : append->heads.size();
+}
+
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
@@ -32,6 +39,7 @@ StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
   for (const Operation& operation : command.operations) {
     std::visit([this, &work](const auto& one) { run(work, one); }, operation);
     ++work.operation;
+    operations_ += operations_in(operation);
   }
   if (queues_.is_touched())
     step_queues(work, [this](queue::Step& step) { queues_.end_command(step); });

@@ -144,6 +144,8 @@ class StateMachine {
     for (const SessionEntry& entry : table_.sessions()) visit(entry.session->key());
     for (const auto& [prefix, intents] : unsettled_) visit(std::string_view(prefix));
   }
+  /// The operations since the last call. Each copy of a message counts as one.
+  std::uint64_t take_operations() { return std::exchange(operations_, 0); }
   std::uint64_t invalid_operations() const { return invalid_; }
   std::size_t outbox_size() const { return outbox_.size(); }
   std::size_t open_events() const { return events_.size(); }
@@ -370,6 +372,7 @@ class StateMachine {
   /// The number of intents in outbox_ for each session, keyed by inbox_prefix().
   std::map<std::string, std::uint32_t, std::less<>> unsettled_;
   range::Boundary boundary_;
+  std::uint64_t operations_ = 0;
   std::uint64_t invalid_ = 0;
   bool rebuilding_ = false;
 };

@@ -11,6 +11,7 @@
 
 #include "config/base/ids.h"
 #include "config/base/result.h"
+#include "mqtt/records/table.h"
 
 namespace skald::records {
 
@@ -30,6 +31,13 @@ struct Change {
   void fields(auto& f) { f(key, value, expected); }
 };
 using Changes = std::vector<Change>;
+
+/// The changes that create these records, on condition that none of them exists.
+inline Changes creations(Kind kind, const std::map<std::string, std::string>& values) {
+  Changes changes;
+  for (const auto& [name, value] : values) changes.push_back({key_of(kind, name), value, ""});
+  return changes;
+}
 
 /// A command is atomic: either all of its changes take effect, or none do.
 struct Command {

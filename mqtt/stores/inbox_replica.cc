@@ -89,6 +89,10 @@ std::uint64_t InboxReplica::next_sweep_us() {
 void InboxReplica::tick() {
   applied();  // the leader may have changed without a command
   usage_.tell_all(inbox_of(range()));
+  if (const std::uint64_t operations = inbox_of(range()).take_operations()) {
+    load_.on_applied(operations, service_.node().now_us());
+    out_.operations += operations;
+  }
   if (!range().leads_up_to_date()) {
     leads_ = false;
     expiry_search_ = {};

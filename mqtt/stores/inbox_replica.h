@@ -41,6 +41,7 @@ class InboxReplica final : public host::Replica {
     std::vector<broker::InboxBatch> batches;       // for this node's connections; indexed by loop
     std::map<NodeId, inbox::PeerBatch> elsewhere;  // for connections of other nodes
     std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;  // for the route keeper
+    std::uint64_t operations = 0;                                   // see Service::operations()
 
     /// Tells all loops that a range has been split or has changed its members.
     void tell(const range::Descriptor& range) {
@@ -78,6 +79,7 @@ class InboxReplica final : public host::Replica {
     return pause_.mark(range().raft().term(), service_.node().now_us());
   }
   void end_pause() { pause_.end(); }
+  tenant::Amount cost() const { return usage_.cost(); }
   range::LoadReport load() {
     return load_.report(range().descriptor().boundary, service_.node().now_us());
   }

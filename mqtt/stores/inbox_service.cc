@@ -54,12 +54,18 @@ void InboxService::on_next_epoch() {
 }
 
 void InboxService::add_to(host::Announcement& announcement) {
-  for (const auto& [id, replica] : store().replicas()) {
-    if (!replica->range().leads_up_to_date()) continue;
-    range::LoadReport& load = announcement.loads[id];
-    load = static_cast<InboxReplica&>(*replica).load();
+  using landscape::rounded;
+  for (landscape::StoreAnnouncement::Replica& says : announcement.says.replicas) {
+    auto* const replica = static_cast<InboxReplica*>(store().replica(says.descriptor.id));
+    if (replica == nullptr || !says.leads) continue;
+    range::LoadReport& load = announcement.loads[says.descriptor.id];
+    load = replica->load();
     if (!store().options().in_memory) load.stored = stored_halves(replica->range(), store().data());
+    const tenant::Amount cost = replica->cost();
+    says.weight = {{rounded(cost.disk), rounded(cost.memory)}, rounded(load.operations_per_s)};
   }
+  const tenant::StorageBudgets::NodeBudgets own = node().budgets().nodes().front();
+  announcement.says.free = {rounded(own.disk.value_or(own.memory).free), rounded(own.memory.free)};
   node().set_has_all(store().placement().holds_all());
 }
 

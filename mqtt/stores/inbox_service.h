@@ -17,6 +17,7 @@ class InboxService final : public Service {
  public:
   InboxService(const Options& options, store::DataStore& data, Node& node);
 
+  std::uint64_t operations() const override { return out_.operations; }
   InboxPeers* sessions() override { return &sessions_; }
 
  private:

@@ -54,6 +54,8 @@ class Service : protected host::Application {
   virtual RecordWriter* record_writer() { return nullptr; }
   /// The driver of bulk deletions. Null except in the dist store.
   virtual Cleanups* cleanups() { return nullptr; }
+  /// The operations that the replicas have applied. 0 except in the inbox store.
+  virtual std::uint64_t operations() const { return 0; }
   /// Takes an element of another store's Ready::cleanups.
   void take_cleanup(const std::shared_ptr<Cleanup>& cleanup);
 

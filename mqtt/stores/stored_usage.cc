@@ -79,6 +79,12 @@ void StoredUsage::set_leads(bool leads) {
   }
 }
 
+tenant::Amount StoredUsage::cost() const {
+  tenant::Amount sum;
+  for (const auto& [tenant, held] : tenants_) sum += held.cost;
+  return sum;
+}
+
 void StoredUsage::take_back() {
   if (std::exchange(is_counted_, false)) node_.budgets().count_inbox_replicas(-1);
   for (const auto& [tenant, held] : tenants_) tell(tenant, {});

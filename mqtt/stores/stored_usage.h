@@ -26,6 +26,8 @@ class StoredUsage {
   void tell_all(const inbox::StateMachine& machine);
   /// Withdraws all reported amounts. Call it when the replica is removed.
   void take_back();
+  /// What the replica has charged to all tenants.
+  tenant::Amount cost() const;
 
  private:
   struct Held {

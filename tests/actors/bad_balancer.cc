@@ -8,7 +8,7 @@
 
 #include "balancers/skald_balancer.h"
 
-extern "C" const int skald_balancer_version = SKALD_BALANCER_VERSION;
+extern "C" const int skald_balancer_version = 1;  // an earlier version must keep working
 
 int skald_balance(const skald_view* view, skald_command* command) {
   const char* const fault = std::getenv("BAD_BALANCER");
@@ -22,6 +22,9 @@ int skald_balance(const skald_view* view, skald_command* command) {
   if (what == "no such range") *command = {SKALD_TRANSFER, 999, {view->self}, 1, 0};
   if (what == "no vote") *command = {SKALD_TRANSFER, view->ranges[0].id, {4}, 1, 0};
   if (what.empty()) *command = {SKALD_TRANSFER, view->ranges[0].id, {1}, 1, 0};
+  if (what == "split" && view->range_details[0].bytes == 5000 &&
+      view->store_details[2].is_drained && view->store_details[2].zone[0] == 'c')
+    *command = {SKALD_SPLIT, view->ranges[0].id, {}, 0, 0};
   if (what == "two voters") *command = {SKALD_REPLICAS, view->ranges[0].id, {1, 2}, 2, 2};
   return 0;
 }

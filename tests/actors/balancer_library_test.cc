@@ -23,6 +23,9 @@ View scene() {
   Scene scene;
   for (std::uint64_t store = 1; store <= 4; ++store) scene.silent_us[store] = 0;
   scene.ranges[7] = {{1, 2, 3}, {4}, 2};
+  scene.ranges[7].bytes = 5000;
+  scene.drained = {3};
+  scene.zones[3] = "c";
   View view = scene.look(2);
   for (std::uint64_t store = 1; store <= 4; ++store) {
     view.names[range::StoreId{store}] = "node" + std::to_string(store);
@@ -65,6 +68,13 @@ BOOST_AUTO_TEST_CASE(the_example_keeps_leaders_off_node2) {
   BOOST_REQUIRE(commands.size() == 1U);
   BOOST_CHECK(commands.front().range == RangeId{7});
   BOOST_CHECK(std::get<range::TransferTo>(commands.front().body).store == range::StoreId{1});
+}
+
+BOOST_AUTO_TEST_CASE(one_sees_sizes_zones_and_drains_and_splits_only_inboxes) {
+  setenv("BAD_BALANCER", "split", 1);
+  const std::vector<Command> commands = answer_of(*open_balancer(library("bad_balancer"), "inbox"));
+  BOOST_CHECK(std::holds_alternative<range::SplitAt>(commands.at(0).body));
+  BOOST_CHECK(answer_of(*open_balancer(library("bad_balancer"), "dist")).empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_faulty_one_is_switched_off) {

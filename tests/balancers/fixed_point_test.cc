@@ -28,8 +28,8 @@ std::string key(std::uint64_t number) {
 }
 
 /// Gives the range a load that is spread evenly over its keys.
-void load(Scene::Range& range, std::uint64_t commands_per_s) {
-  range.load = {commands_per_s, 0, key((std::stoull(range.begin) + std::stoull(range.end)) / 2)};
+void load(Scene::Range& range, std::uint64_t operations_per_s) {
+  range.load = {operations_per_s, 0, key((std::stoull(range.begin) + std::stoull(range.end)) / 2)};
 }
 
 bool has_quorum(const Scene& scene, const Scene::Range& range) {
@@ -78,7 +78,7 @@ void carry_out(Scene& scene, const Command& command) {
   scene.carry_out(command);
   if (const auto* split = std::get_if<range::SplitAt>(&command.body)) {
     Scene::Range& parent = scene.ranges.at(command.range.value);
-    const std::uint64_t half = parent.load.commands_per_s / 2;
+    const std::uint64_t half = parent.load.operations_per_s / 2;
     load(parent, half);
     load(scene.ranges.at(split->child.value), half);
   }
@@ -150,12 +150,11 @@ bool could_survive_a_zone(const Scene& scene, std::size_t voters) {
 BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided) {
   std::size_t judged = 0;
   for (std::uint64_t seed = 1; seed <= seeds() / 5; ++seed) {
-    config::Options options;
-    options.inbox_store.voter_count = seed % 2 == 0 ? 0 : 3;
-    const std::vector<Balancer> balancers = balancers_of(StoreKind::inbox, options);
+    const std::vector<Balancer> balancers = balancers_of(StoreKind::inbox, {});
     Random random(seed);
     const auto any_zone = [&random] { return std::to_string(random.below(3)); };
     Scene scene;
+    scene.settings.voter_count = seed % 2 == 0 ? 0 : 3;
     for (std::uint64_t node = 1; node <= 20; ++node) scene.zones[node] = any_zone();
     for (std::uint64_t node = random.between(3, 7); node > 0; --node) scene.silent_us[node] = 0;
     for (std::uint64_t id = 1; id <= kRanges; ++id) {

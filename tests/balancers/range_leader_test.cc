@@ -53,6 +53,17 @@ BOOST_AUTO_TEST_CASE(leaders_spread_under_load_and_gather_below_half_of_it) {
   BOOST_TEST(leaders_at(1) == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(the_operations_of_all_ranges_spread_the_leaders) {
+  Scene scene = founded();
+  scene.ranges[1].end = "1z";
+  scene.spreads = true;
+  scene.logged_mib_per_s = 0;
+  for (auto& [id, range] : scene.ranges) range.load.operations_per_s = 2499;
+  BOOST_TEST(!range_leader(scene.look()).has_value());
+  scene.ranges[8].load.operations_per_s += 8;
+  BOOST_TEST(range_leader(scene.look()).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(a_dead_node_gets_none) {
   Scene scene = founded();
   scene.silent_us[3] = 1;

@@ -8,15 +8,15 @@
 namespace skald::balancers::range_split_test {
 namespace {
 
-Scene busy(std::uint64_t commands_per_s) {
+Scene busy(std::uint64_t operations_per_s) {
   Scene scene;
   for (std::uint64_t store = 1; store <= 3; ++store) scene.silent_us[store] = 0;
   for (std::uint64_t id = 1; id <= 3; ++id) scene.ranges[id] = {{1, 2, 3}, {}, id};
-  scene.ranges[1].load = {commands_per_s, 0, "1m"};
+  scene.ranges[1].load = {operations_per_s, 0, "1m"};
   return scene;
 }
 
-const SplitLimits kLimits{{.commands_per_s_max = 1000, .bytes_per_s_max = 1 << 20}, 8};
+const SplitLimits kLimits{{.operations_per_s_max = 1000, .bytes_per_s_max = 1 << 20}, 8};
 
 BOOST_AUTO_TEST_CASE(only_what_is_above_the_limit_is_split) {
   BOOST_TEST(range_split(busy(1000).look(), kLimits).empty());

@@ -16,6 +16,7 @@ namespace skald::balancers {
 class Scene {
  public:
   using Stores = std::set<std::uint64_t>;
+  static constexpr const char* kLastKey = "last";  ///< as Range::end, it bounds nothing
 
   struct Range {
     Stores voters;
@@ -28,13 +29,17 @@ class Scene {
     /// from the range id instead.
     std::string begin{};
     std::string end{};
+    std::uint64_t bytes = 0;
   };
 
   std::map<std::uint64_t, Range> ranges;
   std::map<std::uint64_t, std::uint64_t> silent_us;  ///< how long each node has been silent
   Stores drained;
-  std::uint32_t logged_mib_per_s = 100;        ///< the load of every store
-  std::map<std::uint64_t, std::string> zones;  ///< the zone of each node
+  config::StoreOptions settings = config::Options{}.inbox_store;
+  bool spreads = false;
+  std::map<std::uint64_t, std::uint64_t> disks;  ///< the sizes of those that are small
+  std::uint32_t logged_mib_per_s = 100;          ///< the load of every store
+  std::map<std::uint64_t, std::string> zones;    ///< the zone of each node
   /// (range, store) pairs whose replica is in the configuration, but missing on the store.
   std::set<std::pair<std::uint64_t, std::uint64_t>> missing;
 
@@ -49,15 +54,25 @@ class Scene {
       for (const auto& [id, range] : ranges) {
         const bool is_here = range.voters.contains(store) || range.learners.contains(store);
         if (!is_here || missing.contains({id, store})) continue;
-        says.replicas.push_back({descriptor(id, range), range.leader == store});
+        says.replicas.push_back({descriptor(id, range),
+                                 range.leader == store,
+                                 0,
+                                 {{range.bytes}, range.load.operations_per_s}});
       }
       landscape->announce(says);
     }
     View view{range::StoreId{self}, {}, std::move(landscape)};
     look_as(view, self);
+    view.settings = settings;
+    view.spreads = spreads;
     for (const auto& [store, silent] : silent_us) {
       view.stores.push_back({range::StoreId{store}, silent, false, drained.contains(store)});
       if (zones.contains(store)) view.stores.back().zone = zones.at(store);
+    }
+    view.count_held();
+    for (StoreInfo& seen : view.stores) {
+      if (const auto disk = disks.find(seen.store.value); disk != disks.end())
+        seen.free.disk = disk->second - std::min(disk->second, seen.held.disk);
     }
     return view;
   }
@@ -102,6 +117,7 @@ class Scene {
     descriptor.id = RangeId{id};
     descriptor.boundary = {range.begin, range.end};
     if (range.end.empty()) descriptor.boundary = {std::to_string(id), std::to_string(id) + "z"};
+    if (range.end == kLastKey) descriptor.boundary.end.reset();
     descriptor.epoch = {range.conf_ver, range.boundary_ver};
     for (const std::uint64_t store : range.voters) {
       descriptor.replicas.push_back({range::StoreId{store}, ReplicaId{store}, Role::kVoter});

@@ -23,7 +23,7 @@ BOOST_AUTO_TEST_CASE(each_setting_takes_the_values_of_its_key) {
       BOOST_TEST(config::value_text(*key, options, 0) == most);
     }
   }
-  BOOST_TEST(count == 5U);
+  BOOST_TEST(count == 9U);
 }
 
 BOOST_AUTO_TEST_CASE(other_names_have_no_settings) {

@@ -229,13 +229,13 @@ class Replaced:
     async def ask(self, what):
         if what == "ranges":
             self.done.append("asked")
-            return [{"leader": 1, "voters": self.voters.pop(0)}]
+            return [{"store": "inbox", "leader": 1, "voters": self.voters.pop(0)}]
         second = 4 if "start 1" in self.done else 2
         return [{"id": n, "name": "node%d" % (i + 1)} for i, n in enumerate((1, second, 3))]
 
     async def tell(self, *words):
         self.done.append(" ".join(map(str, words)))
-        return self.done.count("remove 2") == 2
+        return self.done.count("remove --no-wait 2") == 2
 
     async def kill(self, _history, node):
         self.done.append("kill %d" % node)
@@ -271,7 +271,7 @@ class FaultTest(unittest.TestCase):
         scene = faults.Scene(world, cluster, faults.NoProbes(), Record(["1", "2", "3"], 1))
         await faults.befall(scene, "replacements", 1)
         self.assertEqual(cluster.done, [
-            "kill 1", "remove 2", "remove 2", "start 1", "asked", "asked", "asked"])
+            "kill 1", *["remove --no-wait 2"] * 2, "start 1", "asked", "asked", "asked"])
 
     @asynchronous
     async def test_fail_points_end_with_their_fault(self):

@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(each_row_fits_its_field_and_its_default) {
       if (std::holds_alternative<std::uint32_t*>(field)) widest = 0xffff'ffff;
       BOOST_TEST(key.min >= (std::holds_alternative<std::int32_t*>(field) ? -1 : 0));
       BOOST_TEST(key.max >= key.min);
-      BOOST_TEST(static_cast<std::uint64_t>(key.max) <= widest);
+      BOOST_TEST(std::cmp_less_equal(key.max, widest));
       BOOST_TEST(!key.doc.empty());
       BOOST_TEST(find_key(key.section, key.name) == &key);
       if (!is_needed(key)) check_value(key, value_text(key, options, 0), true);
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(each_number_has_its_limits) {
     check_value(key, std::to_string(key.max + 1), false);
     check_value(key, "1.5", false);
     if (has_partner(key)) continue;
-    check_value(key, "0", key.min <= 0);
+    check_value(key, "0", key.min <= 0 && key.max >= 0);
     check_value(key, std::to_string(key.min), true);
     check_value(key, std::to_string(key.max), true);
   }

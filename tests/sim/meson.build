@@ -15,6 +15,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/discard_cases.cc', 'cases/disk_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
+  'cases/capacity_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
   'cases/room_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
@@ -49,6 +50,7 @@ sim_runs = {
   'splits': '--world splits --nodes 3 --seeds 30',
   'kills': '--world kills --nodes 3 --seeds 20',
   'members': '--world members --seeds 30',
+  'scaling': '--world members --first 17000001 --seeds 4',
   'gathered leaders': '--world members --first 18000001 --seeds 20',
   'groups': '--world mqtt --nodes 3 --first 20000001 --seeds 20',
   'presence': '--world splits --nodes 3 --first 60000001 --seeds 20',

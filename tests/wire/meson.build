@@ -19,7 +19,8 @@ wire_tests = {
               'backup_test', 'zero_bytes_test', 'small_disks_test'],
   'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
-              'drain_test', 'weather_test', 'starts_test', 'groups_test', 'rollout_test'],
+              'drain_test', 'weather_test', 'starts_test', 'groups_test', 'rollout_test',
+              'capacity_test'],
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
               'printed_text_test', 'cert_test', 'container_test', 'set_clock_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
@@ -31,7 +32,7 @@ wire_tests = {
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
-waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test']
+waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test', 'capacity_test']
 foreach subject, names : wire_tests
   foreach name : names
     test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,

@@ -9,7 +9,7 @@ from . import brokers, faults, growth
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
        "memory", "splits", "slowreaders", "slowdisks", "overloads",
-       "replacements/rolling")
+       "replacements/rolling", "moves")
 WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 
 

@@ -188,6 +188,16 @@ async def split_range(scene, node, _shape):
             entry["text"] = "a range of the inbox is split"
 
 
+async def move_replicas(scene, node, _shape):
+    """Inbox ranges get five voters, and three again. That leaves the nodes uneven, so replicas go
+    on moving during the next faults. Needs five nodes to have an effect."""
+    with scene.record.fault("transfer", set(), "voter_count goes to 5, and back to 3"):
+        for count in "53":
+            await growth.until_done(scene.cluster.nodes[node], "tune", "inbox.replica_cnt",
+                                    "voter_count", count)
+            await asyncio.sleep(scene.random.uniform(1, 4) if count == "5" else 0)
+
+
 async def spoil_disk(scene, node, shape):
     """The node's disk is slow, full or failing. Needs a test build."""
     milliseconds = scene.random.choice([50, 200, 1000, 3000])
@@ -309,7 +319,7 @@ FAULTS = {
     "transfers": Fault(move_leaders, "ctl"), "descriptors": Fault(limit_files),
     "replacements": Fault(replace, "ctl", ("rolling",)), "splits": Fault(split_range, "ctl"),
     "slowreaders": Fault(read_slowly, "ctl"), "overloads": Fault(overload, "ctl"),
-    "slowdisks": Fault(tire_disk, "ctl"),
+    "slowdisks": Fault(tire_disk, "ctl"), "moves": Fault(move_replicas, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
     "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}

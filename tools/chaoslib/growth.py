@@ -1,7 +1,7 @@
 """A cluster that changes its size under load: from one node with data to five, with a node that is
 replaced, and back to three.
 
-Each step is over when every range has a leader, and its voters are the nodes that are there.
+Each step is over when every range has a leader, and enough voters among the nodes that are there.
 """
 
 import asyncio
@@ -51,13 +51,14 @@ async def until_settled(scene, there, what):
 
 
 async def is_settled(scene, there):
-    """Every range has a leader, and these nodes as its voters."""
+    """Every range has a leader, and enough voters, all among these nodes."""
     asked = scene.cluster.nodes[0]
     names = {"node%d" % (node + 1) for node in there}
     nodes, ranges = await asked.ask("nodes"), await asked.ask("ranges")
     ids = {one["id"] for one in nodes or [] if one["name"] in names}
     return bool(ranges) and len(nodes) == len(there) and all(
-        one["leader"] and set(one["voters"]) == ids for one in ranges)
+        one["leader"] and set(one["voters"]) <= ids and len(one["voters"]) >= (
+            3 if one["store"] == "inbox" or len(there) < 5 else 5) for one in ranges)
 
 
 async def start(scene, *nodes):
@@ -69,7 +70,7 @@ async def replace(scene, node):
     broker, other = scene.cluster.nodes[node], scene.cluster.nodes[0 if node else 1]
     old = await id_of(other, "node%d" % (node + 1))
     await scene.cluster.kill(scene.history, node)
-    await until_done(other, "remove", old)
+    await until_done(other, "remove", "--no-wait", old)
     shutil.rmtree(broker.data)
     await scene.cluster.start_one(scene.history, node)
 
@@ -86,7 +87,7 @@ async def id_of(asked, name):
 
 async def remove(scene, *nodes):
     for node in nodes:
-        await until_done(scene.cluster.nodes[0], "remove", "node%d" % (node + 1))
+        await until_done(scene.cluster.nodes[0], "remove", "--no-wait", "node%d" % (node + 1))
 
 
 async def until_done(asked, *words):

@@ -19,6 +19,7 @@
 #include "config/keys.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
+#include "tools/skald/remove.h"
 #include "tools/skald/trace.h"
 
 namespace skald::tools {
@@ -57,6 +58,7 @@ struct Command {
   bool yes = false;
   bool reset = false;
   bool rates = false;
+  bool no_wait = false;
   std::string subject{};  // the client or topic to trace
   std::uint64_t seconds = 60;
   bool asks_password = false;
@@ -123,6 +125,12 @@ Status confirm(const Command& command, const std::string& what) {
   return is_yes ? Status{} : Status(Error{"nothing was done"});
 }
 
+/// Asks only at a terminal, because scripts for 1.0.0 have no --yes.
+Status confirm_single_copy(const Command& command) {
+  if (isatty(STDIN_FILENO) == 0) return {};
+  return confirm(command, "This leaves one copy of the data, which is lost with its disk.\n");
+}
+
 // add_words() declares a command's extra arguments, and perform() runs the command. By default
 // there are no extra arguments, and the question is sent and its answer printed. The
 // overloads below handle the exceptions.
@@ -147,6 +155,21 @@ void add_words(Command& command, admin::DrainNode& drain) {
       ->excludes("--rate");
 }
 
+void add_words(Command& command, admin::RemoveNode&) {
+  command.line.add_flag("--no-wait", command.no_wait, "return before the replicas have moved");
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+}
+
+int perform(const Command& command, admin::RemoveNode& remove, const Invocation& call) {
+  const auto stays = [](const admin::NodeInfo& node) { return !node.edge && !node.leaves; };
+  if (std::ranges::count_if(call.status.nodes, stays) == 3 &&
+      stays(*std::ranges::find(call.status.nodes, remove.node, &admin::NodeInfo::id))) {
+    if (const Status sure = confirm_single_copy(command); !sure)
+      return call.fail(sure.error().message);
+  }
+  return command.no_wait ? call.show(remove) : remove_and_wait(call, remove.node);
+}
+
 int perform(const Command& command, admin::TransferLeader& transfer, const Invocation& call) {
   const admin::RangeInfo& range = command.range;
   if (std::ranges::count(range.voters, transfer.node) == 0) {
@@ -165,12 +188,17 @@ int perform(const Command& command, admin::SplitRange&, const Invocation& call) 
 }
 
 void add_words(Command& command, admin::TuneBalancer&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
   command.line.add_flag("--reset", command.reset, "return to the configured value")
       ->needs("setting")
       ->excludes("value");
 }
 
 int perform(const Command& command, admin::TuneBalancer& tune, const Invocation& call) {
+  if (tune.setting == "voter_count" && tune.value == "1") {
+    if (const Status sure = confirm_single_copy(command); !sure)
+      return call.fail(sure.error().message);
+  }
   if (tune.setting.empty() || !tune.value.empty() || command.reset) return call.show(tune);
   return call.fail("a value is missing; use --reset to return to the configured one");
 }
@@ -189,7 +217,7 @@ int perform(const Command& command, admin::RecoverRange&, const Invocation& call
   admin::ClusterStatus lost = status;
   lost.ranges = admin::ranges_without_quorum(status);
   if (lost.ranges.empty()) {
-    std::string text = "every range of which this node has a copy can elect a leader";
+    std::string text = "every range that this node knows can elect a leader";
     for (const std::string& wait : status.waits) text += "\n" + wait;
     return call.fail(text);
   }
@@ -201,7 +229,8 @@ int perform(const Command& command, admin::RecoverRange&, const Invocation& call
         " does not answer, and may have newer data than this one. Try again, or stop it");
   }
   const auto chosen = admin::copies_to_go_on(lost.ranges, copies->copies);
-  if (chosen.empty()) return call.fail("these ranges are already recovered");
+  if (chosen.empty())
+    return call.fail("these ranges are already recovered, or no copy of them is left");
   const Status sure = confirm(
       command,
       admin::ranges_text(lost) + "\n" + admin::nodes_text(status) +

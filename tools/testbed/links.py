@@ -39,7 +39,7 @@ def has(pid, name):
 
 
 class Links:
-    HOSTS = {index: f"127.0.0.{index + 2}" for index in range(5)}
+    HOSTS = {index: f"127.0.0.{index + 2}" for index in range(9)}
 
     def __init__(self, cluster):
         self.cluster = cluster

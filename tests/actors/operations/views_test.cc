@@ -97,6 +97,7 @@ BOOST_AUTO_TEST_CASE(nodes_are_found_by_name_address_or_id) {
 
 BOOST_AUTO_TEST_CASE(ranges_that_lost_their_quorum) {
   ClusterStatus status = three_nodes();
+  status.ranges.pop_back();
   RangeInfo& range = status.ranges[0];
   BOOST_TEST(ranges_without_quorum(status).empty());  // the range has a leader
   BOOST_TEST(!is_losing_quorum(status));
@@ -108,7 +109,13 @@ BOOST_AUTO_TEST_CASE(ranges_that_lost_their_quorum) {
   BOOST_TEST(ranges_without_quorum(status).empty());  // the range can still elect a leader
   range.voters = {kOne, kTwo, kGone};
   range.here = false;
-  BOOST_TEST(ranges_without_quorum(status).empty());  // no local copy to recover from
+  BOOST_TEST(ranges_without_quorum(status).size() == 1U);  // another node may have a copy
+  range.leader = kOne;
+  drop_lost_leaders(status);
+  BOOST_CHECK(range.leader == kOne);
+  status.nodes[1].silent_ms = 25'000;
+  drop_lost_leaders(status);
+  BOOST_CHECK(!range.leader);
 }
 
 BOOST_AUTO_TEST_CASE(ranges_are_found_by_their_ids) {

@@ -243,6 +243,7 @@ Violation presence_states_leave_the_retained_limit_to_clients();
 Violation large_publishes_on_all_loops_stay_within_their_share();
 Violation a_tenant_with_little_room_writes_slowly();
 Violation a_tenant_writes_into_the_reserve_only_slowly();
+Violation long_filters_fill_no_other_node_between_its_reports();
 Violation long_names_leave_room_for_another_tenant();
 Violation large_wills_filters_and_clears_keep_a_pace();
 Violation wills_for_the_absent_leave_room_for_another_tenant();
@@ -258,6 +259,19 @@ Violation a_tenant_leaves_connections_to_another();
 Violation the_only_tenant_takes_all_connections();
 Violation refused_sockets_leave_room_for_new_ones();
 Violation a_channel_to_a_silent_node_keeps_room_for_another_tenant();
+
+// capacity_cases.cc
+Violation nine_nodes_even_out_and_come_to_rest();
+Violation ranges_of_one_voter_spread_over_five_nodes();
+Violation a_move_outlasts_the_timeout_of_its_change();
+Violation a_full_node_gets_replicas_only_when_it_has_room();
+Violation the_file_of_one_node_changes_no_count();
+Violation edge_nodes_count_for_no_quorum();
+Violation silent_edge_nodes_are_forgotten_and_may_return();
+Violation a_removed_node_publishes_no_will();
+Violation a_removal_passes_over_a_node_that_cannot_write();
+Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split();
+Violation the_only_link_between_two_voters_may_not_stop();
 
 // level_cases.cc
 Violation the_level_stays_while_a_node_has_the_older_release();

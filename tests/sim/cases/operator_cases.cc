@@ -88,7 +88,7 @@ Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
   site.pass(kSecond);
   SKALD_ASSERT(remove_by(site[2], site[1]).ok());
   site.pass(2 * timing::kPartingUs);
-  if (!site[1].is_ready() || !site[2].is_ready()) return {"removal", "service ends too early"};
+  if (!site[1].may_act() || !site[2].is_ready()) return {"removal", "service ends too early"};
   switch_replica_cnt(site[2], true);
   site[1].is_retired = true;
   site.by.await("removal", [&] { return site[1].serves() ? "the node goes on serving" : ""; });

@@ -241,6 +241,21 @@ Violation long_filters_leave_room_for_another_tenant() {
   return {};
 }
 
+/// Guard 639.
+Violation long_filters_fill_no_other_node_between_its_reports() {
+  for (const std::uint32_t expiry_s : {0U, broker::kHour}) {
+    Cellar world(broker::kThree);
+    world.resize(&tenant::Amount::memory, kMebibyte, 2);
+    MqttConnection& greedy = world.reader("a", expiry_s);
+    for (int i = 0; i < 200; ++i, world.pass(5 * kMillisecond))
+      greedy.subscribe(std::to_string(i) + std::string(15'000, 'x'), {});
+    world.pass(3 * kSecond);
+    world.padding = 1000;
+    if (Violation found = world.expect_room_for_another_tenant(); !found.none()) return found;
+  }
+  return {};
+}
+
 /// Guard 653: the allowance of 64 KiB holds about 200 sessions.
 Violation a_full_tenant_resumes_sessions_but_begins_few() {
   Cellar world;
@@ -313,13 +328,15 @@ Violation large_wills_filters_and_clears_keep_a_pace() {
   world.pass(2 * kSecond);
   world.expect("P9", "clients with wills", world.node.sessions(), 8, 24);
 
-  const auto charged = [&] { return world.node.charges().begin()->second.disk; };
   MqttConnection& client = world.reader("a", 0);
   const std::string name(world.padding, 'x');
-  const std::uint64_t before = charged();
-  for (int i = 0; i < 40; ++i) client.subscribe(std::to_string(i) + name, {});
+  std::vector<std::uint32_t> asked;
+  for (int i = 0; i < 40; ++i) asked.push_back(client.subscribe(std::to_string(i) + name, {}));
   world.pass(2 * kSecond);
-  world.expect("P9", "filters", (charged() - before) / name.size(), 8, 24);
+  const auto is_granted = [&](std::uint32_t one) {
+    return client.answer(one) == codec::ReasonCode::success;
+  };
+  world.expect("P9", "filters", std::ranges::count_if(asked, is_granted), 8, 24);
 
   for (int i = 0; i < 80; ++i) client.publish(name, codec::QoS::at_least_once, true, true);
   world.pass(kSecond);

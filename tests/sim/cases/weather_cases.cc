@@ -225,7 +225,7 @@ Violation only_what_needs_retained_messages_waits_for_their_lease() {
 /// Guards 46, 47, 443: a slow disk on one node must not delay the clients of other nodes.
 Violation one_slow_disk_delays_no_client_of_another_node() {
   for (const std::size_t slow : {1U, 2U, 3U}) {
-    Site site(3);
+    Site site(3, 0, true, 0, /*splits=*/false);  // the allowance below is for two inbox ranges
     site[slow].disk().slow_down(300 * kMillisecond);
     int late = 0;
     for (int i = 0; i < 40; ++i) {

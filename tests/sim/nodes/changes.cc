@@ -101,12 +101,50 @@ void raise_level(Operator& by, MqttNode& node, Random& random) {
   by.await_level(by.level());
 }
 
+void grow(Operator& by, Random& random) {
+  for (const std::size_t nodes = random.between(6, 9); by.members().size() < nodes;) by.add();
+  for (const MqttNode* member : by.members()) by.await_ready(*member);
+  by.pass(random.below(15 * kSecond));
+  by.crash(by.any_member());
+  if (random.one_in(2)) by.await_even();
+}
+
+/// Like `skald ctl remove`, ends each node as soon as another knows that no range names it.
+void shrink(Operator& by, Random& random) {
+  for (const std::size_t nodes = random.between(3, 5); by.members().size() > nodes;) {
+    MqttNode& node = by.any_member();
+    by.remove(node);
+    node.is_retired = true;
+    const auto ask = [&node](cluster::Cluster& cluster) {
+      return std::string(cluster.landscapes().may_have_replicas(node.id()) ? "it has replicas"
+                                                                           : "");
+    };
+    by.await("removal", [&] {
+      MqttNode& asked = by.any_member();
+      return asked.serves() ? *asked.command(ask) : "no node serves";
+    });
+    by.kill(node);
+  }
+}
+
+void lose_edges(Operator& by, Random& random) {
+  std::vector<MqttNode*> edges(random.between(1, 4));
+  for (MqttNode*& edge : edges) edge = &by.add(config::NodeRole::edge);
+  for (const MqttNode* edge : edges) by.await_ready(*edge);
+  by.pass(random.below(3 * kSecond));
+  for (MqttNode* edge : edges) {
+    by.kill(*edge);
+    edge->is_retired = true;
+  }
+}
+
 }  // namespace
 
 const char* name_of(Change change) {
-  static constexpr const char* kNames[] = {"join",          "restart",    "move",   "empty-disk",
-                                           "other-machine", "old-disk",   "remove", "mix-releases",
-                                           "upgrade",       "raise-level"};
+  static constexpr const char* kNames[] = {"join",          "restart",     "move",   "empty-disk",
+                                           "other-machine", "old-disk",    "remove", "mix-releases",
+                                           "upgrade",       "raise-level", "grow",   "shrink",
+                                           "edges",         "voters"};
   return kNames[static_cast<std::size_t>(change)];
 }
 
@@ -148,6 +186,21 @@ void make(Change change, Operator& by, Random& random) {
       break;
     case Change::kRaiseLevel:
       raise_level(by, node, random);
+      break;
+    case Change::kGrow:
+      grow(by, random);
+      break;
+    case Change::kShrink:
+      shrink(by, random);
+      break;
+    case Change::kEdges:
+      lose_edges(by, random);
+      break;
+    case Change::kVoters:
+      by.set_voters(random.one_in(2) ? 1 : 5);
+      by.pass(random.below(5 * kSecond));
+      by.set_voters(3);
+      by.await_balance();
       break;
   }
   for (const MqttNode* member : by.members()) by.await_ready(*member);

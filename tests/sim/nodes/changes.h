@@ -17,6 +17,10 @@ enum class Change : std::uint8_t {
   kMixReleases,   ///< nodes change to the next release and back; the level must not be raised
   kUpgrade,       ///< the remaining nodes get the next release
   kRaiseLevel,    ///< raises the data format level; follows kUpgrade
+  kGrow,          ///< grows to up to nine nodes at once; one of them crashes while replicas move
+  kShrink,        ///< removes nodes down to three or more, without a pause for the moves
+  kEdges,         ///< edge nodes join, and die together
+  kVoters,        ///< changes the number of inbox voters, and back
 };
 /// Random changes are drawn only from the first kChanges values of Change.
 inline constexpr std::size_t kChanges = 7;

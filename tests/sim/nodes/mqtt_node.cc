@@ -42,10 +42,11 @@ MqttCluster::MqttCluster(const MqttNodeOptions& options, const NetworkOptions& n
   while (nodes.size() < options.nodes) seeds.push_back(add().address);
 }
 
-MqttNode& MqttCluster::add() {
+MqttNode& MqttCluster::add(const std::function<void(config::Options&)>& edit) {
   const NodeId id{nodes.size() + 1};
   MqttNodeOptions own = options_;
   if (own.zones > 0) own.config.node.zone = std::to_string(id.value % own.zones);
+  if (edit) edit(own.config);
   return *nodes.emplace_back(
       std::make_unique<MqttNode>(id, own, *this, scheduler_, trace_, random_.fork()));
 }

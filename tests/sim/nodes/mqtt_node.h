@@ -25,8 +25,8 @@
 #include "config/options.h"
 #include "gossip/counters.h"
 #include "kv/host/disk_room.h"
-#include "kv/raft/options.h"
 #include "kv/landscape/known_node.h"
+#include "kv/raft/options.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
@@ -72,7 +72,7 @@ struct MqttNodeOptions {
   std::size_t socket_bytes = 8192;  // maximum bytes buffered for a client that does not read
   std::size_t flush_bytes = 4000;   // log size at which a store flushes
   std::size_t raft_inflight_bytes = raft::Options{}.inflight_bytes_max;
-  Micros clock_skew = 0;            // maximum difference between two nodes' wall clocks
+  Micros clock_skew = 0;  // maximum difference between two nodes' wall clocks
   /// The topic filter to trace. Matching topics must end in the message's number, so that
   /// MqttNode::on_drop can say which message was dropped.
   std::string traced{};
@@ -114,8 +114,8 @@ struct MqttCluster {
 
   MqttNode& node(NodeId id) { return *nodes[id.value - 1]; }
 
-  /// Adds a node with an empty disk and a new address, without starting it.
-  MqttNode& add();
+  /// Adds a node with an empty disk and a new address, not yet started. `edit` changes its file.
+  MqttNode& add(const std::function<void(config::Options&)>& edit = nullptr);
   /// The nodes that are not retired.
   std::vector<MqttNode*> in_use() const;
   std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
@@ -252,6 +252,7 @@ class MqttNode final : private broker::Shared {
   Micros chunk_delay = 0;    ///< delay of each inbox snapshot chunk sent to this node
   host::DiskRoom disk_room;  ///< as the stores see it
   const std::string& zone() const { return options_.config.node.zone; }
+  bool is_edge() const { return options_.config.node.role == config::NodeRole::edge; }
   std::string address;      ///< the node's network address; a change takes effect at the next start
   bool is_retired = false;  ///< if set, clients and the operator no longer treat it as a member
   /// The highest format level that the node's release supports. Change it only while the node is

@@ -335,6 +335,8 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.reset_per_mille = 0;
 }
 
+/// For seeds from here up to kFirstSeedOfGathering, the `members` simulation grows and shrinks.
+constexpr std::uint64_t kFirstSeedOfScaling = 17'000'000;
 /// For seeds from here up to kFirstSeedOfUpgrades, the inbox leaders gather on one node.
 constexpr std::uint64_t kFirstSeedOfGathering = 18'000'000;
 /// For seeds from here up to kFirstSeedOfGroups, the `members` simulation upgrades its cluster.
@@ -454,6 +456,10 @@ void change_members(MqttOptions& options) {
     options.node.nodes = std::max(options.node.nodes, 3U);
     options.changes = {Change::kMixReleases, Change::kUpgrade, Change::kRaiseLevel,
                        options.changes.back()};
+  }
+  if (options.seed >= kFirstSeedOfScaling && options.seed < kFirstSeedOfGathering) {
+    const Change between[] = {Change::kEdges, Change::kVoters, options.changes.back()};
+    options.changes = {Change::kGrow, between[random.below(3)], Change::kShrink};
   }
   for (auto* times : {&options.crashes, &options.pauses, &options.partitions}) {
     *times = random.one_in(3) ? 1 : 0;

@@ -275,6 +275,13 @@ void MqttNode::Control::carry_out() {
     gone_.insert(gone.node);
     node_.cluster_.links.part(node_.machine(), static_cast<Machine>(gone.node.value));
   }
+  for (const NodeId node : ready.lapsed) counters_.seen.erase(node);
+  if (!ready.first_settings.empty()) {
+    node_.call_store(StoreKind::dist, [first = ready.first_settings](stores::Service& dist) {
+      dist.record_writer()->write(records::creations(records::Kind::setting, first),
+                                  [](const Status&) {});
+    });
+  }
   if (ready.bootstrap) {
     tell_cluster([plan = balancers::range_bootstrap(*ready.bootstrap)](cluster::Cluster& cluster) {
       cluster.decide(plan);
@@ -304,7 +311,7 @@ void MqttNode::Control::balance(Balancer& balancer, const balancers::View& view)
   for (const balancers::Command& command :
        balancer.pace.due(balancer.core.plan(view), view, now_us())) {
     say(balancer.name + ": range " + std::to_string(command.range.value) + " " +
-        describe(command, view));
+        describe(command, view) + ": " + command.reason);
     node_.store(balancer.store).manage(command, [this, &balancer, range = command.range] {
       node_.post(kControl, [&balancer, range] { balancer.pace.answered(range); });
     });

@@ -55,6 +55,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::uint64_t now_us() const override { return node_.scheduler_.now(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
   std::uint64_t silent_us(NodeId node) const override;
+  std::uint64_t clients() const override { return node_.sockets_.size(); }
   std::string refusal() const override { return {}; }
   bool is_refused_as_removed() const override { return is_refused_as_removed_; }
   cluster::Settings settings() const override {

@@ -30,7 +30,8 @@ bool is_spread(const range::Descriptor& range, const std::vector<MqttNode*>& mem
     most = std::max(most, seats[node->zone()] += voters.count(store_of(node->id())));
   }
   return std::ranges::all_of(members, [&](const MqttNode* node) {
-    return voters.contains(store_of(node->id())) || seats[node->zone()] + 1 >= most;
+    return node->is_edge() || voters.contains(store_of(node->id())) ||
+           seats[node->zone()] + 1 >= most;
   });
 }
 
@@ -107,8 +108,8 @@ void Operator::stop(MqttNode& node) {
       "liveness", [&] { return node.is_up() ? title(node) + " does not stop" : ""; }, 20 * kSecond);
 }
 
-MqttNode& Operator::add() {
-  MqttNode& node = cluster_.add();
+MqttNode& Operator::add(config::NodeRole role) {
+  MqttNode& node = cluster_.add([role](config::Options& file) { file.node.role = role; });
   node.supported_level = level_;
   start(node);
   return node;
@@ -153,6 +154,13 @@ void Operator::remove(const MqttNode& node) {
 
 void Operator::drain(const MqttNode& node, std::optional<std::uint64_t> rate) {
   ask(node, [&](cluster::Cluster& cluster) { return cluster.drain(node.id(), rate); });
+}
+
+void Operator::set_voters(std::uint32_t count) {
+  inbox_voters_ = count;
+  ask(any_member(), [count](cluster::Cluster& cluster) {
+    return cluster.controls().tune("inbox.replica_cnt", "voter_count", std::to_string(count));
+  });
 }
 
 void Operator::install(MqttNode& node, std::uint32_t level) {
@@ -212,6 +220,31 @@ void Operator::await_balance(Micros timeout) {
       "balance", [this] { return imbalance(); }, timeout);
 }
 
+void Operator::await_even(Micros timeout) {
+  const auto why_not = [this]() -> std::string {
+    if (std::string why = imbalance(); !why.empty()) return why;
+    std::set<RangeId> ranges;
+    std::map<std::string, std::set<std::size_t>> counts;
+    std::size_t nodes = 0;
+    for (const MqttNode* node : members()) {
+      if (node->is_edge()) continue;
+      ++nodes;
+      counts[node->zone()].insert(node->ranges(StoreKind::inbox).size());
+      for (const auto& [store, range] : node->replicas()) {
+        if (store != StoreKind::inbox) continue;
+        ranges.insert(range.id);
+        if (range.replicas.size() > (inbox_voters_ == 0 ? 3 : inbox_voters_))
+          return "a range has too many replicas";
+      }
+    }
+    for (const auto& [zone, held] : counts) {
+      if (*held.rbegin() > *held.begin() + 1) return "the nodes hold unequal numbers of replicas";
+    }
+    return ranges.size() < 2 * nodes ? "there are too few ranges" : "";
+  };
+  await("P10", why_not, timeout);
+}
+
 std::vector<MqttNode*> Operator::members() const { return cluster_.in_use(); }
 
 /// Says why the cluster is not balanced; empty if it is. Inspects the replicas directly instead of
@@ -226,13 +259,20 @@ std::string Operator::imbalance() const {
     }
     if (const auto led = node->command(check_leaders); !led)
       return title(*node) + led.error().message;
-    stores.insert(store_of(node->id()));
+    if (!node->is_edge()) stores.insert(store_of(node->id()));
   }
-  const std::size_t wanted = balancers::voters_wanted({cluster_.voter_count(), 0}, stores.size());
   for (const MqttNode* node : members()) {
     for (const auto& [store, range] : node->replicas()) {
       const std::string name =
           title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
+      const bool is_inbox = store == StoreKind::inbox;
+      const std::size_t wanted =
+          balancers::voters_wanted({is_inbox ? inbox_voters_ : cluster_.voter_count(), 0,
+                                    is_inbox && range.level >= 2 ? 3U : 5U},
+                                   stores.size());
+      if (node->is_edge() &&
+          (is_inbox || balancers::voters_among(range, {store_of(node->id())}) > 0))
+        return name + " counts on an edge node";
       if (balancers::membership_of(range).is_changing) return name + " is changing";
       if (balancers::voters_among(range, stores) < wanted) return name + only_has_voters(range);
       if (!is_spread(range, members())) return name + " is not spread over the zones";

@@ -33,7 +33,12 @@ class Operator {
   void stop(MqttNode& node);
   /// add() starts a blank node at a new address. replace() retires `lost` for good, and starts a
   /// blank node in its place, at the same address if `same_address` is set.
-  MqttNode& add();
+  MqttNode& add(config::NodeRole role = config::NodeRole::core);
+  /// Sets `voter_count` of the inbox store by a command.
+  void set_voters(std::uint32_t count);
+  /// Waits for balance, two inbox ranges for each node, and counts of replicas that differ by one
+  /// at most within each zone.
+  void await_even(Micros timeout = 180 * kSecond);
   MqttNode& replace(MqttNode& lost, bool same_address);
 
   /// remove() and drain() retry their request until a serving node accepts it.
@@ -80,6 +85,7 @@ class Operator {
   std::set<NodeId> kept_down_;
   Violation violation_;
   std::uint64_t starts_ = 0;
+  std::uint32_t inbox_voters_ = cluster_.voter_count();
   std::uint32_t level_ = kLevelNow;
 };
 

@@ -12,10 +12,11 @@ struct Site : broker::World {
   /// balanced. If `voter_count` is 0, the number of voters per range follows from the number of
   /// nodes.
   explicit Site(std::uint32_t nodes, std::uint32_t voter_count = 0, bool starts = true,
-                std::uint32_t zones = 0)
-      : World(options_of(nodes, voter_count, zones)) {
+                std::uint32_t zones = 0, bool splits = true)
+      : World(options_of(nodes, voter_count, zones, splits)) {
     if (!starts) return;
     for (MqttNode* one : by.members()) by.start(*one);
+    if (nodes >= 3 && splits) by.await_even();
     SKALD_ASSERT(in_balance().none());
     pass(10 * kSecond);  // give the balancer time to spread the leaders evenly
   }
@@ -31,9 +32,10 @@ struct Site : broker::World {
 
  private:
   static MqttNodeOptions options_of(std::uint32_t nodes, std::uint32_t voter_count,
-                                    std::uint32_t zones) {
+                                    std::uint32_t zones, bool splits) {
     MqttNodeOptions options{.nodes = nodes, .voters = 0, .balances = true, .zones = zones};
     options.config.inbox_store.spread_mib_per_s = 0;
+    options.config.inbox_store.range_split = splits;
     options.set_voter_count(voter_count);
     return options;
   }

@@ -84,6 +84,7 @@ def installs(debian, package):
                              "/etc/skald/skald.toml"), "its own configuration")
     check_page(debian.run("zcat", "/usr/share/man/man1/skald.1.gz"))
     check_completion(debian.read("/usr/share/bash-completion/completions/skald"))
+    check("skald_balance(" in debian.read("/usr/include/skald_balancer.h"), "the balancers' header")
 
 
 def unit_is_good(debian):
@@ -126,7 +127,7 @@ def upgrades(debian, package, work):
 
 def removes(debian):
     debian.run(*APT, "remove", "skald")
-    for gone in ("/usr/bin/skald", UNIT, "/usr/share/doc/skald"):
+    for gone in ("/usr/bin/skald", UNIT, "/usr/share/doc/skald", "/usr/include/skald_balancer.h"):
         check(not os.path.exists(debian.at(gone)), f"{gone} is still there")
     check(os.listdir(debian.at("/var/lib/skald")), "the state is gone")
     check(MARK in debian.read("/etc/skald/skald.toml"), "the configuration is gone")

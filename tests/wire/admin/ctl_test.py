@@ -212,7 +212,7 @@ def test_a_living_node_is_removed():
         until(lambda: cluster.has_voters(3), "three voters", READY)
         client = cluster.nodes[0].client("moves", clean=False, properties=EXPIRY)
         ctl(cluster.data(1), "remove", "node1")
-        client.expect_end(0x8B)
+        client.expect_end(0x9C)
         until(lambda: len(ask(cluster.data(1), "nodes")) == 2, "the others forget it", READY)
         again = cluster.nodes[1].client("moves", clean=False, properties=EXPIRY)
         equal(again.connack.present, 1, "its session is at the others")
@@ -438,7 +438,9 @@ def test_ranges_that_lost_their_quorum_are_recovered():
 @memory(400)
 def test_two_nodes_that_are_left_go_on_as_one_cluster():
     """Whoever runs the command, and on how many of them."""
-    with Cluster(5) as cluster:
+    with Cluster(5, start=False) as cluster:
+        cluster.start_all(env={"store.inbox.voter_count": 5,
+                               "store.inbox.balancer.range_split.enabled": "false"})
         until(lambda: cluster.has_voters(5), "five voters", READY)
         until(lambda: goes_on(cluster.nodes), "a session and a retained message", READY)
         for index in (2, 3, 4):

@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import signal
 import sys
 import urllib.request
 from concurrent import futures
@@ -17,6 +18,21 @@ OWN = brokers(None)
 
 @OWN
 @memory(400)
+def test_a_session_ends_while_a_node_stands_still():
+    """The command goes on when its look-up has timed out."""
+    with Cluster(admin=True) as cluster:
+        cluster.wait_until_ready()
+        cluster.nodes[0].client("device", version=4, clean=False).close()
+        until(lambda: len(ask(cluster.data(0), "stats")["nodes"]) == 3, "all nodes are asked")
+        cluster.nodes[2].process.send_signal(signal.SIGSTOP)
+        try:
+            check("no session any more" in ctl(cluster.data(0), "end", "device"), "the answer")
+        finally:
+            cluster.kill(2)
+
+
+@OWN
+@memory(400)
 def test_a_node_is_removed_when_another_has_just_died():
     """Gossip still takes the dead one for alive. It must not become the only voter of a range."""
     with Cluster() as cluster:
@@ -25,7 +41,9 @@ def test_a_node_is_removed_when_another_has_just_died():
         cluster.kill(2)
         until(lambda: not all(node["connected"] for node in ask(cluster.data(0), "nodes")),
               "node3 is missed")
-        check("1 of them silent" in ctl(cluster.data(0), "remove", "node2"), "the warning")
+        check("no quorum" in ctl(cluster.data(0), "remove", "node2", fails=True), "the refusal")
+        for name in ("node3", "node2"):
+            ctl(cluster.data(0), "remove", name, "--no-wait")
         until(lambda: all(one["voters"] == [first] and one["leader"] == first
                           for one in ask(cluster.data(0), "ranges")), "node1 has all", 2 * READY)
         until(lambda: goes_on(cluster.nodes[:1]), "service goes on", READY)

@@ -70,7 +70,8 @@ def test_no_range_has_a_quorum():
 @memory(400)
 def test_only_the_inboxes_have_none():
     """Their one voter is the founder. The other nodes keep their liveness epochs and leases."""
-    every_wait_ends({"store.inbox.voter_count": 1}, victims=(0,))
+    every_wait_ends({"store.inbox.voter_count": 1,
+                     "store.inbox.balancer.replica_cnt.max_difference": 1000}, victims=(0,))
 
 
 @OWN

@@ -73,6 +73,7 @@ def test_all_nodes_are_replaced_one_by_one_as_soon_as_they_are_ready():
 @OWN
 def test_five_nodes_less_two_tell_that_no_other_may_stop():
     with ready_cluster(5) as cluster:
+        ctl(cluster.data(0), "tune", "inbox.replica_cnt", "voter_count", "5")
         until(lambda: ("skald_nodes_may_fail", "2") in metrics(cluster, 0), "two may fail", READY)
         check("node2 may stop" in ctl(cluster.data(0), "may-stop", "node2"), "the answer")
         cluster.kill(3)
