@@ -33,7 +33,8 @@ export function show(page, _, signal) {
       await Promise.all(["status", "versions", "listeners", "bridges", "sinks"].map((name) => ask(name, {}, signal)));
     const node = ["Node", (one) => nodeName(status, one.node)];
     return [missing(versions.scope, status), table([
-      ["Node", (one) => nodeName(status, one.id)], ["State", nodeState], ["Address", (one) => one.address || "–"],
+      ["Node", (one) => nodeName(status, one.id) + (one.edge ? " (edge)" : "")], ["State", nodeState],
+      ["Address", (one) => one.address || "–"],
       ["Version", ({id}) => versions.nodes.find((one) => one.node === id)?.version ?? "–"],
       ["Serves since", (one) => (one.epoch ? time(one.epoch) : "–"), "time"],
       ...(status.nodes.length > 1 ? actionColumn((one) => drain(one, reload)) : []),

@@ -40,7 +40,7 @@ function troubles(status, stats, waits, sinks) {
   const alive = new Set(status.nodes.filter((node) => node.connected || node.id === status.self).map((n) => n.id));
   for (const why of status.waits) found.push(["bad", `${name(status.self)} does not serve its clients: ${why}`]);
   for (const node of status.nodes) {
-    if (alive.has(node.id) || node.leaves) continue;
+    if (alive.has(node.id) || node.leaves || node.edge) continue;
     const copies = status.ranges.filter((range) => range.voters.includes(node.id)).length;
     const less = copies ? ` ${plural(copies, "range")} ${copies === 1 ? "has" : "have"} one copy less until it returns.` : "";
     found.push(["bad", `${name(node.id)} has not answered for ${duration(node.silent_ms / 1000)}.${less}`, to("ranges")]);

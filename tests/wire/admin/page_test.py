@@ -2,6 +2,7 @@
 
 SKALD_PICTURES=DIR keeps a picture of each view there.
 """
+import json
 import os
 
 from tests.wire.admin.api_test import Served
@@ -143,6 +144,47 @@ def test_the_overview_knows_the_time_before_it_was_opened():
         check("Dropped\n7\n" in page.text(), page.text())
         check(page.run("Chart.getChart(document.querySelectorAll('canvas')[2])"
                        ".data.datasets[0].data.some((point) => point.y > 0)"), "drops in the chart")
+
+
+def grown(status, count):
+    """A single node's status, with nine nodes, an edge node, `count` inbox ranges and one move."""
+    ids = [f"{number:016x}" for number in range(1, 11)]
+    nodes = [{**status["nodes"][0], "id": one, "name": f"node{at}", "connected": True,
+              "edge": at == 9} for at, one in enumerate(ids)]
+    ranges = []
+    for at, store in enumerate(["inbox"] * count + ["dist", "retain"]):
+        voters = [ids[(at + step) % 9] for step in range(3)]
+        ranges.append({**status["ranges"][0], "store": store, "id": f"{at:016x}", "voters": voters,
+                       "leader": voters[0], "stored_bytes": 120 << 20,
+                       "learners": [] if store == "inbox" else sorted(set(ids) - set(voters))})
+    ranges[0].update(learners=[ids[5]], incoming=[ids[5]], outgoing=[ids[0]])
+    return {**status, "self": ids[0], "nodes": nodes, "ranges": ranges}
+
+
+@OWN
+def test_sizes_and_moves_of_many_ranges():
+    with Served() as broker, Chromium() as page:
+        log_in(page, broker, broker.token)
+        page.run("const real = fetch; fetch = async (path, options) => path === 'api/status' "
+                 "&& window.mock ? Response.json(mock) : real(path, options)")
+        for count, width, held in ((18, 1400, "6 copies, 720 MiB"), (64, 1400, "22 copies"),
+                                   (64, 400, "22 copies")):
+            page.size(width)
+            page.run(f"window.mock = {json.dumps(grown(broker.ask('status'), count))}")
+            for view, text in (("nodes", "Listeners"), ("ranges", f"node0\n{held}")):
+                page.run(f"location.hash = '#/{view}'")
+                page.until(f"document.body.innerText.includes({text!r})")
+                check("node9 (edge)" in page.text(), f"{view} does not mark the edge node")
+            for text in ("120 MiB", "range 1 from node0 to node5", "leads, is about to lose",
+                         "has a copy, is about to get"):
+                check(text in page.text(), f"the picture lacks {text}")
+            check(page.run("document.documentElement.scrollWidth") <= width, "the page is wide")
+            box = "document.querySelector('.many .scroll')"
+            left = page.run(f"{box}.scrollLeft = 500; {box}.scrollLeft")
+            page.run("document.querySelector('.many button').click()")
+            equal(page.run(f"{box}.scrollLeft"), left, "the scroll position after a redraw")
+            keep(page, f"{width}-{count}-ranges")
+        equal(page.complaints(), [], "errors of the page")
 
 
 @OWN
