@@ -12,8 +12,8 @@ from .network import GATEWAY
 
 CHART = f"{ROOT}/tools/deploy/helm/skald"
 PORT = 6443
-CONTROLLERS = ("statefulset,job,endpointslice,disruption,garbagecollector,serviceaccount,"
-               "root-ca-cert-publisher,persistentvolume-binder,pvc-protection")
+CONTROLLERS = ("deployment,statefulset,endpointslice,disruption,garbagecollector,serviceaccount,"
+               "root-ca-cert-publisher,persistentvolume-binder,pvc-protection,replicaset,job")
 
 
 def path_of(kind, thing):

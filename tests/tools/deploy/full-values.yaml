@@ -1,4 +1,4 @@
-# Every option of the chart, for pods_test.py. That adds the image and the hash of the token.
+# Every option of the chart but `edge`, for pods_test.py. That adds the image and the hash of the token.
 image: {pullPolicy: Always, pullSecrets: [registry]}
 replicas: 4
 listeners:

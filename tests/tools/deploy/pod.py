@@ -60,6 +60,7 @@ class Pod:
         self.host = kubelet.network.host(
             f"search {self.namespace}.svc.cluster.local svc.cluster.local cluster.local\n"
             "options ndots:5\n")
+        self.status = {"podIP": self.host.address}  # for _field()
         self.container, self.ready, self.unhealthy = None, False, False
         self.reported, self.token, self.projected = None, None, {}
         self.folders = {one["name"]: self._folder(one) for one in self.spec["volumes"]}

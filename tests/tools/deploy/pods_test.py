@@ -28,7 +28,10 @@ from .release import Release
 
 DNS_CACHE = 30  # seconds, as CoreDNS is mostly configured
 WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
+AUTOSCALED = "edge.enabled=true,edge.autoscaling.enabled=true"
 MISTAKES = {
+    f"{AUTOSCALED},edge.autoscaling.minReplicas=9": "minReplicas",
+    "config.node.role=edge": "config.node.role",
     "image.repository=": "name the image",
     "replicas=2": "two nodes",
     "replicas=0": "replicas",
@@ -49,6 +52,7 @@ def lint():
     image = ["--set", "image.repository=skald"]
     for values in ([], full_values("a" * 64)):
         run("helm", "lint", "--strict", CHART, *image, *values)
+        run("helm", "lint", "--strict", CHART, *image, *values, "--set", AUTOSCALED)
     digits = run("helm", "template", CHART, *image, "-f", "-", input="image: {tag: 1234567}")
     check('"skald:1234567"' in digits, "a tag of digits is changed")
     for setting, words in MISTAKES.items():
@@ -209,6 +213,21 @@ class Story:
     def shrink(self):
         self.scale(3)
 
+    def edge_pool(self):
+        """It comes and goes without a restart of the other pods, and without a removal."""
+        release, core = self.release, self.release.pods()
+        release.upgrade("edge.enabled=true")
+        release.wait_for(lambda: len(self.kubelet.endpoints(release.namespace, "skald"))
+                         == len(core) + 2, "the Service has the edge pods")
+        equal(sum(node["edge"] for node in core[0].container.ctl("nodes")), 2, "edge nodes")
+        budget = self.api.call("GET", release.path("poddisruptionbudgets/skald", "apis/policy"))
+        equal(budget["status"]["expectedPods"], len(core), "pods in the disruption budget")
+        core[0].container.ctl("rebalance")
+        release.upgrade(AUTOSCALED)
+        release.upgrade("edge.enabled=false")
+        release.wait(len(core))
+        equal(release.pods(), core, "the other pods")
+
     def eviction(self):
         """As `kubectl drain` of two machines at once."""
         def evicts(pod):
@@ -321,9 +340,9 @@ class Story:
 
 
 STEPS = ["rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow", "shrink", "grow",
-         "eviction", "rollback", "late_wills", "all_killed", "lost_volume", "replaced_volume",
-         "restore_in_place", "reinstall", "restore", "options", "lost_volume", "down_to_one",
-         "session_away"]
+         "eviction", "rollback", "edge_pool", "late_wills", "all_killed", "lost_volume",
+         "replaced_volume", "restore_in_place", "reinstall", "restore", "options", "lost_volume",
+         "down_to_one", "session_away"]
 
 
 def fail_with_thread(failure):

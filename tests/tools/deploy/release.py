@@ -69,7 +69,7 @@ class Release:
         def whole(pod):
             status = pod.container.ctl("status")
             return (sorted(node["name"] for node in status["nodes"]) == names
-                    and status["may_fail"] == min(2, (count - 1) // 2))
+                    and status["may_fail"] == min(1, (count - 1) // 2))
         self.wait_for(lambda: all(map(whole, self.pods())) or elapse(1), f"the nodes are {names}")
         self.wait_for(lambda: [f"data-{name}" for name in names] == sorted(
             name for space, name in list(self.kubelet.claims) if space == self.namespace),

@@ -9,6 +9,26 @@ image:
 # 1, or 3 to 32. Change it by `helm upgrade`, which removes nodes before their pods end.
 replicas: 3
 
+# Further nodes behind the same Service, which serve clients, but have no vote and no volume.
+# They need level 2.
+edge:
+  enabled: false
+  replicas: 2           # without autoscaling; at most 64
+  autoscaling:          # the other keys are those of a HorizontalPodAutoscaler
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 8
+    metrics:
+      - type: Resource
+        resource: {name: cpu, target: {type: Utilization, averageUtilization: 70}}
+    behavior:           # shrink slowly, because the clients of each pod have to reconnect
+      scaleDown: {policies: [{type: Pods, value: 1, periodSeconds: 120}]}
+  # Unless it is empty, each of these replaces the value of the same name below.
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
 # Raises the level of the data formats once all pods support it (docs/guides/upgrades.md). After
 # that, pods cannot go back to an older release. 0 leaves the level as it is. A new cluster begins
 # at the newest level, unless config.node.founding_level names another.

@@ -24,23 +24,28 @@ step() {
   state="$asked does not answer, or does not accept the token"
   status=$(ask api/status) && stats=$(ask api/stats) || return 1
 
-  state="waiting for copies to move"
-  settled='all(.nodes[]; .name != "" and (.leaves | not)) and all(.ranges[]; .changing | not)
-    and [.ranges[] | .voters[], .learners[]] - [.nodes[].id] == []'
-  [ "$(pick "$status" "$settled")" = true ] || return 1
-
   # Dead nodes go first, since they are of no use for a quorum.
   nodes=$(pick "$status" '[.nodes[] | select(.name | surplus(""))] | sort_by(.connected)') ||
     return 1
-  [ "$nodes" != "[]" ] || return 0
 
-  # All are drained before the first is removed, so that clients move to nodes that stay.
-  for id in $(pick "$nodes" '.[] | select(.connected) | .id'); do
+  # All are drained before the first is removed, so that clients and copies move to nodes that stay.
+  for id in $(pick "$nodes" '.[] | select(.connected and (.leaves | not)) | .id'); do
     if [ "$(pick "$nodes" ".[] | select(.id == \"$id\") | .drains")" = false ]; then
       state=$(ask api/drain --json "{\"node\": \"$id\", \"rate\": $RATE}" | jq -r '.text // .error.message')
       return 1
     fi
   done
+
+  # A store that does not answer lists no ranges. A nameless node may be a surplus one, but edge
+  # nodes that come or go are nameless, too. So it counts only if it votes or holds an inbox.
+  state="waiting for copies to move"
+  settled='["dist", "inbox", "retain"] - [.ranges[].store] == []
+    and all(.nodes[]; .edge or (.leaves | not)) and all(.ranges[]; .changing | not)
+    and [.ranges[] | .voters[], (select(.store == "inbox") | .learners[])]
+      - [.nodes[] | select(.name != "").id] == []'
+  [ "$(pick "$status" "$settled")" = true ] || return 1
+  [ "$nodes" != "[]" ] || return 0
+
   clients=$(pick "[$stats, $nodes]" '[.[1][].id as $id | .[0].nodes[] | select(.node == $id).clients] | add // 0')
   state="waiting for $clients clients to leave"
   # A node's own clients do not leave, so a number that has stood for ten rounds is enough.

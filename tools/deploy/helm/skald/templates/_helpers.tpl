@@ -25,6 +25,16 @@ app.kubernetes.io/name: skald
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/*
+Selects either the core pods or the edge pods. Both have the labels of skald.selector, so an upgrade
+changes no selector of a Service or of the StatefulSet. The latter ignores pods that it does not own.
+*/}}
+{{- define "skald.pool" -}}
+matchLabels: {{- include "skald.selector" . | nindent 2 }}
+matchExpressions:
+  - {key: skald/role, operator: {{ if .isEdge }}In{{ else }}NotIn{{ end }}, values: [edge]}
+{{- end }}
+
 {{- define "skald.labels" -}}
 {{ include "skald.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}

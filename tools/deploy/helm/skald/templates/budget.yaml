@@ -3,5 +3,4 @@ kind: PodDisruptionBudget
 metadata: {{- include "skald.metadata" (list . "") | nindent 2 }}
 spec:
   maxUnavailable: 1
-  selector:
-    matchLabels: {{- include "skald.selector" . | nindent 6 }}
+  selector: {{- include "skald.pool" . | nindent 4 }}

@@ -43,7 +43,7 @@ data:
   "admin" (merge (dict "bind" .Values.bind "port" 9883) $certificate)
   "cluster" (merge (dict "env" "Prod" "bind" .Values.bind "port" 7880 "seed_endpoints" $seeds
                          "authority_file" "/run/skald/authority.pem") $certificate) }}
-{{- $reserved := dict "node" (list "name" "data_dir" "zone") "cluster" (list "host" "bootstrap") "admin" list }}
+{{- $reserved := dict "node" (list "name" "data_dir" "zone" "role") "cluster" (list "host" "bootstrap") "admin" list }}
 {{- range $section, $keys := $own }}
   {{- range concat (keys $keys) (get $reserved $section) }}
     {{- if hasKey (get $.Values.config $section | default dict) . }}
