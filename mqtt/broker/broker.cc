@@ -464,7 +464,16 @@ void Broker::on_inbox_replies(const Replies& replies) {
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   idle_mode_.end();
   for (const range::Descriptor& range : inbox_batch.ranges) inbox_.learn(range);
-  for (const inbox::Deliver& delivery : inbox_batch.deliveries) sessions_.deliver(delivery);
+  // Without a lease, sessions may have moved to other nodes while these deliveries were under way.
+  // So each connection must fetch its messages, which the inbox refuses to a former owner's node.
+  const bool may_be_late = !loop_.node.shared.leases().may_act();
+  for (const inbox::Deliver& one : inbox_batch.deliveries) {
+    if (may_be_late && one.seq != 0) {
+      sessions_.heard_of({one.owner, one.incarnation, one.seq});
+    } else {
+      sessions_.deliver(one);
+    }
+  }
   for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
   for (const inbox::Evict& one : inbox_batch.evictions) attachments_.evict(one);
   for (const inbox::Settled& one : inbox_batch.settled) attachments_.settled(one.owner.session);

@@ -9,6 +9,13 @@
 
 namespace skald::stores {
 
+/// Returns `range` if the session is connected at `node`, and otherwise null. So a replaced
+/// connection reads nothing, even before the order to close it has arrived.
+static range::Range* if_owned_at(NodeId node, const inbox::Name& name, range::Range* range) {
+  const auto owner = range == nullptr ? std::nullopt : inbox_of(*range).owner(name);
+  return owner && owner->epoch.node == node ? range : nullptr;
+}
+
 void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
   store_.tell(to, host::Frame::Channel::bulk,
               inbox::encode_peer_message(message, service_.node().level()));
@@ -36,7 +43,8 @@ void InboxPeers::ask(const broker::FetchMessages& wanted) {
     return at ? send(at, question) : hear_one(at, question);
   }
   if (!at) {
-    ready_.fetched.push_back(fetch_messages(wanted, placement_.led_here(key), store_.data()));
+    range::Range* range = if_owned_at(service_.epoch().node, wanted.name, placement_.led_here(key));
+    ready_.fetched.push_back(fetch_messages(wanted, range, store_.data()));
     return;
   }
   put({.session = wanted.session, .from = wanted.from, .at = at, .since_ms = store_.now_ms()},
@@ -150,13 +158,14 @@ void InboxPeers::hear_one(NodeId from, inbox::StateAnswer& answer) {
 }
 
 void InboxPeers::hear_one(NodeId from, const inbox::FetchQuestion& question) {
+  range::Range* range = placement_.led_here(inbox::inbox_prefix(question.name));
   broker::MessagesFetched fetched =
       fetch_messages({.name = question.name,
                       .session = 0,
                       .from = question.from,
                       .max_messages = question.max_messages,
                       .max_bytes = static_cast<std::size_t>(question.max_bytes)},
-                     placement_.led_here(inbox::inbox_prefix(question.name)), store_.data());
+                     if_owned_at(from, question.name, range), store_.data());
   send(from, inbox::FetchAnswer{question.id, std::move(fetched.messages), fetched.next,
                                 fetched.at_tail, fetched.failed});
 }

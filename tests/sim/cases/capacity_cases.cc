@@ -179,6 +179,25 @@ Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split() {
                                         : Violation{"wills", "half the keys are missed"};
 }
 
+/// The delivery waits on the way to the old connection's node, ahead of the order to close it.
+Violation a_replaced_connection_gets_nothing_when_its_node_returns() {
+  broker::World world(broker::kThree);
+  const std::size_t leader = world.node.leader_of("c").value;
+  std::size_t away = 1;
+  while (away == leader || away == world.node.leader_of_dist().value) ++away;
+  MqttConnection& old = world.connect_to(away, world.stage.session("c", broker::kHour));
+  world.subscribe(old, "a", codec::QoS::exactly_once);
+  MqttConnection& writer = world.connect_to(leader, world.stage.session("w", 0));
+  world.cluster.nodes[away - 1]->pause(2700 * kMillisecond);
+  writer.publish("a", codec::QoS::exactly_once);
+  world.pass(1500 * kMillisecond);
+  const MqttConnection& next =
+      world.begin_to_connect(leader, world.stage.session("c", broker::kHour));
+  world.pass(5 * kSecond);
+  if (world.delivered(next) != 1) return {"I1", "the new connection lacks the message"};
+  return world.delivered(old) == 0 ? Violation{} : Violation{"I2", "both connections have it"};
+}
+
 /// Guard 458.
 Violation the_only_link_between_two_voters_may_not_stop() {
   Site site(3);

@@ -126,6 +126,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_removed_node_publishes_no_will, 456),
     SKALD_CASE(a_removal_passes_over_a_node_that_cannot_write, 457),
     SKALD_CASE(the_end_of_an_epoch_reaches_the_child_of_an_unknown_split, 0),
+    SKALD_CASE(a_replaced_connection_gets_nothing_when_its_node_returns, 0),
     SKALD_CASE(the_only_link_between_two_voters_may_not_stop, 458),
     SKALD_CASE(the_level_stays_while_a_node_has_the_older_release, 800),
     SKALD_CASE(the_level_stays_while_a_member_is_silent, 801),

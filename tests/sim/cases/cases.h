@@ -271,6 +271,7 @@ Violation silent_edge_nodes_are_forgotten_and_may_return();
 Violation a_removed_node_publishes_no_will();
 Violation a_removal_passes_over_a_node_that_cannot_write();
 Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split();
+Violation a_replaced_connection_gets_nothing_when_its_node_returns();
 Violation the_only_link_between_two_voters_may_not_stop();
 
 // level_cases.cc
