@@ -41,7 +41,7 @@ def measure(cluster, rate, seconds):
                            "--drain", 20_000, *STORED) for index in live]
     results = [result_of(one) for one in generators]
     done, after = sum(one["delivered"] for one in results), readings(cluster)
-    check(done >= sum(one["sent"] for one in results), "messages are lost")
+    check(not any(one["lost"] for one in results), "messages are lost")
     row = {key: max(now[key] - then[key] for now, then in zip(after, before)) / done
            for key in ("cpu", "sent", "operations")}
     row["stored"] = max(one["stored"] for one in after)
