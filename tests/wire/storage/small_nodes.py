@@ -103,8 +103,9 @@ class SmallNodes(contextlib.ExitStack):
         until(rests, "the disk is at rest", 30)
 
     def await_empty(self):
+        """An idle log may keep 4 MiB of garbage in its tables, and as much in its own log."""
         for index in range(len(self.disks)):
-            until(lambda: self.used(index) < 6 * MB, f"disk {index + 1} is won back", 30)
+            until(lambda: self.used(index) < 9 * MB, f"disk {index + 1} is won back", 30)
 
     def await_service(self):
         for node in self.nodes:
