@@ -3,7 +3,7 @@
 // the widest, so that there is enough to even out.
 //
 // A pure function. A busy range is split at the median key of its recent commands, a large range in
-// the middle of its keys. Only the leader's node knows a range's load, so only that node plans the
+// the middle of its keys. Only the leader's node knows a range's keys, so only that node plans the
 // split.
 #pragma once
 

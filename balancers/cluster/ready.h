@@ -65,7 +65,7 @@ struct RangeVoters {
   std::size_t wanted = 0;
 };
 
-/// What the balancers know and plan of a range, for operators.
+/// A range's size, load and planned change of voters, for operators.
 struct RangeState {
   landscape::Weight weight{};
   std::vector<NodeId> incoming{};  ///< about to become voters

@@ -31,7 +31,7 @@ struct Size {
 };
 inline constexpr Size kUnknownRoom{std::uint64_t{1} << 56, std::uint64_t{1} << 56};
 
-/// What a range asks of each store that has a replica. Only inbox ranges tell it.
+/// The size and load of each replica of a range. Only inbox ranges announce them.
 struct Weight {
   Size size{};  ///< without garbage
   std::uint64_t operations_per_s = 0;

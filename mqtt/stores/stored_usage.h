@@ -26,7 +26,7 @@ class StoredUsage {
   void tell_all(const inbox::StateMachine& machine);
   /// Withdraws all reported amounts. Call it when the replica is removed.
   void take_back();
-  /// What the replica has charged to all tenants.
+  /// The disk and memory that this replica has charged to all tenants together.
   tenant::Amount cost() const;
 
  private:
