@@ -42,6 +42,8 @@ def main(path):
     for test in tests:
         if test["result"] not in ("OK", "SKIP"):
             print(f"{test['result']}: {test.get('name', 'the test runner')}")
+        elif count(test)[1]:  # meson has shown nothing of it
+            print(f"{test.get('stdout') or ''}FAIL, but with exit code 0: {test['name']}")
     passed, failed, skipped = (sum(column) for column in zip((0, 0, 0), *map(count, tests)))
     if skipped:
         print(f"{skipped} skipped: what they need is not here")

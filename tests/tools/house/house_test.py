@@ -210,6 +210,11 @@ def check_counting():
                 file.write(json.dumps({"name": "a", "result": "OK"}) + "\n")
             codes.append(count_tests.main(log))
         yield "no log is a failure", codes == [1, 0] and "0 passed, 1 failed\n" in out.getvalue()
+        with open(log, "w", encoding="utf-8") as file:
+            json.dump({"name": "mute", "result": "OK", "stdout": "1 passed, 1 failed\n"}, file)
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            code = count_tests.main(log)
+        yield "a failure with exit code 0 is named", code == 1 and "mute" in out.getvalue()
 
 
 def check_tree():

@@ -243,11 +243,11 @@ def test_a_bridge_that_the_leading_node_lacks_is_reported():
                 file.write(f'[[bridge]]\nname = "only{index}"\naddresses = ["localhost:1"]\n'
                            'topics = ["x"]\n')
         cluster.start_all()
-        until(lambda: sum(bool(node.logged("does not run: the node node. runs the cluster's"))
+        until(lambda: sum(bool(node.logged("does not run: the node node. should run it"))
                           for node in cluster.nodes) >= 2, "two warnings", 3 * PATIENCE)
         until(lambda: any("does not run" in troubles(cluster.data(index)) for index in range(3)),
               "the status")
 
 
 if __name__ == "__main__":
-    main(globals())
+    raise SystemExit(main(globals()))

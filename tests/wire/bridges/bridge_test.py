@@ -337,4 +337,4 @@ def test_another_node_takes_over():
 
 
 if __name__ == "__main__":
-    main(globals())
+    raise SystemExit(main(globals()))

@@ -258,4 +258,4 @@ def test_work_spreads_and_every_node_tells_the_truth():
 
 
 if __name__ == "__main__":
-    main(globals())
+    raise SystemExit(main(globals()))
