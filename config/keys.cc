@@ -383,6 +383,9 @@ constexpr Key kKeys[] = {
   {"cluster", "balancer_libraries", in<kCluster, &C::balancer_libraries>, 0, 8, "path",
    "shared libraries with balancers of your own; see balancers/skald_balancer.h", {}},
 
+  {"store", "commit_interval_ms", in<&Options::store, &AllStoresOptions::commit_interval_ms>, 0, 50,
+   "ms", "under load, the messages of this long share one commit, which saves CPU and disk writes "
+   "and delays them by about half as much; the same on all nodes; 0 = commit at once", {}},
   {"store.dist", "voter_count", in<kDist, &S::voter_count>, 0, 7, "",
    "voting copies of the subscriptions, an odd number; 0 = 1 below three nodes, 3 from three, 5 "
    "from five. All counts belong to the cluster: its founder's file gives the first value, and "

@@ -363,6 +363,13 @@ struct StoreOptions {
   bool operator==(const StoreOptions&) const = default;
 };
 
+/// `[store]`: the settings that all three stores share.
+struct AllStoresOptions {
+  std::uint32_t commit_interval_ms = 5;
+
+  bool operator==(const AllStoresOptions&) const = default;
+};
+
 struct Options {
   NodeOptions node;
   std::vector<Listener> listeners = {Listener{}};
@@ -370,6 +377,7 @@ struct Options {
   AuthOptions auth;
   AdminOptions admin;
   ClusterOptions cluster;
+  AllStoresOptions store;
   StoreOptions dist_store;
   StoreOptions inbox_store = {.voter_count = 0, .learner_count = 0};
   StoreOptions retain_store;

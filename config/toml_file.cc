@@ -143,12 +143,15 @@ class Collector {
   }
 
   void stores(const toml::table& tables) {
+    const std::string section(kStoreSection);
     for (const auto& [name, node] : tables) {
       const std::string one(name.str());
       if (const toml::table* table = node.as_table()) {
-        store(std::string(kStoreSection) + "." + one, *table);
-      } else {
+        store(section + "." + one, *table);
+      } else if (find_key(section + ".inbox", one) != nullptr) {
         fail(node, "store: " + one + " must be in [store.dist], [store.inbox] or [store.retain]");
+      } else {
+        add(name.source(), section, one, 0, value_of(node));
       }
     }
   }

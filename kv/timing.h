@@ -88,6 +88,8 @@ inline constexpr std::uint64_t kIdleNetworkMs = 2 * kIdleInClusterMs;
 /// The time budget for one iteration of a store's loop. Work that has not begun by then waits for
 /// the next iteration.
 inline constexpr std::uint64_t kStoreRoundUs = 10'000;
+/// A lazy write of the log (kv/host/lazy_writes.h) waits this long for another one's sync.
+inline constexpr std::uint64_t kLazyWriteMs = 900;
 inline constexpr std::uint64_t kAnnounceMs = 1000;
 /// A router retries a refused request after kRequestRetryUs. An unanswered request times out after
 /// kRequestTimeoutUs.

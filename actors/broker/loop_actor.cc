@@ -143,12 +143,11 @@ void LoopActor::on_round() noexcept {
   enter();
   new_burst();
   begin_handshakes();
-  const std::uint64_t now_us = Clock::monotonic_us();
-  if (const std::uint64_t us = broker_.end_round(now_us)) alarm_->wake_within(us, now_us);
+  if (const std::uint64_t us = broker_.end_round(Clock::cluster_us(), node_.clock.now_us()))
+    alarm_->wake_within(us);
   carry_out();
   ticker_->set_period(broker_.tick_period_ms());
   if (stop_asked_by_ != nullptr) maybe_stopped();
-  if (const std::uint64_t us = broker_.pause_us()) loop().pause(us);
 }
 
 // -- queries from the broker
@@ -193,9 +192,8 @@ void LoopActor::send_all(broker::Ready ready) {
   ask_authenticator(ready);
   send_to_loops(ready);
   if (node_.network != nullptr) send_to_nodes(ready);
-  if (!ready.route_requests.empty()) {
-    caf::anon_send(node_.route_keeper,
-                   RouteRequests{loop().index(), std::move(ready.route_requests)});
+  if (!ready.route_requests.route_requests.empty()) {
+    caf::anon_send(node_.route_keeper, std::move(ready.route_requests));
   }
   ask_stores(ready);
   for (const inbox::Evict& evict : ready.evictions) {

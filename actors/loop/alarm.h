@@ -10,6 +10,7 @@
 
 #include <cstdint>
 
+#include "actors/process/clock.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -30,12 +31,15 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  /// Wakes the loop in `us` microseconds, unless an earlier wake-up is pending. `now_us` is
-  /// Clock::monotonic_us(). Requires: 0 < us < 1,000,000.
-  void wake_within(std::uint64_t us, std::uint64_t now_us) {
-    if (now_us < due_us_ && due_us_ <= now_us + us) return;
+  /// Wakes the loop in `us` microseconds, unless a wake-up is pending that is not much later.
+  /// Requires: us > 0.
+  void wake_within(std::uint64_t us) {
+    constexpr std::uint64_t kSlackUs = 20;  // callers read their own clock a moment earlier
+    const std::uint64_t now_us = Clock::monotonic_us();
+    if (now_us < due_us_ && due_us_ <= now_us + us + kSlackUs) return;
     due_us_ = now_us + us;
-    const itimerspec once{{}, {0, static_cast<long>(us * 1000)}};
+    const itimerspec once{
+        {}, {static_cast<long>(us / 1'000'000), static_cast<long>(us % 1'000'000 * 1000)}};
     SKALD_ASSERT(timerfd_settime(fd_, 0, &once, nullptr) == 0);
   }
 

@@ -55,11 +55,6 @@ class Loop final : public caf::execution_unit {
     run_jobs_behind(waiting);
   }
 
-  /// Sleeps for `us` microseconds, or until a job waits. Call it on the loop's thread.
-  void pause(std::uint64_t us) {
-    if (jobs_.empty()) remote_jobs_.await(us);
-  }
-
   /// Sets the Client that is called after each round. Call this before start(), or on the loop's
   /// thread.
   void set_client(Client* client) { client_ = client; }

@@ -3,7 +3,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <cstdint>
 
 #include "config/base/assert.h"
@@ -47,16 +46,9 @@ bool RemoteJobs::take(std::deque<caf::resumable*>& jobs) {
   return !stopping_;
 }
 
-void RemoteJobs::await(std::uint64_t us) {
-  std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, std::chrono::microseconds(us),
-                    [this] { return stopping_ || !jobs_.empty(); });
-}
-
 void RemoteJobs::wake() {
   const std::uint64_t one = 1;
   SKALD_ASSERT(write(fd_, &one, sizeof one) == sizeof one);
-  changed_.notify_one();
 }
 
 }  // namespace skald::actors

@@ -3,8 +3,6 @@
 #pragma once
 
 #include <caf/resumable.hpp>
-#include <condition_variable>
-#include <cstdint>
 #include <deque>
 #include <mutex>
 #include <vector>
@@ -28,14 +26,11 @@ class RemoteJobs {
   /// Appends the queued jobs to `jobs`. The caller takes over their references. Returns false after
   /// stop().
   bool take(std::deque<caf::resumable*>& jobs);
-  /// Blocks until take() has news, but for `us` microseconds at most.
-  void await(std::uint64_t us);
 
  private:
   void wake();
 
   int fd_ = -1;
-  std::condition_variable changed_;
   std::mutex mutex_;
   std::vector<caf::resumable*> jobs_;  // guarded by mutex_
   bool stopping_ = false;              // guarded by mutex_

@@ -19,10 +19,10 @@ void FlushBarrier::flush_first() {
   });
 }
 
-void FlushBarrier::submit(store::WriteSet set, std::uint64_t commit, caf::actor who) {
+void FlushBarrier::submit(store::WriteSet set, std::uint64_t commit, caf::actor who, bool is_lazy) {
   const std::lock_guard lock(mutex_);
   if (!status_) return;
-  if (tasks_ == 0) return log_.submit(std::move(set), commit, std::move(who));
+  if (tasks_ == 0) return log_.submit(std::move(set), commit, std::move(who), is_lazy);
   ++tasks_;
   thread_->submit([this, set = std::move(set), commit, who = std::move(who)]() mutable {
     const std::lock_guard done(mutex_);

@@ -33,7 +33,7 @@ class FlushBarrier {
   void flush_first();
   /// Passes the write to LogWriter::submit() once any earlier flush has finished. After a flush has
   /// failed, `set` is dropped, as it would be in a crash.
-  void submit(store::WriteSet set, std::uint64_t commit, caf::actor who);
+  void submit(store::WriteSet set, std::uint64_t commit, caf::actor who, bool is_lazy = false);
   /// Returns an Error if a flush has failed.
   Status status() const;
   /// True while the barrier holds back writes.

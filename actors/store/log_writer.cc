@@ -10,6 +10,7 @@
 #include "actors/process/allocator.h"
 #include "actors/process/thread_name.h"
 #include "actors/state/messages.h"
+#include "kv/timing.h"
 
 namespace skald::actors {
 
@@ -91,15 +92,20 @@ void LogWriter::stop() {
   compactor_.stop();
 }
 
-void LogWriter::submit(store::WriteSet set, std::uint64_t commit, caf::actor who) {
-  bool was_empty = false;
+void LogWriter::submit(store::WriteSet set, std::uint64_t commit, caf::actor who, bool is_lazy) {
+  constexpr std::chrono::milliseconds kLazy{timing::kLazyWriteMs};
   stats_.waiting.fetch_add(1, std::memory_order_relaxed);
+  add({std::move(set), commit, std::move(who)}, is_lazy ? Time::clock::now() + kLazy : Time{});
+}
+
+void LogWriter::add(Job job, Time due) {
   {
     const std::lock_guard lock(mutex_);
-    was_empty = waiting_.empty();
-    waiting_.push_back({std::move(set), commit, std::move(who)});
+    waiting_.push_back(std::move(job));
+    if (due >= due_) return;
+    due_ = due;
   }
-  if (was_empty) wake_.notify_one();
+  wake_.notify_one();
 }
 
 void LogWriter::read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who) {
@@ -116,11 +122,7 @@ void LogWriter::fetch(const range::LogFetch& fetch, caf::actor who) {
 }
 
 void LogWriter::read_in_turn(std::function<void()> read) {
-  {
-    const std::lock_guard lock(mutex_);
-    waiting_.push_back({.set = {}, .commit = 0, .who = {}, .read = std::move(read)});
-  }
-  wake_.notify_one();
+  add({.set = {}, .commit = 0, .who = {}, .read = std::move(read)}, Time{});
 }
 
 void LogWriter::run() {
@@ -138,6 +140,8 @@ void LogWriter::run() {
         continue;
       }
       if (waiting_.empty()) break;
+      while (!stopping_ && due_ != Time{} && Time::clock::now() < due_)
+        wake_.wait_until(lock, Time(due_));
       group.push_back(std::move(waiting_.front()));
       waiting_.pop_front();
       std::size_t bytes = weight(group.front().set);
@@ -149,6 +153,7 @@ void LogWriter::run() {
         group.push_back(std::move(waiting_.front()));
         waiting_.pop_front();
       }
+      if (waiting_.empty()) due_ = Time::max();
     }
     if (!group.front().read && !write_until_done(group.front().set)) break;
     finish(group);

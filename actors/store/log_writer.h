@@ -49,8 +49,9 @@ class LogWriter {
   /// Finishes the pending writes, unless the disk refuses them, and ends the thread.
   void stop();
 
-  /// Sends LogSynced{commit} to `who` once `set` is synced, in order of submission. Thread-safe.
-  void submit(store::WriteSet set, std::uint64_t commit, caf::actor who);
+  /// Sends LogSynced{commit} to `who` once `set` is synced, in order of submission. A lazy
+  /// write starts no sync for timing::kLazyWriteMs. Thread-safe.
+  void submit(store::WriteSet set, std::uint64_t commit, caf::actor who, bool is_lazy = false);
   /// Sends `who` a LogRead with the store's log, including all writes submitted so far.
   /// Thread-safe.
   void read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who);
@@ -69,6 +70,9 @@ class LogWriter {
     std::function<void()> read{};  // if set, the job is a read instead of a write
   };
 
+  using Time = std::chrono::steady_clock::time_point;
+
+  void add(Job job, Time due);
   void run();
   Status append(const store::WriteSet& set);
   void measure();
@@ -88,6 +92,7 @@ class LogWriter {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<Job> waiting_;  // guarded by mutex_
+  Time due_ = Time::max();   // when the jobs of waiting_ must begin; guarded by mutex_
   bool stopping_ = false;    // guarded by mutex_
   bool compacting_ = false;  // a background compaction is running; guarded by mutex_
   std::atomic<bool> failing_{false};

@@ -48,6 +48,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 caf::behavior StoreActor::make_behavior() {
   loop().set_client(this);
   ticker_.emplace(loop().base(), timing::kTickMs * Clock::time_scale(), [this] { tick(); });
+  alarm_.emplace(loop().base());
   if (node_.network != nullptr) node_.network->listen_lazily(port_, self());
   store_.start();
   return {[this](const RangeRequests& asked) { store_.request(requester(), asked.requests); },
@@ -102,6 +103,7 @@ caf::behavior StoreActor::make_behavior() {
 void StoreActor::on_exit() {
   loop().set_client(nullptr);
   ticker_.reset();
+  alarm_.reset();
   // End the replica actors right now, because they must not outlive the store's core.
   loop().run_ahead([this] {
     for (const auto& [range, replica] : std::exchange(replicas_, {})) {
@@ -239,6 +241,7 @@ void StoreActor::carry_out() {
   use_disks(ready);
   if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms * Clock::time_scale());
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
+  if (ready.round_within_us != 0) alarm_->wake_within(ready.round_within_us);
   for (const Notice& notice : ready.notices) log(notice);
   tell_node(ready);
   tell_of_epochs(ready);
@@ -261,7 +264,8 @@ bool StoreActor::send_frame(const host::Frame& frame) {
 void StoreActor::use_disks(stores::Ready& ready) {
   Background& background = setup_->background;
   if (ready.flush_before_log) flush_barrier_.flush_first();
-  if (!ready.log.empty()) flush_barrier_.submit(std::move(ready.log), ready.commit, self());
+  if (!ready.log.empty())
+    flush_barrier_.submit(std::move(ready.log), ready.commit, self(), ready.is_log_lazy);
   for (const range::LogFetch& fetch : ready.fetches) setup_->log.fetch(fetch, self());
   if (ready.flush) {
     flush_barrier_.flush(

@@ -17,6 +17,7 @@
 #include <optional>
 #include <vector>
 
+#include "actors/loop/alarm.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/state/messages.h"
@@ -71,6 +72,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   FlushBarrier flush_barrier_;
   StoreBackups backups_;
   std::optional<Ticker> ticker_;
+  std::optional<Alarm> alarm_;
   std::map<RangeId, caf::actor> replicas_;
   // The node's liveness epoch and the actors that serve in it. Empty until the node serves.
   NodeServes serves_;

@@ -83,16 +83,17 @@ void Maintenance::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   }
 }
 
-void Maintenance::logged(const store::WriteSet& set, std::uint64_t now_ms) {
+std::size_t Maintenance::logged(const store::WriteSet& set, std::uint64_t now_ms) {
   std::size_t bytes = 0;
   for (const store::ReplicaWrite& write : set.replicas) {
     for (const store::LogEntry& entry : write.entries) bytes += entry.data.size() + kEntryBytes;
   }
-  if (bytes == 0) return;
+  if (bytes == 0) return 0;
   unflushed_bytes_ += bytes;
   logged_bytes_ += bytes;
   log_rate_.add(bytes, now_ms * 1000);
   logged_ms_ = now_ms;
+  return bytes;
 }
 
 void Maintenance::applied(const store::DataBatch& batch) {

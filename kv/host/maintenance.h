@@ -31,7 +31,8 @@ class Maintenance {
 
   /// Called when the store has opened its data. `host` has the log that must be replayed.
   void begin(const range::StoreHost& host, std::uint64_t now_ms);
-  void logged(const store::WriteSet& set, std::uint64_t now_ms);
+  /// Returns the size of the entries.
+  std::size_t logged(const store::WriteSet& set, std::uint64_t now_ms);
   /// Records that a part of a snapshot was written to the data.
   void staged(std::size_t bytes) { unflushed_bytes_ += bytes; }
   /// Call it before the batch is written.

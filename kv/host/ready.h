@@ -78,6 +78,8 @@ struct Ready {
   /// Write and sync this, then call Store::logged(commit).
   store::WriteSet log;
   std::uint64_t commit = 0;
+  /// If true, `log` waits for the next sync of any store's write, up to timing::kLazyWriteMs.
+  bool is_log_lazy = false;
   /// Run range::read_entries() for each on the log's thread, then call Store::fetched().
   std::vector<range::LogFetch> fetches;
 
@@ -90,8 +92,9 @@ struct Ready {
   /// write is still waiting for a flush.
   bool reopen = false;
 
-  std::uint64_t tick_period_ms = 0;  ///< the new interval between ticks; 0 if unchanged
-  std::uint64_t tick_within_ms = 0;  ///< if not 0, the next tick must come within this time
+  std::uint64_t tick_period_ms = 0;   ///< the new interval between ticks; 0 if unchanged
+  std::uint64_t tick_within_ms = 0;   ///< if not 0, the next tick must come within this time
+  std::uint64_t round_within_us = 0;  ///< if not 0, the next round must come within this time
 
   std::vector<Notice> notices;
   std::optional<bool> failing;  ///< true: writes have begun to fail; false: they work again

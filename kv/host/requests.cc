@@ -41,9 +41,19 @@ std::uint64_t id_of(const wire::Request& request) {
   return std::visit([](const auto& body) { return body.id; }, request.body);
 }
 
-void Requests::open(wire::Request& request, Origin origin, NodeId at, std::uint64_t now_ms) {
-  open_.push_back({++last_id_, std::move(origin), at, now_ms});
+void Requests::open(wire::Request request, Origin origin, NodeId at, std::uint64_t now_ms) {
+  const auto* data = std::get_if<range::DataRequest>(&request.body);
+  const bool may_be_lost = data != nullptr && data->may_be_lost;
+  unpromised_ += may_be_lost;
+  open_.push_back({++last_id_, std::move(origin), at, now_ms, may_be_lost});
   std::visit([this](auto& body) { body.id = last_id_; }, request.body);
+  (at ? forwarding_ : proposing_).add(weight(request), data == nullptr ? 0 : data->senders);
+  (at ? to_peers_[at] : local_).push_back(std::move(request));
+}
+
+std::vector<wire::Request> Requests::take_local(std::uint64_t wall_us) {
+  local_due_us_ = wall_us + proposing_.release(wall_us);
+  return proposing_.holds() ? std::vector<wire::Request>() : std::exchange(local_, {});
 }
 
 bool Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
@@ -53,6 +63,7 @@ bool Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {
   }
   const Origin origin = std::move(found->origin);
   found->is_answered = true;
+  unpromised_ -= found->may_be_lost;
   if (2 * ++answered_ > open_.size()) {
     std::erase_if(open_, [](const Open& one) { return one.is_answered; });
     answered_ = 0;
@@ -85,15 +96,22 @@ void Requests::not_sent(NodeId to, const std::vector<wire::Request>& requests, R
 }
 
 void Requests::drop_all() {
-  answered_ = 0;
+  answered_ = unpromised_ = 0;
+  local_.clear();
   for (const Open& one : std::exchange(open_, {})) {
     if (!one.is_answered && one.origin.done) one.origin.done(unknown());
   }
 }
 
-void Requests::flush(Ready& ready) {
+void Requests::flush(Ready& ready, std::uint64_t wall_us) {
   in_frames(for_peers_, ready);
-  in_frames(to_peers_, ready);
+  std::uint64_t wait_us = forwarding_.release(wall_us);
+  if (wait_us == 0) in_frames(to_peers_, ready);
+  if (has_local()) {
+    const std::uint64_t local_us = std::max(local_due_us_, wall_us + 1) - wall_us;
+    wait_us = wait_us == 0 ? local_us : std::min(wait_us, local_us);
+  }
+  ready.round_within_us = wait_us;
   flush_requesters(ready);
 }
 

@@ -1,8 +1,8 @@
 // Tracks the open requests to a store's ranges: assigns their ids, forwards them to other nodes,
 // and routes each reply back to its origin.
 //
-// A part of a store (store.h). The requests and replies of one round are collected, and flush()
-// sends them together.
+// A part of a store (store.h). The replies of one round leave together. Requests wait for the commit
+// interval, in their order: those for this store's ranges, and those for other nodes.
 //
 // This class sets no limit on open requests. They are bounded by the command channels' windows, and
 // by Raft's limit on uncommitted bytes, beyond which ranges answer kBusy.
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "kv/host/ready.h"
+#include "kv/route/commit_interval.h"
 
 namespace skald::host {
 
@@ -36,17 +37,23 @@ class Requests {
     Origin origin;
     NodeId at;  ///< the node it was forwarded to; 0: handled locally
     std::uint64_t since_ms = 0;
+    bool may_be_lost = false;
     bool is_answered = false;
   };
 
   /// `last_id` must be at least as high as every request id used before a restart, because replies
   /// to those requests may still arrive.
-  explicit Requests(std::uint64_t last_id) : last_id_(last_id) {}
+  explicit Requests(std::uint64_t last_id, std::uint64_t interval_us = 0)
+      : last_id_(last_id),
+        proposing_(interval_us, route::CommitInterval::Stage::leader),
+        forwarding_(interval_us, route::CommitInterval::Stage::forwarder) {}
 
   /// Registers the request and assigns its id. `at` is the node that will handle it, or 0 for this
-  /// node. For another node, call pass_on() next.
-  void open(wire::Request& request, Origin origin, NodeId at, std::uint64_t now_ms);
-  void pass_on(NodeId to, wire::Request request) { to_peers_[to].push_back(std::move(request)); }
+  /// node.
+  void open(wire::Request request, Origin origin, NodeId at, std::uint64_t now_ms);
+  bool has_local() const { return !local_.empty(); }
+  /// Returns the requests for this node if their turn has come. `wall_us` is node time.
+  std::vector<wire::Request> take_local(std::uint64_t wall_us);
   /// Delivers a reply; `from` is 0 for a local range. Only the node that was asked can answer.
   /// Returns true if the request was open and originated on the local node.
   bool answer(std::uint64_t id, NodeId from, range::Reply reply);
@@ -59,8 +66,12 @@ class Requests {
   /// Drops all requests when the ranges are gone. Callbacks (Done) get kUnknown. Command channels
   /// and other nodes get no reply; they will retry.
   void drop_all();
-  void flush(Ready& ready);
+  /// Sends the replies, and the requests for other nodes if their turn has come. Asks for another
+  /// round if requests are left.
+  void flush(Ready& ready, std::uint64_t wall_us);
 
+  /// True if there are open requests, and none of them was promised a sync.
+  bool may_all_be_lost() const { return unpromised_ > 0 && unpromised_ == size(); }
   std::size_t size() const { return open_.size() - answered_; }
   /// The tracked requests, oldest first. Some may already be answered.
   const std::vector<Open>& all() const { return open_; }
@@ -73,6 +84,11 @@ class Requests {
   // vector.
   std::vector<Open> open_;
   std::size_t answered_ = 0;
+  std::size_t unpromised_ = 0;        // the open requests that may be lost
+  route::CommitInterval proposing_;   // for local_
+  route::CommitInterval forwarding_;  // for to_peers_
+  std::vector<wire::Request> local_;
+  std::uint64_t local_due_us_ = 0;  // as of the last take_local()
   std::map<NodeId, std::vector<wire::Request>> to_peers_;
   std::map<NodeId, std::vector<wire::Reply>> for_peers_;
   std::vector<std::pair<Requester, Replies>> for_requesters_;

@@ -178,26 +178,27 @@ void Store::continue_hand_over() {
 
 // -- requests -------------------------------------------------------------------------------------
 
-/// Forwards the request to node `at`, or to the local replica if `at` is 0.
-void Store::ask(wire::Request request, Requests::Origin origin, NodeId at) {
-  requests_.open(request, std::move(origin), at, now_ms_);
-  if (at) {
-    requests_.pass_on(at, std::move(request));
-  } else if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
-    host_->request(request.range, std::move(*data));
-  } else if (const auto* read = std::get_if<range::ReadRequest>(&request.body)) {
-    host_->read(request.range, *read);
-  } else {
-    host_->manage(request.range, std::get<range::ManageRequest>(request.body));
+/// Gives the ranges their requests, if the commit interval allows it.
+void Store::pass_requests() {
+  if (!requests_.has_local() || !host_) return;
+  const std::uint64_t wall_us = environment_.wall_us();
+  // Refresh the wall time, because an Attach command derives a new session's incarnation number
+  // from it. A stale time could give the new session a lower number than a previous session had.
+  host_->set_wall(wall_us);
+  for (wire::Request& request : requests_.take_local(wall_us)) {
+    if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
+      host_->request(request.range, std::move(*data));
+    } else if (const auto* read = std::get_if<range::ReadRequest>(&request.body)) {
+      host_->read(request.range, *read);
+    } else {
+      host_->manage(request.range, std::get<range::ManageRequest>(request.body));
+    }
   }
 }
 
 void Store::request(Requester requester, const std::vector<route::Router::Request>& requests) {
   if (!host_) return;
   wake();
-  // Refresh the wall time, because an Attach command derives a new session's incarnation number
-  // from it. A stale time could give the new session a lower number than a previous session had.
-  host_->set_wall(environment_.wall_us());
   for (const route::Router::Request& request : requests) {
     const NodeId at = placement_.leader_elsewhere(request.range, request.to);
     std::visit(
@@ -262,7 +263,6 @@ void Store::hear(NodeId from, wire::StoreFrame frame) {
   // The sender believes that this node leads these ranges. Handle the requests locally even if it
   // does not, because a request is never forwarded twice.
   wake();
-  host_->set_wall(environment_.wall_us());
   for (wire::Request& request : std::get<std::vector<wire::Request>>(frame)) {
     const std::uint64_t id = id_of(request);
     ask(std::move(request), {.peer = from, .id = id}, {});
@@ -318,7 +318,10 @@ void Store::give_up_silent() {
 // -- the disks ------------------------------------------------------------------------------------
 
 void Store::logged(std::uint64_t commit) {
-  if (host_) host_->logged(commit);
+  if (!host_) return;
+  host_->logged(commit);
+  lazy_.synced(commit);
+  for (const std::uint64_t lazy : lazy_.take_logged()) host_->logged(lazy);
 }
 
 void Store::fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries) {
@@ -413,6 +416,7 @@ bool Store::fail(const Status& status) {
   note_leases({});
   application_.on_failed();
   requests_.drop_all();
+  lazy_ = {};
   return true;
 }
 
@@ -444,6 +448,7 @@ bool Store::gather() {
                          snapshots_->may_write(environment_.now_us(), environment_.disk_room(),
                                                maintenance_.unflushed_bytes());
   if (has_chunk && fail(write_chunk())) return false;
+  pass_requests();  // those of the replicas, and of the tick
   range::HostReady from = host_->take_ready();
   if (from.empty()) return has_chunk || host_->has_inputs();
   take(from);
@@ -461,10 +466,11 @@ void Store::take(range::HostReady& from) {
     ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
   }
   if (fail(write(from))) return;
-  if (has_log) maintenance_.logged(from.log, now_ms_);
+  const std::size_t bytes = has_log ? maintenance_.logged(from.log, now_ms_) : 0;
   if (!options_.in_memory) {
     SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the previous Ready
     ready_.flush_before_log = from.flush;
+    ready_.is_log_lazy = has_log && lazy_.add(from.commit, bytes, may_be_lost(from));
     ready_.log = std::move(from.log);
     ready_.commit = from.commit;
     ready_.fetches = std::move(from.fetches);
@@ -476,9 +482,20 @@ void Store::take(range::HostReady& from) {
   }
   for (const range::HostReady::Event& event : from.events) note_event(event);
   if (options_.in_memory && has_log) host_->logged(from.commit);
+  for (const std::uint64_t lazy : lazy_.take_logged()) host_->logged(lazy);
   if (!from.snapshots.empty() || !from.acks.empty()) {
     fail(snapshots_->carry_out(from, environment_.now_us()));
   }
+}
+
+/// True if the write only appends commands that may be lost. A command that was promised a sync is
+/// open until then, so the open requests decide.
+bool Store::may_be_lost(const range::HostReady& from) const {
+  const auto appends = [](const store::ReplicaWrite& write) {
+    return !write.entries.empty() && !write.restart_at && !write.truncate_to && !write.meta;
+  };
+  return options_.alone && (requests_.may_all_be_lost() || !SKALD_GUARD(Guard::kPromisedSynced)) &&
+         !from.flush && from.log.records.empty() && std::ranges::all_of(from.log.replicas, appends);
 }
 
 Status Store::write(const range::HostReady& from) {
@@ -526,7 +543,7 @@ bool Store::apply() {
 void Store::end_round() {
   old_log_bytes_ = 0;
   application_.on_round_end();
-  requests_.flush(ready_);
+  requests_.flush(ready_, environment_.wall_us());
   if (has_started_ || !host_) return;
   ready_.started = placement_.started(environment_.now_us());
   has_started_ = ready_.started.has_value();

@@ -13,7 +13,8 @@
 // This order lets packets and log writes leave before the store spends time on applying.
 //
 // Some ranges are led on other nodes, or have no replica here. The node still sends all requests to
-// this store, which forwards them to the leader and passes the replies back.
+// this store, which forwards them to the leader and passes the replies back. Under load, the store
+// proposes and forwards only once in each commit interval (kv/route/commit_interval.h).
 //
 // After an error, the data store is unusable until it is reopened. The store then drops its ranges
 // and reopens the data store, which reverts to its last flush. Replaying the log restores the rest.
@@ -36,6 +37,7 @@
 #include "kv/host/environment.h"
 #include "kv/host/hand_over.h"
 #include "kv/host/idle_mode.h"
+#include "kv/host/lazy_writes.h"
 #include "kv/host/maintenance.h"
 #include "kv/host/placement.h"
 #include "kv/host/ready.h"
@@ -112,7 +114,10 @@ class Store {
 
   // -- a round. A result of true means that work was done and more may follow.
 
-  Mail take_mail() { return replicas_.take_mail(wall_ms_); }
+  Mail take_mail() {
+    pass_requests();
+    return replicas_.take_mail(wall_ms_);
+  }
   bool gather();
   bool apply();
   void end_round();
@@ -152,11 +157,15 @@ class Store {
   bool can_catch_up(std::size_t bytes, std::uint64_t room);
   bool takes(const range::Body& body);
   Status write_chunk();
-  void ask(wire::Request request, Requests::Origin origin, NodeId at);
+  void ask(wire::Request request, Requests::Origin origin, NodeId at) {
+    requests_.open(std::move(request), std::move(origin), at, now_ms_);
+  }
+  void pass_requests();
   void answer(std::uint64_t id, NodeId from, range::Reply reply);
   void give_up(NodeId node, std::uint64_t age_ms);
   void give_up_silent();
   void take(range::HostReady& from);
+  bool may_be_lost(const range::HostReady& from) const;
   Status write(const range::HostReady& from);
   void note_leases(const std::vector<range::HostReady::Serve>& changes);
   void note_event(const range::HostReady::Event& event);
@@ -171,7 +180,8 @@ class Store {
   std::uint64_t wall_ms_ = 0;
   std::unique_ptr<range::StoreHost> host_;
   Placement placement_{options_, host_, application_};
-  Requests requests_{environment_.wall_us() << 8};
+  Requests requests_{environment_.wall_us() << 8, options_.commit_interval_us};
+  LazyWrites lazy_;
   IdleMode idle_{options_.alone, environment_, ready_};
   Maintenance maintenance_{data_, ready_, options_.flush_bytes};
   Replicas replicas_{options_, host_, application_, placement_, maintenance_, ready_};

@@ -10,6 +10,9 @@
 
 namespace skald::range {
 
+/// A set of client connections, each hashed to one bit (kv/route/commit_interval.h).
+using Senders = std::uint32_t;
+
 /// A command for the state machine.
 struct DataRequest {
   std::uint64_t id = 0;
@@ -18,6 +21,10 @@ struct DataRequest {
   std::uint64_t seq = 0;
   std::string bytes;
   std::uint32_t level = 1;
+  Senders senders = 0;  ///< the connections that have lately given work to the command's sender
+  /// True if the command may be applied and answered before it is synced (kv/host/lazy_writes.h).
+  /// It does not travel to other nodes.
+  bool may_be_lost = false;
 };
 
 /// A linearizable read. It is answered with kDone once the local state includes every command that

@@ -31,9 +31,13 @@ std::uint32_t Router::level_for(std::string_view key) const {
   return range == nullptr ? 1 : range->level;
 }
 
-void Router::submit(std::uint64_t op, std::string key, std::string bytes) {
+void Router::submit(std::uint64_t op, std::string key, std::string bytes, bool may_be_lost) {
   const std::uint32_t level = level_for(key);
-  route({.op = op, .key = std::move(key), .bytes = std::move(bytes), .level = level});
+  route({.op = op,
+         .key = std::move(key),
+         .bytes = std::move(bytes),
+         .level = level,
+         .may_be_lost = may_be_lost});
 }
 
 /// Queues the operation behind others for the same key, which keeps them in order.
@@ -91,9 +95,9 @@ void Router::tick(std::uint64_t now_us) {
   }
 }
 
-Router::Out Router::take() {
+Router::Out Router::take(range::Senders senders) {
   for (auto& [range, pipeline] : pipelines_) {
-    if (!pipeline.ops.empty() && now_us_ >= pipeline.not_before_us) pump(range, pipeline);
+    if (!pipeline.ops.empty() && now_us_ >= pipeline.not_before_us) pump(range, pipeline, senders);
   }
   return std::exchange(out_, {});
 }
@@ -114,7 +118,7 @@ void Router::give_number(Pipeline& pipeline, Op& op) {
   op.boundary_ver = pipeline.boundary_ver;
 }
 
-void Router::pump(RangeId range, Pipeline& pipeline) {
+void Router::pump(RangeId range, Pipeline& pipeline, range::Senders senders) {
   if (!pipeline.known) return ask(range, pipeline);
   const range::StoreId to = target(range, pipeline);
   if (!to) return;
@@ -135,9 +139,9 @@ void Router::pump(RangeId range, Pipeline& pipeline) {
     op.request = next_request_++;
     op.sent_us = now_us_;
     requests_[op.request] = range;
-    out_.requests.push_back(
-        {to, range,
-         range::DataRequest{op.request, op.boundary_ver, channel_, op.seq, op.bytes, op.level}});
+    out_.requests.push_back({to, range,
+                             range::DataRequest{op.request, op.boundary_ver, channel_, op.seq,
+                                                op.bytes, op.level, senders, op.may_be_lost}});
   }
 }
 

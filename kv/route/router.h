@@ -68,11 +68,12 @@ class Router {
   /// for this key may use the formats of that level, and submit() marks it with that level.
   std::uint32_t level_for(std::string_view key) const;
   /// Queues the command `bytes` for the range that owns `key`. `op` is the caller's id for the
-  /// command, and comes back in its Result.
-  void submit(std::uint64_t op, std::string key, std::string bytes);
+  /// command, and comes back in its Result. For `may_be_lost`, see range::DataRequest.
+  void submit(std::uint64_t op, std::string key, std::string bytes, bool may_be_lost = false);
   void on_reply(std::uint64_t request, const range::Reply& reply);
   void tick(std::uint64_t now_us);
-  Out take();
+  /// The commands carry `senders`.
+  Out take(range::Senders senders = 0);
 
   std::size_t waiting() const;
   const RouteTable& table() const { return table_; }
@@ -83,6 +84,7 @@ class Router {
     std::string key;
     std::string bytes;
     std::uint32_t level = 1;
+    bool may_be_lost = false;
     std::uint64_t seq = 0;  ///< sequence number in the command channel; 0: not assigned yet
     std::uint64_t boundary_ver = 0;  ///< the range's boundary version when `seq` was assigned
     std::uint64_t request = 0;       ///< id of the request in flight; 0: must be sent
@@ -111,7 +113,7 @@ class Router {
   };
 
   void route(Op op);
-  void pump(RangeId range, Pipeline& pipeline);
+  void pump(RangeId range, Pipeline& pipeline, range::Senders senders);
   void ask(RangeId range, Pipeline& pipeline);
   void give_number(Pipeline& pipeline, Op& op);
   void learned_pipeline(RangeId range, Pipeline& pipeline, const range::Reply& reply);

@@ -174,6 +174,7 @@ struct DataRequest {
   seq @2 :UInt64;
   bytes @3 :Data;
   level @4 :UInt32;
+  senders @5 :UInt32;
 }
 
 struct ReadRequest {

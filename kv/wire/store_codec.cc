@@ -167,6 +167,7 @@ void put(schema::Request::Builder to, const range::DataRequest& one) {
   request.setSeq(one.seq);
   request.setBytes(blob(one.bytes));
   request.setLevel(one.level);
+  request.setSenders(one.senders);
 }
 
 void put(schema::Request::Builder to, const range::ReadRequest& one) {

@@ -208,7 +208,8 @@ class Reader {
                                           .channel = channel(one.getChannel()),
                                           .seq = one.getSeq(),
                                           .bytes = std::string(text(one.getBytes())),
-                                          .level = one.getLevel()}};
+                                          .level = one.getLevel(),
+                                          .senders = one.getSenders()}};
       }
       case schema::Request::READ:
         return {range, range::ReadRequest{.id = from.getId(),

@@ -431,17 +431,11 @@ void Broker::subscribe(Connection& from) {
 void Broker::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  const bool lingers = publishes_.burst_done() || loop_.dispatch.has_to_nodes();
-  if (lingers) {
-    nodes_.send_rest();
-    const auto now_ms = static_cast<std::uint32_t>(loop_.now_ms);
-    loop_.linger.add_burst(now_ms - std::exchange(from.published_ms, now_ms));
-  }
+  publishes_.burst_done();
   if (!loop_.node.is_alone()) nodes_.burst_done(from);
   if (session.persistent()) sessions_.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);
-  if (!lingers || !loop_.dispatch.dirty().empty()) read_pause_.add_exchange();
 }
 
 void Broker::progressed(Connection& session) {
@@ -529,12 +523,8 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
 void Broker::send_requests() {
   for (;;) {
     appends_.send_rest();
-    // Flush to other nodes first. The requests below may trigger a client's will, which must not
-    // overtake that client's publishes.
-    if (!loop_.linger.holds()) {
-      nodes_.flush();
-      loop_.send_route_requests();
-    }
+    nodes_.flush();
+    if (!loop_.commits.holds()) loop_.send_route_requests();
     const std::vector<inbox::Completion> answered = inbox_.send();
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
@@ -546,7 +536,7 @@ void Broker::send_requests() {
 
 // -- rounds
 
-std::uint64_t Broker::end_round(std::uint64_t now_us) {
+std::uint64_t Broker::end_round(std::uint64_t now_us, std::uint64_t node_us) {
   if (idle_mode_.take_owed_tick()) tick(now_us);
   if (review_due_) review_clients();
   inserts_.send_slices();
@@ -564,16 +554,24 @@ std::uint64_t Broker::end_round(std::uint64_t now_us) {
   } while (connections_.has_closed() || !loop_.dispatch.dirty().empty());
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);  // messages left by ended sessions
   consumers_.end_round();
-  held_.round();
   publishes_.send_rest();
   attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
-  const Linger::Plan plan = loop_.linger.end_round(now_us, inbox_.is_answered());
-  read_pause_.end_round(now_us, plan);
+  const bool has_commands = loop_.commits.holds();
+  const std::uint64_t commit_us = loop_.commits.release(node_us);
+  // A command may trigger a client's will, which must not overtake that client's publishes.
+  const std::uint64_t delivery_us = nodes_.release(node_us, has_commands && commit_us == 0);
+  held_.round();
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
   remote_holds_.flush();
-  return plan.wait_us == 0 && loop_.linger.holds() ? 1 : plan.wait_us;
+  // Answers may have led to new work since the release.
+  const auto due_us = [](bool holds, std::uint64_t us) {
+    return holds ? std::max<std::uint64_t>(us, 1) : UINT64_MAX;
+  };
+  const std::uint64_t us =
+      std::min(due_us(loop_.commits.holds(), commit_us), due_us(nodes_.holds(), delivery_us));
+  return us == UINT64_MAX ? 0 : us;
 }
 
 void Broker::flush_dirty() {
@@ -637,8 +635,7 @@ LoopLoad Broker::load() {
           .delivery_channel_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
           .clients_held = connections_.unleased(),
-          .wills_held = lease_.wills(),
-          .read_pauses_total = read_pause_.total()};
+          .wills_held = lease_.wills()};
 }
 
 void Broker::stop() {

@@ -33,7 +33,6 @@
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/queues/queue_intents.h"
-#include "mqtt/broker/read_pause.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -169,11 +168,9 @@ class Broker {
   void feed() { feeds_.round(); }
 
   /// Ends a round of inputs: flushes the sessions that have output, and ends those that are over.
-  /// `now_us` comes from a monotonic clock. Unless the result is 0, call this again after that many
-  /// microseconds (linger.h).
-  std::uint64_t end_round(std::uint64_t now_us);
-  /// How long the sockets may be left unread after that round, unless a message arrives.
-  std::uint64_t pause_us() const { return read_pause_.us(); }
+  /// `now_us` is as in tick(), and `node_us` is node time. Unless the result is 0, call this again
+  /// after that many microseconds (kv/route/commit_interval.h).
+  std::uint64_t end_round(std::uint64_t now_us, std::uint64_t node_us);
   bool has_closed() const { return connections_.has_closed(); }
 
   /// True if there is output for other actors, which take_ready() returns.
@@ -257,7 +254,6 @@ class Broker {
   Subscriptions subscriptions_;
 
   Drain drain_;
-  ReadPause read_pause_;
   IdleMode idle_mode_;
   std::unique_ptr<char[]> read_buffer_;
   std::string properties_;  // buffer for the current publish, if the broker adds properties

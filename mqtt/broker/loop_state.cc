@@ -37,7 +37,9 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       index(loop),
       now_ms(now),
       dispatch(dispatch_options(node, index), workspace, node.receivers),
-      linger(node.is_alone()),
+      commits(std::uint64_t{1000} * node.options.store.commit_interval_ms,
+              node.is_alone() ? route::CommitInterval::Stage::loop_alone
+                              : route::CommitInterval::Stage::loop),
       stats(node.shared, node.journal, now_ms),
       authority(*this),
       rights(*this),
@@ -110,7 +112,7 @@ void LoopState::send_credits() {
 void LoopState::request_route(RouteRequest request) {
   constexpr std::size_t kFullBatch = 1000;
   if (request.kind != RouteRequest::Kind::unsubscribe || route_requests_.size() >= kFullBatch) {
-    linger.add_request();
+    commits.add(request.tenant.size() + request.filter.size());
     are_routes_due_ = true;
   }
   route_requests_.push_back(std::move(request));
@@ -118,7 +120,9 @@ void LoopState::request_route(RouteRequest request) {
 
 void LoopState::send_route_requests() {
   if (!std::exchange(are_routes_due_, false)) return;
-  std::ranges::move(route_requests_, std::back_inserter(ready.route_requests));
+  ready.route_requests.loop = index;
+  ready.route_requests.senders = commits.senders();
+  std::ranges::move(route_requests_, std::back_inserter(ready.route_requests.route_requests));
   route_requests_.clear();
 }
 

@@ -6,10 +6,10 @@
 
 #include <cstdint>
 
+#include "kv/route/commit_interval.h"
 #include "mqtt/broker/access/loop_authority.h"
 #include "mqtt/broker/access/loop_rights.h"
 #include "mqtt/broker/access/storage_accounts.h"
-#include "mqtt/broker/linger.h"
 #include "mqtt/broker/monitoring/loop_stats.h"
 #include "mqtt/broker/node.h"
 #include "mqtt/broker/ready.h"
@@ -41,7 +41,7 @@ class LoopState {
   void receive(const dispatch::LoopBatch& batch);
   void send_credits();
   void hear(const dispatch::Credit& credit);
-  /// Route requests linger with the inbox commands, so that both share frames and syncs. Nobody
+  /// Route requests leave with the other commands, so that all share frames and syncs. Nobody
   /// waits for an `unsubscribe`, so it leaves only with the next other request, or after a tick.
   void request_route(RouteRequest request);
   void tick_route_requests() { are_routes_due_ = has_route_requests(); }
@@ -74,8 +74,8 @@ class LoopState {
   tenant::Pool input_aside{transit_memory};  // input of paused clients that owe acks
   session::Workspace workspace;
   dispatch::Dispatch dispatch;
-  Ready ready;  // output since the last take_ready()
-  Linger linger;
+  Ready ready;                    // output since the last take_ready()
+  route::CommitInterval commits;  // for the commands to all three stores
   LoopStats stats;
   LoopAuthority authority;
   LoopRights rights;
@@ -86,7 +86,7 @@ class LoopState {
   void hold_for_pressed(session::Session& publisher);
   void hold_for_pressed(const dispatch::RemotePublisher& publisher);
 
-  std::vector<RouteRequest> route_requests_;  // those that linger
+  std::vector<RouteRequest> route_requests_;  // those that wait
   bool are_routes_due_ = false;
 };
 

@@ -17,7 +17,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc',
   'queues/restored_queues.cc', 'publishing/fleet_inserts.cc', 'publishing/fleet_slices.cc',
   'access/storage_accounts.cc', 'publishing/publish_admission.cc',
-  'linger.cc', 'read_pause.cc', 'presence/messages.cc', 'presence/presence_events.cc',
+  'presence/messages.cc', 'presence/presence_events.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)

@@ -48,6 +48,7 @@ struct RouteRequest {
 struct RouteRequests {
   std::uint16_t loop = 0;
   std::vector<RouteRequest> route_requests;
+  range::Senders senders = 0;
 };
 /// Route keeper -> broker: the route change is now visible to publishes on all loops, or was
 /// refused.

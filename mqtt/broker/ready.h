@@ -40,7 +40,7 @@ struct Ready {
   std::vector<wire::HeldList> held_lists;
 
   /// To the route keeper.
-  std::vector<RouteRequest> route_requests;
+  RouteRequests route_requests;
   /// To the retain range.
   Requests retain;
   /// To the inbox store, in order.
@@ -63,11 +63,11 @@ struct Ready {
   bool watch_throttle = false;
 
   bool empty() const {
-    return batches.empty() && inbox.empty() && route_requests.empty() && retain.empty() &&
-           credits.empty() && evictions.empty() && gone_for.empty() && !feed && !watch_throttle &&
-           logins.empty() && tokens.empty() && questions.empty() && left.empty() &&
-           failed_logins == 0 && delivery_batches.empty() && delivery_acks.empty() &&
-           held_lists.empty() && notices.empty();
+    return batches.empty() && inbox.empty() && route_requests.route_requests.empty() &&
+           retain.empty() && credits.empty() && evictions.empty() && gone_for.empty() && !feed &&
+           !watch_throttle && logins.empty() && tokens.empty() && questions.empty() &&
+           left.empty() && failed_logins == 0 && delivery_batches.empty() &&
+           delivery_acks.empty() && held_lists.empty() && notices.empty();
   }
 };
 

@@ -171,9 +171,9 @@ bool NodeRoutes::has_ready() const {
          (!to_propose_.empty() && in_flight_.size() < limits_.max_batches_in_flight);
 }
 
-NodeRoutes::Ready NodeRoutes::take_ready(bool lingers) {
+NodeRoutes::Ready NodeRoutes::take_ready() {
   Ready ready;
-  while (!lingers && !to_propose_.empty() && in_flight_.size() < limits_.max_batches_in_flight) {
+  while (!to_propose_.empty() && in_flight_.size() < limits_.max_batches_in_flight) {
     Batch batch = next_batch();
     if (!batch.command.changes.empty()) ready.proposals.push_back(std::move(batch));
   }

@@ -118,10 +118,7 @@ class NodeRoutes {
   void retry();
 
   bool has_ready() const;
-  /// Returns the pending work. If `lingers` is set, the proposals stay queued, to form a larger
-  /// batch later.
-  Ready take_ready(bool lingers = false);
-  std::size_t unproposed() const { return to_propose_.size(); }
+  Ready take_ready();
 
   /// The loops that want exactly this filter.
   LoopMask loops_of(std::string_view tenant, std::string_view filter) const;

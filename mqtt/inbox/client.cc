@@ -195,6 +195,7 @@ Client::Batch& Client::batch_for(RangeId range, const Weight& weight) {
   batch.weight.bytes += weight.bytes;
   batch.weight.copies += weight.copies;
   waiting_bytes_ += weight.bytes;
+  gathered_bytes_ += weight.bytes;
   return batch;
 }
 
@@ -340,17 +341,15 @@ void Client::pump(RangeId range, Pipeline& pipeline) {
   }
 }
 
-Client::Out Client::take(bool lingers) {
+Client::Out Client::take(bool holds, range::Senders senders) {
   Out out;
   for (;;) {
     send_held();
     settle_moved();
-    const std::uint64_t before = last_op_;
     for (auto& [range, pipeline] : pipelines_) {
-      if (!lingers) pump(range, pipeline);
+      if (!holds) pump(range, pipeline);
     }
-    if (last_op_ != before) last_unanswered_ = last_op_ - (before_last_ = before);
-    route::Router::Out routed = router_.take();
+    route::Router::Out routed = router_.take(senders);
     out.requests.insert(out.requests.end(), std::make_move_iterator(routed.requests.begin()),
                         std::make_move_iterator(routed.requests.end()));
     if (routed.results.empty()) break;
@@ -369,7 +368,6 @@ void Client::on_result(const route::Router::Result& result) {
   sent_.erase(found);
   Pipeline& pipeline = pipelines_[sent.range];
   --pipeline.in_flight;
-  if (result.op > before_last_) --last_unanswered_;
   pipeline.bytes_in_flight -= sent.batch.weight.bytes;
   waiting_bytes_ -= sent.batch.weight.bytes;
   Reply reply;

@@ -118,11 +118,11 @@ class Client {
     throttle_.tick(now_us);
     send_held();  // send released inserts at once, so that new ones cannot overtake them
   }
-  /// Returns the pending output. Call it at the end of each event loop round. If `lingers` is set,
-  /// new commands are held back for now.
-  Out take(bool lingers = false);
-  /// True if the most recently sent commands have been answered.
-  bool is_answered() const { return last_unanswered_ == 0; }
+  /// Returns the pending output. Call it at the end of each event loop round. If `holds` is set,
+  /// new commands are held back for now. The others carry `senders`.
+  Out take(bool holds = false, range::Senders senders = 0);
+  /// The estimated size of the operations that were added to commands since the last call.
+  std::size_t take_gathered() { return std::exchange(gathered_bytes_, 0); }
 
   std::size_t waiting_bytes() const {
     return waiting_bytes_ + throttle_.waiting_bytes() + order_.waiting_bytes();
@@ -208,8 +208,7 @@ class Client {
   absl::flat_hash_map<std::uint64_t, Sent> sent_;  // commands in flight, by operation id
   absl::flat_hash_map<std::uint64_t, Spread> spread_;
   std::uint64_t last_op_ = 0;
-  std::uint64_t before_last_ = 0;  // commands with a higher id than this were sent most recently
-  std::uint64_t last_unanswered_ = 0;
+  std::size_t gathered_bytes_ = 0;
   std::size_t waiting_bytes_ = 0;
   std::vector<Completion> completions_;
 };

@@ -171,7 +171,6 @@ class Connection : public TimingWheel::Timer {
   // The number of unanswered SUBSCRIBEs, plus one while the retained messages for a new
   // subscription have yet to start.
   std::uint32_t subscribing = 0;
-  std::uint32_t published_ms = 0;  // time of the last publish, modulo 2^32; see Linger
   inbox::Incarnation incarnation = 0;
   std::uint64_t rights_requester = 0;             // this connection's id in LoopRights
   std::unique_ptr<std::string> will_topic;        // null if the client has no will

@@ -62,7 +62,6 @@ struct LoopLoad {
   std::uint64_t frames_held = 0;   // frames from other nodes that wait for the serve lease
   std::uint64_t clients_held = 0;  // connections whose input waits; see Connections::unleased()
   std::uint64_t wills_held = 0;    // wills that wait for the serve lease
-  std::uint64_t read_pauses_total = 0;  // see ReadPause
 };
 
 /// Broker -> monitor: all stats of one loop. The loop actor fills in `round` and `events`.

@@ -48,6 +48,15 @@ HeldPublishes::HeldPublishes(LoopState& loop, const Parts& parts)
 
 // -- holding publishes
 
+std::uint64_t HeldPublishes::hold(std::uint64_t session, const mqtt::PublicationRef& publication,
+                                  const dispatch::RetainHold::Options& options) {
+  if (publication->info().retain) {
+    if (session < kWillSession) loop_.commits.count(session);
+    loop_.commits.add(publication->size_bytes());
+  }
+  return hold_.hold(session, publication, options);
+}
+
 void HeldPublishes::hold(Connection& from) {
   mqtt::PublicationView& publication = loop_.workspace.publication;
   const mqtt::PublicationRef kept = publication.share();
@@ -57,10 +66,8 @@ void HeldPublishes::hold(Connection& from) {
 
 void HeldPublishes::resume(Connection& from, const mqtt::PublicationRef& publication,
                            const ClientPublish& publish, std::uint16_t packet_id) {
-  if (must_hold(from.session(), publication->info())) {
-    hold(from, publication, publish, packet_id);
-    return store();
-  }
+  if (must_hold(from.session(), publication->info()))
+    return hold(from, publication, publish, packet_id);
   mqtt::PublicationView view = mqtt::PublicationView::of(publication);
   parts_.publishes.hand_out(view, &from.session(), publish);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
@@ -76,7 +83,7 @@ void HeldPublishes::hold(Connection& from, const mqtt::PublicationRef& kept,
     options.packet_id = packet_id;
     options.accept = !session.accepted_before();
   }
-  const std::uint64_t number = hold_.hold(from.session_id, kept, options);
+  const std::uint64_t number = hold(from.session_id, kept, options);
   if (publish.reservation.account != nullptr) reservations_.emplace(number, publish.reservation);
   parts_.appends.expect(number, publication, session);
   // If the topic has very many persistent subscribers (a fleet), pause the publisher. Such messages
@@ -117,12 +124,12 @@ void HeldPublishes::copy_birth(Session& from) {
   if (!copy) return;
   if (loop_.cannot_commit || !may_retain(mqtt::PublicationView::of(copy)))
     return count_refused(*copy);
-  own_[hold_.hold(from.number, copy, {})] = parts_.open.defer(from, true);
+  own_[hold(from.number, copy)] = parts_.open.defer(from, true);
 }
 
 void HeldPublishes::publish_presence(const mqtt::PublicationRef& message, PresencePublish publish) {
   if (message->info().retain) {
-    own_[hold_.hold(kPresenceSession | message->info().publisher.session, message, {})] = publish;
+    own_[hold(kPresenceSession | message->info().publisher.session, message)] = publish;
     return;
   }
   mqtt::PublicationView view = mqtt::PublicationView::of(message);
@@ -172,7 +179,7 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   if (publication.info.retain && !may_retain(publication)) {
     count_refused(*will.publication);  // it is still published
   } else if (publication.info.retain) {
-    const std::uint64_t number = hold_.hold(kWillSession | ++last_will_, publication.share(), {});
+    const std::uint64_t number = hold(kWillSession | ++last_will_, publication.share());
     own_[number] = publish;
     return parts_.appends.name_will(will, number);
   }
@@ -186,7 +193,7 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
 /// Sends retained publishes to the range in commands of limited size, at most kStoresInFlight at a
 /// time.
 void HeldPublishes::store() {
-  while (hold_.has_to_store() && router_.waiting() < kStoresInFlight) {
+  while (!loop_.commits.holds() && hold_.has_to_store() && router_.waiting() < kStoresInFlight) {
     const std::uint64_t command = ++last_store_;
     retain::Store store{.publications = hold_.take_to_store(command)};
     store.limits = parts_.stored_limits.retain_limits(store);
@@ -194,9 +201,13 @@ void HeldPublishes::store() {
                   .max_bytes = loop_.node.options.mqtt.max_retained_bytes};
     const mqtt::Publication& first = *store.publications.front();
     const std::string key = retain::record_key(first.tenant(), first.topic());
-    router_.submit(command, key, retain::encode_command(std::move(store), router_.level_for(key)));
+    const bool may_be_lost = std::ranges::all_of(store.publications, [](const auto& one) {
+      return one->info().qos == codec::QoS::at_most_once;
+    });
+    router_.submit(command, key, retain::encode_command(std::move(store), router_.level_for(key)),
+                   may_be_lost);
   }
-  route::Router::Out out = router_.take();
+  route::Router::Out out = router_.take(loop_.commits.senders());
   for (route::Router::Request& request : out.requests) {
     loop_.ready.retain.push_back(std::move(request));
   }

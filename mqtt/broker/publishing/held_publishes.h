@@ -76,7 +76,7 @@ class HeldPublishes {
   void on_replies(const Replies& replies);
   void completed(const AcceptWait& wait, const inbox::Completion& completion);
   void tick(std::uint64_t now_us) { router_.tick(now_us); }
-  /// Sends the retained publishes of this round to the range.
+  /// Sends the retained publishes to the range, unless they wait for the commit interval.
   void round() { store(); }
   /// The number of publishes with the RETAIN flag that are being held.
   std::size_t size() const { return hold_.retained(); }
@@ -84,6 +84,8 @@ class HeldPublishes {
  private:
   void hold(Connection& from, const mqtt::PublicationRef& kept, const ClientPublish& publish,
             std::uint16_t packet_id);
+  std::uint64_t hold(std::uint64_t session, const mqtt::PublicationRef& publication,
+                     const dispatch::RetainHold::Options& options = {});
   bool may_retain(const mqtt::PublicationView& own);
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);

@@ -12,6 +12,8 @@ namespace skald::broker {
 
 namespace {
 
+constexpr std::uint64_t kPeriodMs = 2;
+
 /// When this many bytes are in flight to a node, publishers to it must wait. A batch holds at most
 /// about a quarter of this.
 std::uint64_t crowded_bytes(const LoopState& loop) {
@@ -23,6 +25,8 @@ std::uint64_t crowded_bytes(const LoopState& loop) {
 NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
     : loop_(loop),
       open_(open),
+      period_(1000 * std::min<std::uint64_t>(kPeriodMs, loop.node.options.store.commit_interval_ms),
+              route::CommitInterval::Stage::leader),
       sender_(loop.node.epoch, loop.index, loop.transit_memory,
               {.crowded_bytes = crowded_bytes(loop),
                .batch_bytes = std::min<std::uint64_t>(crowded_bytes(loop) / 4, 256 << 10)}),
@@ -31,6 +35,7 @@ NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
 
 void NodeDeliveries::send(const Outgoing& outgoing) {
   if (!loop_.dispatch.has_to_nodes()) return;
+  if (outgoing.publisher != nullptr) period_.count(outgoing.publisher->number);
   if (outgoing.publication.info.qos == codec::QoS::at_most_once ||
       !SKALD_GUARD(Guard::kNodesAwaited))
     return send_rest();
@@ -49,6 +54,7 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
   for (const dispatch::ToNodes::Run& run : pending.runs()) {
     if (sender_.add(run.to, run.tenant, pending.items(run), run.count, publish)) {
       ++taken;
+      period_.add(pending.items(run).size());
     } else {
       dropped_ += run.count;
       if (loop_.is_traced()) trace_dropped(pending.items(run));
@@ -162,12 +168,16 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
     if (loop_.node.shared.ended(epoch.node) >= epoch.number) sender_.end(epoch);
   }
   pay_owed();
-  release();
+  resume_publishers();
   settle();
 }
 
 void NodeDeliveries::burst_done(Connection& publisher) {
-  if (sender_.has_full_batch()) flush(true);
+  if (loop_.dispatch.has_to_nodes()) {
+    period_.count(publisher.session_id);
+    send_rest();
+  }
+  if (sender_.has_full_batch()) flush();
   if (!sender_.take_crowded()) return;
   if (publisher.session().state() != session::Session::State::connected) return;
   pauses_.push_back(loop_.dispatch.back_pressure().pause(publisher.session(),
@@ -176,7 +186,7 @@ void NodeDeliveries::burst_done(Connection& publisher) {
 
 /// Resumes paused publishers, oldest first, but only as many as the channels have room for. Each
 /// one may immediately send a whole read buffer of messages.
-void NodeDeliveries::release() {
+void NodeDeliveries::resume_publishers() {
   if (pauses_.empty()) return;
   const std::uint64_t room = sender_.room();
   const bool all = room == crowded_bytes(loop_);
@@ -184,8 +194,8 @@ void NodeDeliveries::release() {
   for (; count > 0 && !pauses_.empty(); --count) pauses_.pop_front();
 }
 
-void NodeDeliveries::flush(bool only_full) {
-  for (wire::DeliveryBatch& batch : sender_.take_batches(only_full)) {
+void NodeDeliveries::flush() {
+  for (wire::DeliveryBatch& batch : sender_.take_batches(holds())) {
     loop_.ready.delivery_batches.push_back(std::move(batch));
   }
 }

@@ -5,6 +5,9 @@
 // travels on this loop's delivery channel to each of those nodes (mqtt/wire/delivery_channel.h). A
 // publish of QoS 1 or 2 is acknowledged once all of those nodes have passed it to their sessions.
 //
+// Batches follow the rules of the commit interval (kv/route/commit_interval.h) with a shorter period,
+// because a frame costs less than a commit.
+//
 // A channel is *crowded* when too many of its bytes are unacknowledged. A publisher that adds to it
 // then waits until the other node has caught up (burst_done()).
 //
@@ -47,7 +50,7 @@ class NodeDeliveries final : public ReceiverKind {
   void on_batch(const wire::DeliveryBatch& batch);
   void on_ack(const wire::DeliveryAck& ack) {
     sender_.on_ack(ack);
-    release();
+    resume_publishers();
     settle();
   }
   /// Tells OpenPublishes about finished deliveries: the other node has either acked them or stopped
@@ -59,8 +62,14 @@ class NodeDeliveries final : public ReceiverKind {
   /// Call this after handling the packets of one socket read. Sends full batches at once, so that
   /// the other node can start on them, and pauses the publisher if necessary.
   void burst_done(Connection& publisher);
-  /// Moves the pending frames to LoopState::ready for sending. Call it at the end of a round.
-  void flush(bool only_full = false);
+  /// See CommitInterval::release(). With `at_once`, the batches leave out of turn.
+  std::uint64_t release(std::uint64_t node_us, bool at_once) {
+    if (at_once) period_.flush();
+    return period_.release(node_us);
+  }
+  bool holds() const { return period_.holds(); }
+  /// Moves the full frames to LoopState::ready for sending, and the others unless they are held.
+  void flush();
 
   std::uint64_t waiting_bytes() const { return sender_.waiting_bytes(); }
   std::uint64_t dropped() const { return dropped_; }
@@ -74,7 +83,7 @@ class NodeDeliveries final : public ReceiverKind {
 
   std::uint32_t put_on_channels(std::uint64_t publish);
   void trace_dropped(std::string_view items);
-  void release();
+  void resume_publishers();
   bool hand_out(const wire::DeliveryBatch& batch);
   void answer(const wire::DeliveryBatch& batch, bool is_awaited);
   void pay(const wire::DeliveryAck& ack);
@@ -84,6 +93,7 @@ class NodeDeliveries final : public ReceiverKind {
 
   LoopState& loop_;
   OpenPublishes& open_;
+  route::CommitInterval period_;
   wire::DeliverySender sender_;
   wire::DeliveryReceiver receiver_;
   std::vector<Owed> owed_;  // delayed acks, at most one for each incoming channel

@@ -189,7 +189,6 @@ void PublishAdmission::ask(std::uint64_t id, const Connection& from) {
   if (waiting.step == Verdict::wait) return;
   const auto publication = mqtt::PublicationView::of(waiting.publication);
   const Receivers to = receivers_of(from, publication);
-  loop_.linger.add_urgent();
   for (const dispatch::SharedTarget& target : to.groups) {
     if (!target.group->queue) continue;
     ++waiting.answers;

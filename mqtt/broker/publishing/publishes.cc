@@ -14,8 +14,6 @@ void Publishes::send(Session& from, const dispatch::PublishResult& result) {
   const bool joins = !result.pending && open_.join(joinable_, from);
   const std::uint64_t id = joins ? joinable_ : open_.open(open_.defer(from));
   joinable_ = result.pending ? 0 : id;
-  has_sent_ = true;
-  loop_.linger.add_publish(result.pending);
   send({loop_.workspace.publication, &from, id}, result);
 }
 
@@ -32,7 +30,6 @@ void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
                         result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
   }
   if (std::holds_alternative<PresencePublish>(publish)) {
-    loop_.linger.add_request();
     return send({.publication = publication,
                  .publish = open_.open(publish),
                  .is_will = true,
@@ -40,7 +37,6 @@ void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
                  .done_below = publication.info.sequence},
                 result);
   }
-  loop_.linger.add_urgent();  // do not linger: the publish has waited already
   send({publication, publisher, open_.open(publish), std::holds_alternative<WillPublish>(publish),
         may_come_again(publish) && SKALD_GUARD(Guard::kInsertOnce)},
        result);
@@ -58,6 +54,8 @@ void Publishes::hand_out_again(Session& from) {
 void Publishes::send(Outgoing outgoing, const dispatch::PublishResult& result) {
   if (outgoing.once && outgoing.publisher != nullptr)
     outgoing.done_below = outgoing.publisher->lowest_open_sequence();
+  if (result.pending && outgoing.publisher != nullptr)
+    loop_.commits.count(outgoing.publisher->number);
   for (ReceiverKind* kind : kinds_) kind->send(outgoing);
   open_.answered(outgoing.publish, result.only_stored && !outgoing.publication.info.retain
                                        ? ReasonCode::no_matching_subscribers

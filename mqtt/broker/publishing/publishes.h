@@ -27,12 +27,8 @@ class Publishes {
   /// Dispatches a resent QoS 2 publish again. It was accepted on an earlier connection, but may not
   /// have reached all receivers.
   void hand_out_again(session::Session& from);
-  /// Call this after the packets of one socket read. Returns true if any of them was a publish that
-  /// waits for its receivers.
-  bool burst_done() {
-    joinable_ = 0;
-    return std::exchange(has_sent_, false);
-  }
+  /// Call this after the packets of one socket read.
+  void burst_done() { joinable_ = 0; }
   /// Makes each kind of receiver send the messages that it has batched.
   void send_rest() {
     for (ReceiverKind* kind : kinds_) kind->send_rest();
@@ -48,7 +44,6 @@ class Publishes {
   // otherwise 0. Publishes to inboxes or queues are never merged, because each may be refused
   // separately.
   std::uint64_t joinable_ = 0;
-  bool has_sent_ = false;  // send() was called since the last burst_done()
 };
 
 }  // namespace skald::broker

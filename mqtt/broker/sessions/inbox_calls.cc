@@ -1,6 +1,7 @@
 #include "mqtt/broker/sessions/inbox_calls.h"
 
 #include "config/base/assert.h"
+#include "mqtt/inbox/keys.h"
 
 namespace skald::broker {
 
@@ -14,9 +15,14 @@ inbox::InsertThrottle::Options throttle_options(const Node& node) {
                      node.options.cluster.time_scale};
 }
 
-template <class... Kinds>
-bool is_one_of(const inbox::Operation& operation) {
-  return (std::holds_alternative<Kinds>(operation) || ...);
+/// Identifies the connection for which the operation is sent. 0 for one of publishers, which are
+/// counted as they publish.
+std::uint64_t sender_of(const inbox::Name& name, const inbox::Operation& operation) {
+  const auto* call = std::get_if<inbox::QueueCall>(&operation);
+  if (call == nullptr)
+    return std::holds_alternative<inbox::Probe>(operation) ? 0 : inbox::name_hash(name);
+  const auto* settle = std::get_if<queue::Settle>(&call->operation);
+  return settle == nullptr ? 0 : settle->consumer.number;
 }
 
 }  // namespace
@@ -31,13 +37,9 @@ InboxCalls::InboxCalls(LoopState& loop)
 
 void InboxCalls::submit_under(std::uint64_t token, inbox::Operation operation) {
   const inbox::Name name = *inbox::name_of(operation);
-  const auto* call = std::get_if<inbox::QueueCall>(&operation);
-  if (is_one_of<inbox::Attach, inbox::Subscribe, inbox::Fed, inbox::Detach>(operation)) {
-    loop_.linger.add_request();
-  } else if (call == nullptr || !std::holds_alternative<queue::Append>(call->operation)) {
-    loop_.linger.add_urgent();
-  }
+  loop_.commits.count(sender_of(name, operation));
   client_.submit(name, std::move(operation), token);
+  loop_.commits.add(client_.take_gathered());
 }
 
 std::uint64_t InboxCalls::wait_for(Wait wait) {
@@ -59,7 +61,7 @@ void InboxCalls::on_replies(const Replies& replies) {
 }
 
 std::vector<inbox::Completion> InboxCalls::send() {
-  inbox::Client::Out out = client_.take(loop_.linger.holds());
+  inbox::Client::Out out = client_.take(loop_.commits.holds(), loop_.commits.senders());
   if (!out.unlogged.empty()) loop_.ready.inbox.emplace_back(PassOn{std::move(out.unlogged)});
   if (!out.requests.empty()) loop_.ready.inbox.emplace_back(std::move(out.requests));
   return std::move(out.completions);

@@ -99,8 +99,8 @@ class InboxCalls {
   std::uint64_t wait_for(Wait wait);
   void insert(const mqtt::PublicationRef& publication, const inbox::Client::Options& options,
               std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
-    if (options.retained_feed || options.shares) loop_.linger.add_urgent();
     client_.insert(publication, options, std::move(targets), token);
+    loop_.commits.add(client_.take_gathered());
   }
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped.
   bool pass(const mqtt::PublicationRef& publication, inbox::Insert::Target target) {
@@ -130,7 +130,6 @@ class InboxCalls {
   /// Removes and returns the wait of an answered operation.
   Wait take(std::uint64_t token);
 
-  bool is_answered() const { return client_.is_answered(); }
   std::size_t size() const { return waits_.size(); }
   std::size_t waiting_bytes() const { return client_.waiting_bytes(); }
   const inbox::InsertThrottle& throttle() const { return client_.throttle(); }

@@ -20,8 +20,6 @@ using dispatch::SubscribeOutcome;
 /// use their index.
 constexpr std::uint32_t kKeeperChannel = 1000;
 constexpr std::size_t kCommandsInFlight = 4;
-/// A batch with fewer changes than this waits until no command is in flight.
-constexpr std::size_t kWorthACommand = 256;
 
 SubscribeOutcome outcome_of(dist::RouteResult result) {
   if (result == dist::RouteResult::full) return SubscribeOutcome::full;
@@ -111,16 +109,15 @@ void RouteKeeper::on_result(const route::Router::Result& result) {
 
 RouteKeeper::Ready RouteKeeper::take_ready() {
   for (;;) {
-    const bool lingers = !(sent_.empty() && batches_.empty()) &&
-                         passed_.size() + core_.unproposed() < kWorthACommand;
-    if (!lingers) propose_passed();
-    NodeRoutes::Ready core = core_.take_ready(lingers);
+    propose_passed();
+    NodeRoutes::Ready core = core_.take_ready();
     ready_.answers.insert(ready_.answers.end(), core.answers.begin(), core.answers.end());
     for (const auto& proposal : core.proposals) {
       const std::uint64_t op = propose(proposal.command);
       batches_.emplace(op, proposal.id);
     }
-    route::Router::Out out = router_.take();
+    route::Router::Out out = router_.take(senders_);
+    if (!out.requests.empty()) senders_ = 0;
     ready_.dist.insert(ready_.dist.end(), std::make_move_iterator(out.requests.begin()),
                        std::make_move_iterator(out.requests.end()));
     if (out.results.empty()) return std::exchange(ready_, {});
@@ -138,6 +135,7 @@ void RouteKeeper::pass_through(std::uint16_t loop, const RouteRequest& request) 
 }
 
 void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
+  senders_ |= route_requests.senders;
   for (const RouteRequest& request : route_requests.route_requests) {
     switch (request.kind) {
       case RouteRequest::Kind::subscribe:

@@ -2,7 +2,7 @@
 //
 // dispatch::NodeRoutes merges this node's transient subscribers into one route per filter. Routes
 // to group members and inboxes are forwarded unchanged. All changes are sent in order on one
-// command channel. While a command is in flight, further changes are batched for the next.
+// command channel. While several commands are in flight, further changes are batched for the next.
 //
 // This class does no I/O. After each input, its owner (actors/broker/route_keeper_actor.h) calls
 // take_ready() until the result is empty, and processes each result's fields in order.
@@ -72,6 +72,7 @@ class RouteKeeper {
   // Maps the router's operation id to the id of the batch that core_ proposed.
   absl::flat_hash_map<std::uint64_t, std::uint64_t> batches_;
   std::uint64_t last_op_ = 0;
+  range::Senders senders_ = 0;  // of the latest requests, until a command has carried them
   Ready ready_;
 };
 

@@ -306,6 +306,7 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   if (!first && added) return ReasonCode::success;
   ++pending.waiting;
   ++adding_[key];
+  loop_.commits.count(session.number);
   loop_.request_route({.kind = RouteRequest::Kind::subscribe,
                        .tenant = session.tenant(),
                        .filter = std::string(parsed.filter),

@@ -22,15 +22,13 @@ struct Asking {
   std::uint64_t pass_on(std::uint64_t own, NodeId to, std::uint64_t now_ms, std::size_t bytes = 0) {
     wire::Request request{RangeId{1},
                           range::DataRequest{.channel = {}, .bytes = std::string(bytes, 'x')}};
-    requests.open(request, {.id = own}, to, now_ms);
-    const std::uint64_t id = id_of(request);
-    requests.pass_on(to, std::move(request));
-    return id;
+    requests.open(std::move(request), {.id = own}, to, now_ms);
+    return requests.all().back().id;
   }
   /// Flushes the replies, and returns the request ids that their original senders chose.
   std::vector<std::uint64_t> answered() {
     ready.clear();
-    requests.flush(ready);
+    requests.flush(ready, 0);
     std::vector<std::uint64_t> ids;
     for (const auto& [requester, replies] : ready.replies) {
       for (const auto& [id, reply] : replies) ids.push_back(id);
@@ -73,7 +71,7 @@ BOOST_FIXTURE_TEST_CASE(a_request_that_is_never_answered_keeps_no_later_ones_in_
 
 BOOST_FIXTURE_TEST_CASE(only_the_requests_of_a_frame_that_cannot_leave_are_lost, Asking) {
   for (const std::uint64_t own : {1U, 2U, 3U}) pass_on(own, kOne, 0, 600 << 10);
-  requests.flush(ready);
+  requests.flush(ready, 0);
   BOOST_REQUIRE(ready.frames.size() == 2U);
   requests.not_sent(kOne, std::get<std::vector<wire::Request>>(ready.frames[1].body), ready);
   BOOST_REQUIRE(ready.replies.size() == 1U && ready.replies[0].second.size() == 1U);

@@ -6,7 +6,7 @@ broker_testing = declare_dependency(link_with: broker_testing_lib, dependencies:
 test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.cc',
   'back_pressure_test.cc',
     'broker_test.cc', 'byte_script_test.cc', 'drain_test.cc', 'groups_test.cc',
-    'lease_barrier_test.cc', 'linger_test.cc', 'retained_order_test.cc',
+    'lease_barrier_test.cc', 'retained_order_test.cc',
     'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('restored-sessions', executable('restored_sessions_test',

@@ -1,12 +1,10 @@
-// Tests how a loop saves wakes, on simulated nodes: idle mode, pauses between reads, and
-// late removals of routes.
+// Tests how a loop saves wakes, on simulated nodes: idle mode, and late removals of routes.
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
 
 #include "mqtt/broker/idle_mode.h"
-#include "mqtt/broker/read_pause.h"
 #include "mqtt/stores/dist_service.h"
 #include "tests/mqtt/broker/world.h"
 
@@ -89,45 +87,6 @@ BOOST_AUTO_TEST_CASE(a_full_batch_of_route_removals_does_not_wait_for_the_tick) 
     BOOST_TEST(routes() < 100U);
     world.pass(kSecond);
   }
-}
-
-BOOST_AUTO_TEST_CASE(dense_publishes_are_read_in_pauses_and_a_bystander_waits_for_one_at_most) {
-  World world({.message_delay = 10, .network_delay = 20});
-  MqttSession& session = world.stage.session("reader", kHour);
-  MqttConnection& away = world.connect_to(1, session);
-  world.subscribe(away, "a", QoS::at_least_once);
-  away.disconnect();
-  MqttConnection& bystander = world.connect_to(1, world.stage.session("bystander", 0));
-  std::vector<MqttConnection*> writers;
-  for (int i = 0; i < 100; ++i)
-    writers.push_back(&world.begin_to_connect(1, world.stage.session(std::to_string(i), 0)));
-  world.pass(kSecond);
-
-  constexpr sim::Micros kGap = 100;
-  std::size_t sent = 0;
-  const auto publish = [&] {
-    writers[sent++ % writers.size()]->publish("a", QoS::at_least_once);
-    world.pass(kGap);
-  };
-  sim::Micros longest = 0;
-  for (std::size_t turn = 0; turn < 8; ++turn) {
-    for (std::size_t i = 0; i < 80 + turn; ++i) publish();
-    const std::size_t acks = world.count(" puback c=" + std::to_string(bystander.number()) + " ");
-    const sim::Micros asked = world.scheduler.now();
-    bystander.publish("nobody", QoS::at_least_once);
-    while (world.count(" puback c=" + std::to_string(bystander.number()) + " ") == acks) {
-      BOOST_REQUIRE(world.scheduler.now() < asked + kSecond / 10);
-      publish();
-    }
-    longest = std::max(longest, world.scheduler.now() - asked);
-  }
-  BOOST_TEST(world.node.broker_of(0).report().load.read_pauses_total > 8U);
-  BOOST_TEST(longest > 2 * kGap);
-  BOOST_TEST(longest <= ReadPause::kLongestUs + 2 * kGap);
-  world.pass(kSecond);
-  MqttConnection& reader = world.connect_to(1, session);
-  world.pass(kSecond);
-  BOOST_TEST(world.delivered(reader) == sent);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -5,14 +5,21 @@
 
 namespace skald::sim {
 
-void Disk::submit(Job job) {
+void Disk::submit(Job job, Micros lazy) {
   ++counters_.jobs;
   waiting_.push_back(std::move(job));
-  if (syncing_.empty()) begin();
+  const auto due = [this, generation = generation_, syncs = counters_.syncs] {
+    if (generation != generation_ || syncs != counters_.syncs) return;
+    is_due_ = true;
+    if (syncing_.empty()) begin();
+  };
+  if (lazy == 0) return due();
+  if (waiting_.size() == 1) scheduler_.at(scheduler_.now() + lazy, due);
 }
 
 void Disk::begin() {
-  if (waiting_.empty() || poisoned_) return;
+  if (!is_due_ || poisoned_) return;
+  is_due_ = false;
   syncing_ = std::move(waiting_);
   waiting_.clear();
   ++counters_.syncs;
@@ -59,7 +66,7 @@ void Disk::crash() {
   counters_.lost += syncing_.size() + waiting_.size();
   syncing_.clear();
   waiting_.clear();
-  poisoned_ = false;
+  is_due_ = poisoned_ = false;
   nothing_written_ = false;
   failed_ = nullptr;
 }

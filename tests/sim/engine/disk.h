@@ -40,7 +40,8 @@ class Disk {
   Disk(Scheduler& scheduler, Random random, const DiskOptions& options)
       : scheduler_(scheduler), random_(random), options_(options) {}
 
-  void submit(Job job);
+  /// The job starts no sync for `lazy`, but shares that of any later job.
+  void submit(Job job, Micros lazy = 0);
   /// Simulates a power loss or the death of the process.
   void crash();
   /// Adds the delay `by` to every later sync.
@@ -61,6 +62,7 @@ class Disk {
   Random random_;
   DiskOptions options_;
   std::vector<Job> waiting_;
+  bool is_due_ = false;  ///< waiting_ has a job that must not wait
   std::vector<Job> syncing_;
   std::function<void()> failed_;
   std::function<void()> full_;

@@ -117,11 +117,10 @@ void MqttNode::end_round(Loop& loop) {
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
   const Micros now = scheduler_.now();
-  const Micros lingers = loop.broker->end_round(now);
-  if (lingers != 0 && std::exchange(loop.alarm, now + lingers) != now + lingers) {
-    after(lingers, [this, &loop] { input(loop, [](broker::Broker&) {}); });
+  const Micros wait = loop.broker->end_round(now, wall_us());
+  if (wait != 0 && std::exchange(loop.alarm, now + wait) != now + wait) {
+    after(wait, [this, &loop] { input(loop, [](broker::Broker&) {}); });
   }
-  loop.reads_at = now + loop.broker->pause_us();
   read_trace(loop);
   carry_out(loop);
   trace_.fold(3, loop.index, loop.broker->dispatch().counters().publications);
@@ -139,9 +138,10 @@ void MqttNode::carry_out(Loop& loop) {
     tell(credit.loop, [credit](broker::Broker& broker) { broker.on_credit(credit); });
   }
   send_to_nodes(ready);
-  if (!ready.route_requests.empty()) {
-    tell_keeper([requests = broker::RouteRequests{loop.index, std::move(ready.route_requests)}](
-                    broker::RouteKeeper& keeper) { keeper.on_route_requests(requests); });
+  if (!ready.route_requests.route_requests.empty()) {
+    tell_keeper([requests = std::move(ready.route_requests)](broker::RouteKeeper& keeper) {
+      keeper.on_route_requests(requests);
+    });
   }
   if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
   for (broker::InboxRequest& inbox_request : ready.inbox)
@@ -240,7 +240,6 @@ std::uint64_t MqttNode::connect(std::uint16_t loop, MqttClientEnd& client) {
       Socket::Around{.scheduler = scheduler_,
                      .number = id,
                      .input = input_of,
-                     .is_paused = [this, &of] { return scheduler_.now() < of.reads_at; },
                      .gone = [this, id] { after(0, [this, id] { sockets_.erase(id); }); },
                      .delay = options_.network_delay,
                      .buffer = options_.socket_bytes},

@@ -67,7 +67,6 @@ struct MqttNode::Loop {
   bool has_ended = false;
   Micros alarm = 0;
   std::uint64_t since_tick_ms = 0;
-  Micros reads_at = 0;  // the end of its read pause
   bool round_comes = false;
   bool throttle_watched = false;
 };

@@ -64,10 +64,8 @@ void MqttSocket::read_later() {
 }
 
 void MqttSocket::read_after(Micros delay) {
-  constexpr Micros kLookAgain = 50;
   after(delay, [this] {
     if (ended_) return;
-    if (around_.is_paused()) return read_after(kLookAgain);
     around_.input([this](broker::Broker&) {
       read_comes_ = false;
       if (!ended_ && watched_) read();

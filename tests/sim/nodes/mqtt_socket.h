@@ -23,8 +23,6 @@ class MqttSocket final : public broker::ClientTransport {
     std::uint64_t number;  ///< the connection's number, used as broker::Peer::number
     /// Runs a callback on the broker of the connection's event loop.
     std::function<void(const std::function<void(broker::Broker&)>&)> input;
-    /// True while that loop leaves its sockets unread (broker::ReadPause).
-    std::function<bool()> is_paused;
     /// Called when the broker has released the connection. The socket may be freed later, but not
     /// from within this call.
     std::function<void()> gone;

@@ -30,6 +30,7 @@ void MqttNode::StoreShell::start() {
   options.store.alone = node_.alone();
   options.store.apply_bytes = 4000;
   options.store.flush_bytes = node_.options_.flush_bytes;
+  options.store.commit_interval_us = node_.options_.config.store.commit_interval_ms * kMillisecond;
   options.store.seed = node_.random_.next();
   process_ = Process{};
   process_->service = stores::make_service(std::move(options), *data_, *this);
@@ -163,6 +164,9 @@ void MqttNode::StoreShell::carry_out() {
   if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
   if (ready.tick_within_ms != 0)
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
+  const Micros alarm = now_us() + ready.round_within_us;
+  if (ready.round_within_us != 0 && std::exchange(process_->alarm, alarm) != alarm)
+    node_.after(ready.round_within_us, [this] { tell([](stores::Service&) {}); });
   for (const Notice& notice : ready.notices) {
     if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
     const bool is_outdated = notice.level == Notice::Level::outdated;
@@ -221,7 +225,8 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
     const auto set = std::make_shared<const store::WriteSet>(std::move(ready.log));
     node_.disk_.submit(
         {[this, set] { SKALD_ASSERT(log_.append(*set).ok()); },
-         after_sync([this, commit = ready.commit](stores::Service&) { store().logged(commit); })});
+         after_sync([this, commit = ready.commit](stores::Service&) { store().logged(commit); })},
+        ready.is_log_lazy ? timing::kLazyWriteMs * kMillisecond : 0);
   }
   for (const range::LogFetch& fetch : ready.fetches) {
     auto entries = std::make_shared<std::vector<raft::Entry>>();

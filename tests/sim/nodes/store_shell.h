@@ -70,6 +70,7 @@ class MqttNode::StoreShell final : private stores::Node {
     EpochNumber ended_before;
     std::optional<host::Started> started;
     Micros serve_until = 0;
+    Micros alarm = 0;
   };
 
   std::uint64_t now_us() const override { return node_.scheduler_.now(); }
