@@ -16,10 +16,10 @@ import sys
 import time
 
 from tests.bench.across import add_programs, counters, each, median, show_threads, until_idle
-from tools.testbed import Cluster, Node, until
+from tools.testbed import Cluster, Node, check, until
 from tools.testbed.packets import (PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, RECEIVE_MAXIMUM,
-                                   SESSION_EXPIRY, Packet, prop, puback, pubcomp, publish, pubrec,
-                                   pubrel)
+                                   SESSION_EXPIRY, Packet, connect, prop, puback, pubcomp, publish,
+                                   pubrec, pubrel, subscribe)
 
 DEVICES = 3000
 WARM_UP_S = 1
@@ -32,17 +32,26 @@ class Traffic:
 
     def __init__(self, nodes):
         self.nodes, self.random = nodes, random.Random(1)
-        self.poll, self.clients = select.epoll(), {}
+        self.poll, self.clients, self.connecting = select.epoll(), {}, []
         self.delays, self.sent, self.received, self.turns = [], 0, 0, []
 
     def client(self, place, name, *filters, properties=b"", on_message=None, on_ack=None):
-        node = self.nodes[place % len(self.nodes)]
-        options = {"name": name, "properties": properties}
-        client = node.subscriber(*filters, **options) if filters else node.client(**options)
+        """Call await_clients() before the client publishes."""
+        client = self.nodes[place % len(self.nodes)].socket()
+        client.send(connect(name, properties=properties), subscribe(1, *filters) if filters else b"")
+        self.connecting.append((client, 1 + bool(filters)))
         client.on_message, client.on_ack, client.ids = on_message, on_ack, itertools.count()
         self.clients[client.socket.fileno()] = client
         self.poll.register(client.socket, select.EPOLLIN)
+        if len(self.connecting) == 200:
+            self.await_clients()
         return client
+
+    def await_clients(self):
+        while self.connecting:
+            client, answers = self.connecting.pop()
+            for got in (client.next() for _ in range(answers)):
+                check(max([got.reason, *got.codes]) < 0x80, "CONNACK and SUBACK")
 
     def send(self, client, topic, qos=1, retain=False):
         text = json.dumps({"t": time.monotonic(), "celsius": self.random.uniform(-10, 40),
@@ -132,6 +141,7 @@ def awaiting(traffic, qos):
         traffic.send(publisher, "awaited", qos)
     traffic.client(0, "archive", ("awaited", qos), properties=KEPT)
     publisher = traffic.client(-1, "publisher", properties=KEPT, on_ack=again)
+    traffic.await_clients()
     again()
 
 
@@ -158,6 +168,7 @@ def worker(traffic):
     traffic.client(-1, "worker", ("$share/work/jobs", 1), properties=prop(RECEIVE_MAXIMUM, 1),
                    on_message=work)
     source = traffic.client(0, "source")
+    traffic.await_clients()
     refill(100)
 
 
@@ -169,6 +180,7 @@ def request(traffic):
     caller = traffic.client(-1, "caller", ("answer", 1), properties=KEPT, on_message=ask)
     server = traffic.client(1, "server", ("question", 1), properties=KEPT,
                             on_message=lambda _: traffic.send(server, "answer"))
+    traffic.await_clients()
     ask()
 
 
@@ -194,6 +206,7 @@ def measure(cluster, name, options):
     rate, seconds = (10, 5 * options.seconds) if name == "home" else (options.rate, options.seconds)
     fleet = FLEETS.get(name, telemetry if options.beside else None)
     arrive = fleet and fleet(traffic)
+    traffic.await_clients()
     until_idle(nodes)
     with open(sync_file(cluster), "w", encoding="ascii") as file:
         file.write(str(options.sync_ms))
