@@ -511,7 +511,7 @@ constexpr Key kKeys[] = {
    {}, kReload},
 
   {"queue", "name", in_queue<&Q::name>, 0, kMaxQueueNameBytes, "",
-   "letters, digits, `_`, `-` and `.`; workers subscribe to `$queue/NAME`", {}, kReload},
+   "letters, digits, `_`, `-` and `.`; workers subscribe to `$share/NAME/FILTER`", {}, kReload},
   {"queue", "tenant", in_queue<&Q::tenant>, 0, 64, "",
    "tenant of its publishers and workers; empty = the default tenant", {}, kReload},
   {"queue", "filter", in_queue<&Q::filter>, 0, kMaxQueueFilterBytes, "",
@@ -531,6 +531,15 @@ constexpr Key kKeys[] = {
   {"queue", "dead_letters", in_queue<&Q::dead_letters>, 0, kMaxQueueNameBytes, "",
    "`[[queue]]` of the same tenant that receives the messages that are given up; empty = they are "
    "dropped and counted", {}, kReload},
+  {"queue", "retry_delay_s", in_queue<&Q::retry_delay_s>, 0, kMaxQueueSeconds, "s",
+   "pause after a message's first failed delivery; it doubles with each further one, up to 5 "
+   "minutes; 0 = none", {}, kReload},
+  {"queue", "ack_timeout_s", in_queue<&Q::ack_timeout_s>, 0, kMaxQueueSeconds, "s",
+   "a worker that does not acknowledge its oldest message for this long is disconnected, and that "
+   "delivery has failed; 0 = no limit", {}, kReload},
+  {"queue", "prefetch", in_queue<&Q::prefetch>, 0, kMaxPrefetch, "",
+   "most messages that one worker holds; set 1 for slow jobs; 0 = as many as its window takes", {},
+   kReload},
 
   {"sink", "name", in_sink<&K::name>, 0, kMaxQueueNameBytes, "",
    "letters, digits, `_`, `-` and `.`; its queues are `sink:NAME` and `dead:NAME`", {}, kReload},

@@ -240,6 +240,9 @@ struct QueueOptions {
   WhenFull when_full = WhenFull::refuse;
   std::uint32_t max_deliveries = 0;
   std::string dead_letters{};
+  std::uint32_t retry_delay_s = 1;
+  std::uint32_t ack_timeout_s = 300;
+  std::uint32_t prefetch = 0;
 
   bool operator==(const QueueOptions&) const = default;
 };

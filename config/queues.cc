@@ -6,6 +6,7 @@
 #include "config/base/utf8.h"
 #include "config/filters.h"
 #include "config/limits.h"
+#include "config/sinks.h"
 
 namespace skald::config {
 namespace {
@@ -74,9 +75,8 @@ std::optional<QueueFault> fault_of(const QueueOptions& queue) {
     return QueueFault{"max_bytes", "must be from 1024 to 8589934592 (8 GiB)"};
   }
   if (queue.dead_letters == queue.name) return QueueFault{"dead_letters", "must be another queue"};
-  if (!queue.dead_letters.empty() && queue.max_deliveries == 0) {
-    return QueueFault{"dead_letters", "needs max_deliveries"};
-  }
+  if (queue.dead_letters.starts_with(kSinkQueue))
+    return QueueFault{"dead_letters", "cannot be a sink's queue"};
   return std::nullopt;
 }
 

@@ -19,6 +19,8 @@ inline constexpr std::size_t kMaxQueueNameBytes = 64;
 inline constexpr std::size_t kMaxQueueFilterBytes = 4096;
 inline constexpr std::uint64_t kMinQueueBytes = 1024;
 inline constexpr std::uint64_t kMaxQueueBytes = std::uint64_t{8} << 30;
+inline constexpr std::uint32_t kMaxQueueSeconds = 7 * 24 * 3600;  ///< of a pause or a timeout
+inline constexpr std::uint32_t kMaxPrefetch = 1024;
 /// The configuration's names for the values of WhenFull, in the order of the enum.
 inline constexpr std::string_view kWhenFull[] = {"refuse", "drop_newest", "drop_oldest"};
 /// A queue declared without a filter gets this prefix plus its name as its filter. Clients cannot

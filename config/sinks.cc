@@ -110,7 +110,8 @@ QueueOptions queue_of(const SinkOptions& sink) {
           .ordered = true,
           .max_bytes = sink.max_bytes,
           .max_age_s = sink.max_age_s,
-          .when_full = sink.when_full};
+          .when_full = sink.when_full,
+          .dead_letters = std::string(kSinkDeadQueue) + sink.name};
 }
 
 std::vector<QueueOptions> all_queues(const Options& options) {

@@ -63,6 +63,10 @@ struct PublicationInfo {
   TimeMs expiry_ms = 0;  // the time at which the message expires; 0: never
   codec::QoS qos = codec::QoS::at_most_once;
   bool retain = false;
+  /// The RETAIN flag of a delayed message, on the way to its queue. It is not encoded.
+  bool retains_later = false;
+  /// Only in a queue: how many of the last properties the broker has added (queue/dead_letter.h).
+  std::uint8_t marks = 0;
 };
 
 class Publication;

@@ -4,6 +4,7 @@ namespace skald::mqtt {
 namespace {
 
 constexpr unsigned kRetain = 1U << 2;
+constexpr unsigned kMarksShift = 3;
 constexpr std::size_t kMaxName = 65535;  // the longest tenant or topic that a Publication can hold
 constexpr std::size_t kMaxBytes = std::size_t{1} << 28;  // no MQTT packet is larger
 
@@ -20,7 +21,8 @@ char* write_varint(char* at, std::uint64_t v) {
 void put_info(std::string& out, const PublicationInfo& info) {
   char head[kMaxHead];
   char* at = head;
-  *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U));
+  *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U) |
+                            unsigned{info.marks} << kMarksShift);
   for (int shift = 56; shift >= 0; shift -= 8) {
     *at++ = static_cast<char>((info.publisher.epoch.node.value >> shift) & 0xff);
   }
@@ -53,6 +55,7 @@ bool read_publication(Reader& reader, PublicationView& publication) {
   const unsigned flags = reader.u8();
   PublicationInfo& info = publication.info;
   info.retain = (flags & kRetain) != 0;
+  info.marks = static_cast<std::uint8_t>(flags >> kMarksShift);
   info.qos = static_cast<codec::QoS>(flags & 3U);
   info.publisher.epoch.node.value = reader.be64();
   info.publisher.epoch.number.value = reader.varint();
@@ -65,7 +68,7 @@ bool read_publication(Reader& reader, PublicationView& publication) {
   publication.topic = reader.bytes();
   publication.properties = reader.bytes();
   publication.payload = reader.bytes();
-  const bool impossible = flags > 7 || (flags & 3U) > 2 || publication.tenant.size() > kMaxName ||
+  const bool impossible = (flags & 3U) > 2 || publication.tenant.size() > kMaxName ||
                           publication.topic.size() > kMaxName ||
                           publication.properties.size() > kMaxBytes ||
                           publication.payload.size() > kMaxBytes;

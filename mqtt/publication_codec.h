@@ -1,6 +1,6 @@
 // The encoding of a publication inside a command or a stored record (see config/base/coding.h):
-//   u8 (qos + 4 * retain) | be64 publisher's node | varint epoch | varint session | varint sequence
-//   varint retain_number | varint stamp_ms | varint expiry_ms
+//   u8 (qos + 4 * retain + 8 * marks) | be64 publisher's node | varint epoch | varint session
+//   varint sequence | varint retain_number | varint stamp_ms | varint expiry_ms
 //   bytes tenant | bytes topic | bytes properties | bytes payload
 // It has no version of its own, because the enclosing command or record has one.
 #pragma once

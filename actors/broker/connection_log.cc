@@ -223,6 +223,21 @@ void ConnectionLog::stalled(mqtt::TimeMs now_ms, const broker::Connection& conne
                });
 }
 
+void ConnectionLog::stalled_member(mqtt::TimeMs now_ms, const broker::Connection& connection) {
+  const std::string client = escaped(connection.session().client_id());
+  const std::size_t held = connection.session().open_claims();
+  events_.note(EventKind::client_stalled, LineLevel::warning, now_ms,
+               {{"tenant", escaped(connection.session().tenant())},
+                {"client_id", client},
+                {"claims", std::to_string(held)}},
+               [&] {
+                 return fmt::format(
+                     "Client {} [{}:{}] has acknowledged nothing for a minute, and holds {} "
+                     "messages of its queues or groups.",
+                     client, connection.peer().address, connection.peer().port, held);
+               });
+}
+
 void ConnectionLog::stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
                           const mqtt::Publication& message, std::uint32_t ends, bool dropped) {
   const std::string client = escaped(connection.session().client_id());

@@ -38,6 +38,7 @@ class ConnectionLog final : public broker::Journal {
             std::string_view client_id) override;
   void stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,
                const mqtt::Publication& next) override;
+  void stalled_member(mqtt::TimeMs now_ms, const broker::Connection& connection) override;
   void stuck(mqtt::TimeMs now_ms, const broker::Connection& connection,
              const mqtt::Publication& message, std::uint32_t ends, bool dropped) override;
   /// Warns that several devices share a client id, once in ten minutes for each id.

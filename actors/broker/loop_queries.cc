@@ -12,6 +12,7 @@
 #include "config/keys.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/topic/delayed.h"
 
 namespace skald::actors {
 
@@ -353,7 +354,10 @@ admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
   if (!who) return admin::Refused{who.error().message};
   const std::string id =
       question.client_id.empty() ? auth::supposed_client_id(users, **who) : question.client_id;
-  const auto [decision, rule] = broker_.explain(*who, question.kind(), id, question.topic);
+  const std::string judged(question.kind() == auth::Action::publish
+                               ? topic::destination_of(question.topic)
+                               : question.topic);
+  const auto [decision, rule] = broker_.explain(*who, question.kind(), id, judged);
   return admin::Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
                            (*who)->tenant + "/" + (*who)->user, id,
                            auth::login_words(users, **who)};
@@ -370,6 +374,14 @@ void LoopQueries::execute(const admin::Question& command, std::function<void(adm
   }
   if (const auto* requeue = command.get_if<admin::Requeue>()) {
     return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
+  }
+  using To = queue::Remove::To;
+  for (const auto& [one, to] : std::initializer_list<std::pair<const admin::OneMessage*, To>>{
+           {command.get_if<admin::DropMessage>(), To::nowhere},
+           {command.get_if<admin::MakeDeadLetter>(), To::dead_letters},
+           {command.get_if<admin::MoveMessageBack>(), To::origin}}) {
+    if (one != nullptr)
+      return queues.command(one->tenant, one->name, queue::Remove{one->number - 1, to}, told);
   }
   if (const auto* undeclare = command.get_if<admin::UndeclareQueue>()) {
     return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);

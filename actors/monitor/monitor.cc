@@ -192,6 +192,7 @@ void Monitor::publish_stats() {
   stats->clients = whole.stats.clients;
   stats->sessions = whole.led.persistent;
   stats->queued = whole.led.messages;
+  stats->in_queues = summary_.queues.led_messages;
   stats->retained = whole.retained.messages;
   stats->received = traffic.publishes_received;
   stats->sent = traffic.deliveries;

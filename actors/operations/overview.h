@@ -50,8 +50,9 @@ struct NodeStats {
   std::uint64_t measured_ms = 0;  ///< for rates: in node time, which never jumps
   std::uint64_t uptime_s = 0;
   std::uint64_t clients = 0;
-  std::uint64_t sessions = 0;  ///< persistent sessions, connected or not
-  std::uint64_t queued = 0;    ///< messages queued for persistent sessions
+  std::uint64_t sessions = 0;   ///< persistent sessions, connected or not
+  std::uint64_t queued = 0;     ///< messages queued for persistent sessions
+  std::uint64_t in_queues = 0;  ///< messages in declared queues and groups, and delayed ones
   std::uint64_t retained = 0;
   std::uint64_t received = 0;        ///< messages from clients
   std::uint64_t sent = 0;            ///< messages to clients
@@ -63,9 +64,9 @@ struct NodeStats {
   std::uint64_t failed_logins = 0;
   std::uint64_t denied_publishes = 0;
   std::uint64_t denied_subscriptions = 0;
-  SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, retained, received, sent,
-               dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes, failed_logins,
-               denied_publishes, denied_subscriptions)
+  SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, in_queues, retained,
+               received, sent, dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes,
+               failed_logins, denied_publishes, denied_subscriptions)
 };
 
 struct Stats {

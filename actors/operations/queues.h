@@ -15,6 +15,7 @@
 #include "config/keys.h"
 #include "config/queues.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/topic/topic.h"
 
 namespace skald::admin {
 
@@ -28,7 +29,8 @@ struct QueueDrops {
   std::uint64_t max_deliveries = 0;
   std::uint64_t purged = 0;
   std::uint64_t ended = 0;
-  SKALD_RECORD(full, oldest, expired, unreadable, in_doubt, max_deliveries, purged, ended)
+  std::uint64_t rejected = 0;
+  SKALD_RECORD(full, oldest, expired, unreadable, in_doubt, max_deliveries, purged, ended, rejected)
 };
 
 /// Message counts since the queue was created.
@@ -56,6 +58,9 @@ struct QueueInfo {
   std::string when_full;
   std::uint64_t max_deliveries = 0;
   std::string dead_letters;
+  std::uint64_t retry_delay_s = config::QueueOptions{}.retry_delay_s;
+  std::uint64_t ack_timeout_s = config::QueueOptions{}.ack_timeout_s;
+  std::uint64_t prefetch = 0;
   std::uint64_t waiting = 0;       ///< messages that no consumer holds
   std::uint64_t claimed = 0;       ///< messages that consumers hold
   std::uint64_t bytes = 0;         ///< total size of waiting and claimed messages
@@ -63,9 +68,10 @@ struct QueueInfo {
   std::uint64_t consumers = 0;     ///< consumers that currently take messages
   QueueCounts counts;
   QueueDrops dropped;
+  std::string advice{};  ///< about a likely mistake; mostly empty
   SKALD_RECORD(tenant, name, filter, node, declared, ordered, max_bytes, max_age_s, when_full,
-               max_deliveries, dead_letters, waiting, claimed, bytes, oldest_age_s, consumers,
-               counts, dropped)
+               max_deliveries, dead_letters, retry_delay_s, ack_timeout_s, prefetch, waiting,
+               claimed, bytes, oldest_age_s, consumers, counts, dropped, advice)
 };
 
 inline Parameter queue_parameter(std::string& name) {
@@ -92,6 +98,23 @@ std::string counts_text(auto counts) {
         .append(field.name);
   }
   return or_dash(text);
+}
+
+/// Finds the groups that have the name of a declared queue, but another filter or prefix.
+inline void advise_of_near_misses(std::vector<QueueInfo>& all) {
+  for (QueueInfo& group : all) {
+    const topic::Filter parsed = topic::parse_filter(group.name);
+    const auto meant = std::ranges::find_if(all, [&](const QueueInfo& one) {
+      return one.declared && one.name == parsed.group && one.tenant == group.tenant;
+    });
+    if (meant == all.end()) continue;
+    group.advice = "its members do not read the declared queue " + meant->name +
+                   "; for that, subscribe to $share/" + meant->name + "/" + meant->filter;
+  }
+}
+
+inline std::string advice_text(const QueueInfo& one) {
+  return one.advice.empty() ? "" : queue_title(one) + ": " + config::escaped(one.advice) + "\n";
 }
 
 struct Queues {
@@ -135,17 +158,20 @@ struct ListQueues {
     const auto same = [&key](const QueueInfo& a, const QueueInfo& b) { return key(a) == key(b); };
     whole.queues.erase(std::unique(whole.queues.begin(), whole.queues.end(), same),
                        whole.queues.end());
+    advise_of_near_misses(whole.queues);
   }
   static std::string view(const Queues& answer, const ClusterStatus& status) {
     Rows rows = {{"QUEUE", "FILTER", "WAITING", "CLAIMED", "SIZE", "OLDEST", "CONSUMERS", "IN",
                   "OUT", "DROPPED"}};
+    std::string advice;
     for (const QueueInfo& one : answer.queues) {
+      advice += advice_text(one);
       rows.push_back({queue_title(one), config::escaped(one.filter), std::to_string(one.waiting),
                       std::to_string(one.claimed), size_text(one.bytes), oldest_text(one),
                       std::to_string(one.consumers), std::to_string(one.counts.appended),
                       std::to_string(one.counts.settled), counts_text(one.dropped)});
     }
-    return table(rows) + below_sessions(answer.scope, status, answer.more);
+    return table(rows) + advice + below_sessions(answer.scope, status, answer.more);
   }
 };
 
@@ -186,7 +212,8 @@ struct QueueDetail {
   std::vector<ConsumerInfo> consumers;  ///< at most kRowsMax, those with the most claims first
   std::vector<QueuedMessage> messages;  ///< waiting messages, in delivery order
   bool more = false;                    ///< there are more messages
-  SKALD_RECORD(scope, queue, consumers, messages, more)
+  std::vector<QueuedMessage> held;      ///< the first messages that consumers hold
+  SKALD_RECORD(scope, queue, consumers, messages, more, held)
 };
 
 struct PeekQueue {
@@ -194,7 +221,9 @@ struct PeekQueue {
   static constexpr OperationInfo kInfo{
       .name = "peek",
       .help = "one queue or group, its consumers and its first messages",
-      .details = "The messages stay in the queue. For the role read, each `payload` is empty.",
+      .details =
+          "The messages stay in the queue. `$delayed` has the delayed ones. For the role read, "
+          "each `payload` is empty.",
       .role = config::Role::read,
       .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::inbox, Handler::all}};
@@ -202,9 +231,13 @@ struct PeekQueue {
   std::string tenant{};
   std::string name{};
   std::uint64_t limit = 10;
+  std::uint64_t from = 0;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant), queue_parameter(name), limit_parameter(limit)};
+    return {tenant_parameter(tenant),
+            queue_parameter(name),
+            limit_parameter(limit),
+            {"from", &from, "--from", "begin at the message with this number"}};
   }
   void merge(QueueDetail& whole, QueueDetail& part) const {
     if (!part.queue.empty()) whole = std::move(part);
@@ -230,7 +263,14 @@ struct PeekQueue {
           {"deliveries", std::to_string(one.max_deliveries) + ", then " +
                              (one.dead_letters.empty() ? "dropped" : "to " + one.dead_letters)});
     }
-    std::string text = table(facts);
+    if (one.max_deliveries == 0 && !one.dead_letters.empty())
+      facts.push_back({"dead letters", "to " + one.dead_letters});
+    if (one.retry_delay_s != QueueInfo{}.retry_delay_s)
+      facts.push_back({"retry delay", std::to_string(one.retry_delay_s) + " s"});
+    if (one.ack_timeout_s != QueueInfo{}.ack_timeout_s)
+      facts.push_back({"ack timeout", std::to_string(one.ack_timeout_s) + " s"});
+    if (one.prefetch != 0) facts.push_back({"prefetch", std::to_string(one.prefetch)});
+    std::string text = table(facts) + advice_text(one);
     Rows rows = {{"CONSUMER", "NODE", "CLAIMS", "CREDIT", "STATE"}};
     for (const ConsumerInfo& consumer : answer.consumers) {
       rows.push_back({or_dash(consumer.client), name_of(status, consumer.node),
@@ -238,7 +278,11 @@ struct PeekQueue {
                       consumer.state});
     }
     if (!answer.consumers.empty()) text.append("\n").append(table(rows));
-    if (!answer.messages.empty()) text.append("\n").append(messages_table(answer.messages));
+    std::vector<QueuedMessage> messages = answer.held;
+    messages.insert(messages.end(), answer.messages.begin(), answer.messages.end());
+    if (!messages.empty()) text.append("\n").append(messages_table(messages));
+    if (answer.more && !answer.messages.empty())
+      text += "There are more: --from " + std::to_string(answer.messages.back().seq + 1) + "\n";
     return text + below(answer.scope, status, false);
   }
 };
@@ -263,11 +307,14 @@ struct DeclareQueue {
   std::string when_full;
   std::uint64_t max_deliveries = 0;
   std::string dead_letters;
+  std::uint64_t retry_delay_s = config::QueueOptions{}.retry_delay_s;
+  std::uint64_t ack_timeout_s = config::QueueOptions{}.ack_timeout_s;
+  std::uint64_t prefetch = 0;
 
   Parameters parameters() {
     return {
         tenant_parameter(tenant),
-        {"name", &name, "name", "workers subscribe to $queue/NAME", kRequired},
+        {"name", &name, "name", "workers subscribe to $share/NAME/FILTER", kRequired},
         {"filter", &filter, "[filter]",
          "topic filter, which cannot be changed; a new queue without one takes dead letters only"},
         {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
@@ -278,7 +325,13 @@ struct DeclareQueue {
         {"max_deliveries", &max_deliveries, "--max-deliveries",
          "give up on a message after this many failed deliveries; 0: no limit"},
         {"dead_letters", &dead_letters, "--dead-letters",
-         "declared queue that receives the messages that are given up"}};
+         "declared queue that receives the messages that are given up"},
+        {"retry_delay_s", &retry_delay_s, "--retry-delay-s",
+         "pause after a failed delivery, which doubles each time; 0: none"},
+        {"ack_timeout_s", &ack_timeout_s, "--ack-timeout-s",
+         "disconnect a worker that does not acknowledge for this long; 0: no limit"},
+        {"prefetch", &prefetch, "--prefetch",
+         "most messages that one worker holds; 0: its window"}};
   }
   Status check() const {
     if (std::ranges::count(config::kWhenFull, when_full) == 0) {
@@ -286,6 +339,9 @@ struct DeclareQueue {
     }
     if (max_age_s > UINT32_MAX) return Error{"max_age_s must be at most 4294967295"};
     if (max_deliveries > UINT32_MAX) return Error{"max_deliveries must be at most 4294967295"};
+    if (std::max(retry_delay_s, ack_timeout_s) > config::kMaxQueueSeconds)
+      return Error{"retry_delay_s and ack_timeout_s must be at most 604800"};
+    if (prefetch > config::kMaxPrefetch) return Error{"prefetch must be at most 1024"};
     return {};
   }
 };
@@ -302,7 +358,10 @@ inline config::QueueOptions options_of(const DeclareQueue& declare) {
           .max_age_s = static_cast<std::uint32_t>(declare.max_age_s),
           .when_full = static_cast<config::WhenFull>(when_full),
           .max_deliveries = static_cast<std::uint32_t>(declare.max_deliveries),
-          .dead_letters = declare.dead_letters};
+          .dead_letters = declare.dead_letters,
+          .retry_delay_s = static_cast<std::uint32_t>(declare.retry_delay_s),
+          .ack_timeout_s = static_cast<std::uint32_t>(declare.ack_timeout_s),
+          .prefetch = static_cast<std::uint32_t>(declare.prefetch)};
 }
 
 struct PurgeQueue {
@@ -333,6 +392,41 @@ struct Requeue {
   Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
 };
 
+/// The parameters of the commands for one message of a queue.
+struct OneMessage {
+  static constexpr OperationInfo info(const char* command, const char* help) {
+    return {.name = command,
+            .help = help,
+            .details = "A worker or sink that holds the message is disconnected.",
+            .role = config::Role::operate,
+            .confinement = Confinement::by_tenant,
+            .handler = {Handler::first_loop}};
+  }
+
+  std::string tenant;
+  std::string name;
+  std::uint64_t number = 0;
+
+  Parameters parameters() {
+    return {tenant_parameter(tenant),
+            queue_parameter(name),
+            {"number", &number, "number", "number of the message, as `peek` lists it", kRequired}};
+  }
+};
+
+struct DropMessage : OneMessage {
+  static constexpr OperationInfo kInfo =
+      info("drop", "drop one message of a queue, or cancel a delayed one");
+};
+struct MakeDeadLetter : OneMessage {
+  static constexpr OperationInfo kInfo =
+      info("reject", "move one message of a queue to its dead letters");
+};
+struct MoveMessageBack : OneMessage {
+  static constexpr OperationInfo kInfo =
+      info("retry", "move one dead letter back to its original queue");
+};
+
 struct UndeclareQueue {
   static constexpr OperationInfo kInfo{
       .name = "undeclare",
@@ -350,7 +444,8 @@ struct UndeclareQueue {
   Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
 };
 
-inline constexpr Task<ListQueues, PeekQueue, DeclareQueue, PurgeQueue, Requeue, UndeclareQueue>
+inline constexpr Task<ListQueues, PeekQueue, DeclareQueue, PurgeQueue, Requeue, DropMessage,
+                      MakeDeadLetter, MoveMessageBack, UndeclareQueue>
     kQueuesTask{"Queues"};
 
 }  // namespace skald::admin

@@ -61,7 +61,12 @@ struct QueuedMessage {
   std::uint64_t received_ms = 0;  ///< since 1970
   std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
   std::string dead_letter_reason{};
-  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason)
+  // Only in a queue:
+  std::uint64_t tries = 0;   ///< failed deliveries
+  std::uint64_t due_ms = 0;  ///< since 1970: the end of its delay or pause; 0: none
+  std::string held_by{};     ///< the client id of the consumer that has it
+  SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason, tries,
+               due_ms, held_by)
 };
 
 inline std::vector<std::size_t> sorted_indexes(

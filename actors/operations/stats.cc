@@ -38,7 +38,8 @@ admin::QueueDrops drops_of(const queue::Counters& counters) {
           .in_doubt = counters.dropped_in_doubt,
           .max_deliveries = counters.dropped_deliveries,
           .purged = counters.dropped_purged,
-          .ended = counters.dropped_with_end};
+          .ended = counters.dropped_with_end,
+          .rejected = counters.dropped_rejected};
 }
 
 std::uint64_t TenantSummary::dropped() const {

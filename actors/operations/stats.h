@@ -56,6 +56,7 @@ struct QueuesReport {
   /// then the largest groups. The number is limited because queue names become metric labels.
   std::vector<admin::QueueInfo> listed;
   std::uint64_t not_listed = 0;
+  std::uint64_t led_messages = 0;  ///< in all queues of the ranges that this node leads
   // Usage by tenant, summed over all replicas of this store.
   std::map<std::string, queue::Usage, std::less<>> tenants;
   // Number of publishers and former members that queues remember in order to recognize repeated

@@ -1,6 +1,7 @@
 #include "actors/store/queue_queries.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 
@@ -14,6 +15,7 @@
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/stores/inbox_replica.h"
+#include "mqtt/topic/delayed.h"
 
 namespace skald::actors {
 
@@ -27,7 +29,8 @@ constexpr const char* kStageWords[] = {"connected",
                                        "its node is gone",
                                        "QoS 2 messages go to its session",
                                        "dead letters go to their queue",
-                                       "dead letters go back"};
+                                       "dead letters go back",
+                                       "delayed messages are published"};
 
 /// A queue in a range that this node leads. The pointers are valid until the store's next command.
 struct LedQueue {
@@ -81,6 +84,9 @@ admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
       .when_full = std::string(config::kWhenFull[static_cast<std::size_t>(settings.when_full)]),
       .max_deliveries = settings.max_deliveries,
       .dead_letters = settings.dead_letters,
+      .retry_delay_s = settings.retry_delay_s,
+      .ack_timeout_s = settings.ack_timeout_s,
+      .prefetch = settings.prefetch,
       .waiting = backlog.waiting(),
       .claimed = backlog.segments().present() - backlog.waiting(),
       .bytes = backlog.segments().bytes(),
@@ -94,6 +100,13 @@ admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
   if (oldest == UINT64_MAX) return info;
   const std::uint64_t now_ms = store.wall_ms();
   info.oldest_age_s = (now_ms - std::min(now_ms, backlog.segments().appended_ms(oldest))) / 1000;
+  constexpr std::uint64_t kSlowJobS = 3;
+  if (info.oldest_age_s >= kSlowJobS && one.state->has_hoarder()) {
+    info.advice = one.is_declared()
+                      ? "one worker holds many messages while another has none; set `--prefetch 1`"
+                      : "one member holds many messages while another has none; declare the group "
+                        "as a queue with `--prefetch 1`";
+  }
   return info;
 }
 
@@ -123,12 +136,17 @@ std::vector<admin::ConsumerInfo> consumers_of(const queue::Queue& state) {
   return all;
 }
 
-std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_t most) {
+/// Messages by offset, each with the client id of the consumer that holds it.
+using Listed = std::map<queue::Offset, std::string_view>;
+
+std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& listed,
+                                          std::size_t most) {
   queue::BlockReader blocks = static_cast<stores::InboxReplica*>(one.replica)->blocks();
+  const queue::Backlog& backlog = one.state->backlog();
   std::vector<admin::QueuedMessage> rows;
   std::size_t bytes = 0;
-  for (const queue::Offset offset : one.state->backlog().first_waiting(most)) {
-    if (bytes >= kPeekBytes) break;
+  for (const auto& [offset, holder] : listed) {
+    if (bytes >= kPeekBytes || rows.size() == most) break;
     Reader reader(blocks.message(*one.state, offset));
     const mqtt::PublicationRef message = mqtt::read_publication(reader);
     if (!message) break;
@@ -136,11 +154,38 @@ std::vector<admin::QueuedMessage> first_messages(const LedQueue& one, std::size_
     admin::QueuedMessage& row = rows.emplace_back();
     row.seq = offset + 1;
     row.qos = static_cast<std::uint64_t>(message->info().qos);
+    row.held_by = holder;
     describe(*message, row);
-    if (const auto origin = queue::origin_of(message->properties()))
+    mqtt::PublicationView view = mqtt::PublicationView::of(message);
+    if (const auto origin = queue::unmark(view.properties, view.info.marks))
       row.dead_letter_reason = whole_characters(origin->reason, admin::kPayloadShown);
+    const queue::Returned* history = backlog.history_of(offset);
+    std::uint64_t due_ms = one.state->delays() ? backlog.segments().due_ms(offset) : 0;
+    if (history != nullptr)
+      std::tie(row.tries, due_ms) = std::tie(history->tries, history->until_ms);
+    row.due_ms = Clock::wall_time().of(due_ms);
+    if (!one.state->delays()) continue;
+    row.topic = topic::destination_of(message->topic());
+    row.expires_ms = 0;  // its expiry interval begins when it is published
   }
   return rows;
+}
+
+void add_messages(const LedQueue& one, const admin::PeekQueue& question, admin::QueueDetail& to) {
+  const queue::Offset from = std::max<std::uint64_t>(question.from, 1) - 1;
+  const std::size_t most = admin::rows_of(question.limit);
+  Listed waiting, held;
+  for (const queue::Offset offset : one.state->backlog().first_waiting(most + 1, from))
+    waiting[offset];
+  for (const auto& [id, consumer] : one.state->consumers()) {
+    for (const queue::Claim& claim : consumer.claims) {
+      if (claim.offset >= from) held[claim.offset] = consumer.member.client_id;
+      if (held.size() > most) held.erase(std::prev(held.end()));
+    }
+  }
+  to.messages = rows_of(one, waiting, most);
+  to.more = to.messages.size() < waiting.size();
+  to.held = rows_of(one, held, most);
 }
 
 /// Returns the queue's label for metrics. A shared group's topic filter is replaced by its hash:
@@ -191,8 +236,7 @@ admin::Part part(host::Store& store, const admin::PeekQueue& question, const std
       return;
     found.queue = {describe_queue(store, one)};
     found.consumers = consumers_of(*one.state);
-    found.messages = first_messages(one, admin::rows_of(question.limit));
-    found.more = found.messages.size() < found.queue.front().waiting;
+    add_messages(one, question, found);
   });
   if (!found.queue.empty()) next.clear();
   return {std::move(found), std::move(next)};
@@ -258,6 +302,7 @@ QueuesReport report_queues(host::Store& store) {
   std::vector<LedQueue> led;
   each_queue(
       store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);
+  for (const LedQueue& one : led) report.led_messages += one.state->backlog().segments().present();
   const auto end =
       led.begin() + static_cast<std::ptrdiff_t>(std::min(led.size(), QueuesReport::kListedMax));
   std::ranges::nth_element(led, end, std::greater(), [](const LedQueue& one) {

@@ -10,8 +10,6 @@
 #include <deque>
 #include <vector>
 
-#include "kv/host/guards.h"
-
 namespace skald::host {
 
 class LazyWrites {
@@ -41,7 +39,7 @@ class LazyWrites {
   /// ones, so none counts while another one awaits its sync.
   std::vector<std::uint64_t> take_logged() {
     std::vector<std::uint64_t> commits;
-    if (awaited_ != 0 && SKALD_GUARD(Guard::kLazyBehindAwaited)) return commits;
+    if (awaited_ != 0) return commits;
     for (; taken_ < unsynced_.size(); ++taken_) commits.push_back(unsynced_[taken_].commit);
     return commits;
   }

@@ -1,8 +1,8 @@
 // Tracks the open requests to a store's ranges: assigns their ids, forwards them to other nodes,
 // and routes each reply back to its origin.
 //
-// A part of a store (store.h). The replies of one round leave together. Requests wait for the commit
-// interval, in their order: those for this store's ranges, and those for other nodes.
+// A part of a store (store.h). The replies of one round leave together. Requests wait for the
+// commit interval, in their order: those for this store's ranges, and those for other nodes.
 //
 // This class sets no limit on open requests. They are bounded by the command channels' windows, and
 // by Raft's limit on uncommitted bytes, beyond which ranges answer kBusy.

@@ -123,6 +123,7 @@ void Broker::tick(std::uint64_t now_us) {
   feeds_.tick();
   inserts_.tick();
   admission_.tick();
+  due_.tick();
   appends_.tick();
   consumers_.tick();
   attachments_.tick();
@@ -138,7 +139,7 @@ void Broker::tick(std::uint64_t now_us) {
 
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
-  return !is_idle() || !lease_.may_act() || held_.size() > 0 || loop_.is_traced();
+  return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
@@ -367,18 +368,43 @@ void Broker::session_over(Connection& connection) {
 
 // -- publications
 
+/// Checks the topic of a publish to `$delayed/`, and refuses a bad one. The message is retained
+/// only when it is due.
+bool Broker::admits_delay(Connection& from) {
+  mqtt::PublicationView& publication = loop_.workspace.publication;
+  publication.info.retains_later = std::exchange(publication.info.retain, false);
+  const bool has_level =
+      queues_.level_of(publication.tenant, queue::kDelayedId) >= queue::kRetryLevel;
+  const char* const why =
+      has_level
+          ? topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms))
+          : "a delay needs level 2; when all nodes are upgraded, run `skald ctl level 2`";
+  if (why == nullptr) return true;
+  loop_.rights.report_denial(from, auth::Action::publish, publication.topic, why);
+  open_.refuse(
+      from.session(),
+      has_level ? ReasonCode::topic_name_invalid : ReasonCode::implementation_specific_error, why);
+  return false;
+}
+
 void Broker::publish(Connection& from) {
   Session& session = from.session();
   if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
     return appends_.add_dead_letter(session);
   mqtt::PublicationView& publication = loop_.workspace.publication;
-  const auth::Decision right = loop_.rights.decide(from.access(), auth::Action::publish,
-                                                   session.client_id(), publication.topic);
-  const bool is_reserved = session.limits().sparkplug &&
-                           publication.topic.starts_with(kCertificates) && !from.peer().own;
+  std::string_view topic = publication.topic;
+  if (topic.front() == '$' && topic.starts_with(topic::kDelayed) && !from.peer().queue)
+      [[unlikely]] {
+    if (!admits_delay(from)) return;
+    topic = topic::destination_of(topic);
+  }
+  const auth::Decision right =
+      loop_.rights.decide(from.access(), auth::Action::publish, session.client_id(), topic);
+  const bool is_reserved =
+      session.limits().sparkplug && topic.starts_with(kCertificates) && !from.peer().own;
   if (right != auth::Decision::allowed || is_reserved) {
     if (right == auth::Decision::unknown) return from.close_without_rights();
-    loop_.rights.report_denial(from, auth::Action::publish, publication.topic,
+    loop_.rights.report_denial(from, auth::Action::publish, topic,
                                is_reserved ? "the topic is reserved" : nullptr);
     open_.refuse(session, ReasonCode::not_authorized, "the client has no right to publish it");
     return;
@@ -590,6 +616,10 @@ void Broker::release_publishers() {
   dispatch::BackPressure& pressure = loop_.dispatch.back_pressure();
   if (!pressure.has_released() || !SKALD_GUARD(Guard::kPublishersGoOn)) return;
   for (Session* session : pressure.take_released()) {
+    if (session->shell == nullptr) {
+      due_.go_on();
+      continue;
+    }
     // If its buffered input pauses the client again at once, operators see that as one wait.
     const mqtt::TimeMs since_ms = session->blocked_ms();
     Connection::of(*session).released();

@@ -209,6 +209,7 @@ class Broker {
   void set_users(const auth::DirectoryRef& users);
   void review_clients();
   LoopLoad load();
+  bool admits_delay(Connection& from);
   void send_requests();
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.
@@ -244,12 +245,13 @@ class Broker {
   InboxInserts inserts_{loop_, {tenant_limits_, stored_limits_, inbox_, open_}};
   QueueCalls queues_{loop_, inbox_};
   QueueAppends appends_{loop_, queues_, open_, stored_limits_};
-  QueueIntents intents_{loop_, queues_, appends_};
   DeclaredQueues declared_{loop_, queues_};
   Consumers consumers_{loop_, queues_, departures_};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
   PublishAdmission admission_{loop_, {stored_limits_, inbox_, open_, inserts_, appends_, held_}};
+  DueMessages due_{loop_, admission_, held_};
+  QueueIntents intents_{loop_, queues_, appends_, due_};
   PresenceEvents presence_{loop_, lease_, held_};
   Subscriptions subscriptions_;
 

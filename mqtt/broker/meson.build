@@ -10,6 +10,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
   'queues/consumer.cc', 'queues/consumers.cc', 'queues/queue_appends.cc',
   'queues/queue_calls.cc', 'queues/queue_intents.cc', 'queues/declared_queues.cc',
+  'queues/due_messages.cc',
   'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
   'subscriptions/route_keeper.cc', 'access/stored_limits.cc',

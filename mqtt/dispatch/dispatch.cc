@@ -198,6 +198,8 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
   entry.filled = true;
   entry.groups.clear();
   entry.groups_left_out = 0;
+  if (topic.starts_with(topic::kDelayed)) [[unlikely]]
+    return fill_delayed(entry, tenant);
   find_receivers(entry, tenant, topic);
   merge_local(entry);
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {

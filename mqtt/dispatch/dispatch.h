@@ -35,6 +35,7 @@
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
+#include "mqtt/topic/delayed.h"
 #include "mqtt/trace/event.h"
 #include "mqtt/wire/delivery_channel.h"
 
@@ -136,6 +137,9 @@ class Dispatch {
   /// Returns the declared queue with this name, or null if there is none. The result is valid until
   /// the next match or lookup.
   const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);
+  /// The filters of the queues whose dead letters reach the queue `name`, also by way of others.
+  /// Valid until the next call of this object.
+  std::vector<std::string_view> dead_letter_sources(std::string_view tenant, std::string_view name);
 
   // -- publications -------------------------------------------------------------------------------
 
@@ -278,6 +282,7 @@ class Dispatch {
     last_entry_ = nullptr;
   }
   void fill(MatchEntry& entry, std::string_view tenant, std::string_view topic);
+  static void fill_delayed(MatchEntry& entry, std::string_view tenant);
   void find_receivers(MatchEntry& entry, std::string_view tenant, std::string_view topic);
   void limit_groups(MatchEntry& entry) const;
   void merge_local(MatchEntry& entry);

@@ -4,8 +4,10 @@
 // or if it could choose a member that may not read the message instead of one that may.
 
 #include <algorithm>
+#include <map>
 
 #include "config/base/random.h"
+#include "config/queues.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/queue/names.h"
 
@@ -34,6 +36,40 @@ const dist::QueueReceiver* Dispatch::declared(std::string_view tenant, std::stri
       first = &*group.queue;
   });
   return first;
+}
+
+std::vector<std::string_view> Dispatch::dead_letter_sources(std::string_view tenant,
+                                                            std::string_view name) {
+  refresh();
+  std::multimap<std::string_view, topic::Filter> by_target;
+  for (const dist::RouteSet* routes : tries_.routes.find_all(tenant, queue::alias_of("+"))) {
+    routes->groups().for_each([&by_target](const topic::MapEntry<dist::Group>& entry) {
+      const auto& queue = entry.value.queue;
+      if (entry.value.is_alias)
+        by_target.emplace(queue->dead_letters, topic::parse_filter(queue->queue));
+    });
+  }
+  std::vector<std::string_view> filters;
+  for (std::vector targets{name}; !targets.empty();) {
+    const std::string_view target = targets.back();
+    targets.pop_back();
+    while (const auto source = by_target.extract(target)) {
+      targets.push_back(source.mapped().group);
+      if (!source.mapped().filter.starts_with(config::kDeadLetters))
+        filters.push_back(source.mapped().filter);
+    }
+  }
+  return filters;
+}
+
+/// A delayed publish has one receiver: the queue in which it waits.
+void Dispatch::fill_delayed(MatchEntry& entry, std::string_view tenant) {
+  static const dist::Group group{
+      .members = {}, .queue = dist::QueueReceiver{std::string(queue::kDelayedId), 1, true}};
+  entry.receivers.clear();
+  entry.other_loops = 0;
+  entry.routes = {};
+  entry.groups.push_back({queue::kDelayedId, &group, group_hash(tenant, queue::kDelayedId)});
 }
 
 std::vector<const dist::QueueReceiver*> Dispatch::queues_for(

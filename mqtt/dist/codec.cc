@@ -26,7 +26,7 @@ std::size_t weight(const Route& route) {
   } else if (const auto* group = std::get_if<GroupReceiver>(&route.receiver)) {
     bytes += group->group.size();
   } else if (const auto* queue = std::get_if<QueueReceiver>(&route.receiver)) {
-    bytes += queue->queue.size();
+    bytes += queue->queue.size() + queue->dead_letters.size();
   }
   return bytes;
 }

@@ -137,6 +137,14 @@ void RouteSnapshot::match(std::string_view tenant, std::string_view topic, Match
   collector.finish(tenant, fleet_above);
 }
 
+std::vector<const RouteSet*> RouteSnapshot::find_all(std::string_view tenant,
+                                                     std::string_view pattern) const {
+  std::vector<const RouteSet*> all;
+  if (const auto* trie = tries_.find(tenant))
+    trie->match_names(pattern, [&all](const topic::Ref<RouteSet>& set) { all.push_back(&*set); });
+  return all;
+}
+
 const RouteSet* RouteSnapshot::find(std::string_view tenant, std::string_view filter) const {
   const topic::FilterTrie<topic::Ref<RouteSet>>* trie = tries_.find(tenant);
   const topic::Ref<RouteSet>* set = trie == nullptr ? nullptr : trie->find(filter);

@@ -211,6 +211,8 @@ class RouteSnapshot {
 
   /// Returns the receivers of exactly this tenant and filter, or null if there are none.
   const RouteSet* find(std::string_view tenant, std::string_view filter) const;
+  /// The sets of the filters that `pattern` matches, if they are taken as topic names.
+  std::vector<const RouteSet*> find_all(std::string_view tenant, std::string_view pattern) const;
 
  private:
   RouteTries tries_;

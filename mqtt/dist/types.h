@@ -87,9 +87,15 @@ struct QueueReceiver {
   std::string queue;  // its id (mqtt/queue/names.h)
   std::uint64_t incarnation = 0;
   bool declared = false;
+  /// Only in the route by which loops find a declared queue's name: the name of its queue of dead
+  /// letters. So loops know which topics arrive there.
+  std::string dead_letters{};
 
   auto operator<=>(const QueueReceiver&) const = default;
-  void fields(auto& f) { f(incarnation, declared); }
+  void fields(auto& f) {
+    f(incarnation, declared);
+    if (f.since(2)) f(dead_letters);
+  }
 };
 
 using Receiver = std::variant<NodeReceiver, InboxReceiver, GroupReceiver, QueueReceiver>;

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "mqtt/queue/guards.h"
+#include "mqtt/queue/retries.h"
 
 namespace skald::queue {
 namespace {
@@ -29,6 +30,12 @@ class Assignment {
         parks_(parks) {}
 
   void run() {
+    assign_to_members();
+    assign_given_up();
+  }
+
+ private:
+  void assign_to_members() {
     find_takers();
     if (settings_.ordered && SKALD_GUARD(Guard::kOneHolder)) find_holders();
     for_returned([this](Offset offset) {
@@ -51,7 +58,6 @@ class Assignment {
         kLookAhead);
   }
 
- private:
   // A consumer's rank is the pair of its number of open claims and its Consumer::turn. The consumer
   // with the lowest rank is served next. No two ranks are equal.
   using Rank = std::pair<std::size_t, std::uint64_t>;
@@ -129,12 +135,21 @@ class Assignment {
   }
 
   bool is_used_up(const Returned& history) const {
-    return settings_.max_deliveries != 0 && history.tries >= settings_.max_deliveries;
+    return history.reason != Reason::none ||
+           (settings_.max_deliveries != 0 && history.tries >= settings_.max_deliveries);
   }
 
-  bool goes_alone(const Returned* history) const {
-    return history != nullptr && history->is_suspect && SKALD_GUARD(Guard::kSuspectAlone) &&
-           (history->tries >= kAloneFrom || history->tries + 1 == settings_.max_deliveries);
+  bool goes_alone(const Returned* history, const Consumer& to) const {
+    if (history == nullptr || !history->is_suspect || !SKALD_GUARD(Guard::kSuspectAlone))
+      return false;
+    if (parks_) return to.last == 0 || history->ends >= kAloneFromEnds;
+    return history->tries >= kAloneFrom || history->tries + 1 == settings_.max_deliveries;
+  }
+
+  bool has_one_alone(const Consumer& consumer) const {
+    if (parks_) return consumer.is_alone;
+    return consumer.claims.size() == 1 &&
+           goes_alone(backlog_.history_of(consumer.claims[0].offset), consumer);
   }
 
   /// Returns the maximum number of open claims per consumer, which falls as the average message
@@ -147,9 +162,10 @@ class Assignment {
   }
 
   std::size_t room_of(const Consumer& consumer) const {
-    const std::size_t credit = SKALD_GUARD(Guard::kWithinCredit)
-                                   ? std::min<std::size_t>(consumer.credit, most_credit_)
-                                   : kMaxCredit;
+    std::size_t credit = std::min<std::size_t>(consumer.credit, most_credit_);
+    if (settings_.prefetch != 0 && !is_transfer(consumer.stage))
+      credit = std::min<std::size_t>(credit, settings_.prefetch);
+    if (!SKALD_GUARD(Guard::kWithinCredit)) credit = kMaxCredit;
     return credit - std::min(credit, consumer.claims.size());
   }
 
@@ -158,9 +174,7 @@ class Assignment {
     for (auto& [id, consumer] : consumers_) {
       if (consumer.stage == Stage::moves_back) move_back(id, consumer);
       if (!id.epoch.node) continue;
-      const auto& claims = consumer.claims;
-      const bool takes = consumer.stage == Stage::active &&
-                         !(claims.size() == 1 && goes_alone(backlog_.history_of(claims[0].offset)));
+      const bool takes = consumer.stage == Stage::active && !has_one_alone(consumer);
       takers_.push_back({id, &consumer, takes ? room_of(consumer) : 0});
       if (takers_.back().room > 0) with_room_.push_back(&takers_.back());
       if (consumer.stage == Stage::active) ++active_;
@@ -177,6 +191,8 @@ class Assignment {
   /// its messages.
   void find_holders() {
     holds_topics_ = true;
+    for (const auto& [hash, count] : backlog_.aside().paused_hashes())
+      blocked_[hash] = SKALD_GUARD(Guard::kPausedKeepsOrder);
     const bool one_is_idle = std::ranges::any_of(
         takers_, [](const Taker& one) { return one.room > 0 && one.consumer->claims.empty(); });
     for (Taker& taker : takers_) {
@@ -193,31 +209,37 @@ class Assignment {
     const Returned untried{};
     const Returned* const known = backlog_.history_of(offset);
     const Returned& history = known != nullptr ? *known : untried;
-    if (is_used_up(history)) return give_up(offset);
+    if (is_used_up(history))
+      return give_up(offset, std::max(history.reason, Reason::max_deliveries));
     if (!parks_ && !header_.route.declared && all_have_passed(history)) {
       return backlog_.finish(offset, &Counters::dropped_passed);
     }
     const std::uint8_t hash = backlog_.segments().hash_of(offset);
     if (blocked_[hash]) return;
+    const bool prefers_new = parks_ && history.is_suspect;
+    const auto rank = [prefers_new](const Taker* one) {
+      return std::pair(prefers_new && one->consumer->last != 0, one->rank());
+    };
     Taker* best = nullptr;
     for (Taker* taker : with_room_) {
       if ((holders_[hash] == nullptr || holders_[hash] == taker) &&
-          (best == nullptr || taker->rank() < best->rank()) && may_get(*taker, offset, history)) {
+          (best == nullptr || rank(taker) < rank(best)) && may_get(*taker, offset, history)) {
         best = taker;
       }
     }
-    const bool alone = goes_alone(&history);
+    const bool alone = best != nullptr && goes_alone(&history, *best->consumer);
     if (best != nullptr && (!alone || best->consumer->claims.empty()) &&
         !may_overtake(offset, hash)) {
       backlog_.take(offset);
       give(*best, offset, hash);
+      best->consumer->is_alone = alone && parks_;
     } else if (holds_topics_ && (best != nullptr || !parks_)) {
       blocked_.set(hash);
     }
     // This message is suspected of crashing consumers, so it must be the consumer's only one.
     // Assign nothing more to this consumer, whether it has just got the message or must first
     // settle its earlier ones.
-    if (best != nullptr && alone) best->room = 0;
+    if (alone) best->room = 0;
     if (best != nullptr && best->room == 0) std::erase(with_room_, best);
   }
 
@@ -262,23 +284,34 @@ class Assignment {
   void give(Taker& taker, Offset offset, std::uint8_t hash) {
     --taker.room;
     if (holds_topics_) hold(taker, offset, hash);
-    claim(*taker.consumer, offset, hash);
+    add_claim(header_, *taker.consumer, offset, hash);
   }
 
-  void claim(Consumer& consumer, Offset offset, std::uint8_t hash = 0) {
-    consumer.claims.push_back({++consumer.last, offset, hash});
-    consumer.turn = ++header_.turns;
-    consumer.changed = true;
-    ++consumer.new_claims;
-  }
-
-  void give_up(Offset offset) {
+  void give_up(Offset offset, Reason reason) {
+    if (parks_) return backlog_.give_up(offset, reason);
     if (settings_.dead_letters.empty())
       return backlog_.finish(offset, &Counters::dropped_deliveries);
+    to_dead_letters(offset);
+  }
+
+  bool to_dead_letters(Offset offset) {
     Consumer& consumer = own_consumer(header_, consumers_, Stage::dead_letters);
-    if (room_of(consumer) == 0) return;
+    if (room_of(consumer) == 0) return false;
     backlog_.take(offset);
-    claim(consumer, offset);
+    add_claim(header_, consumer, offset);
+    return true;
+  }
+
+  void assign_given_up() {
+    const SetAside::Offsets& given_up = backlog_.aside().given_up();
+    for (std::size_t left = kMaxReturned; left > 0 && !given_up.empty(); --left) {
+      const Offset offset = *given_up.begin();
+      if (settings_.dead_letters.empty()) {
+        backlog_.give_up(offset, backlog_.history_of(offset)->reason);
+      } else if (!to_dead_letters(offset)) {
+        return;
+      }
+    }
   }
 
   void move_back(const ConsumerId& id, Consumer& consumer) {
@@ -288,11 +321,18 @@ class Assignment {
           (history != nullptr && has_passed(*history, id)))
         return false;
       backlog_.take(offset);
-      claim(consumer, offset);
+      add_claim(header_, consumer, offset);
       return true;
     };
     for_returned([&](Offset offset) { take(offset); });
     std::size_t stayed = backlog_.returned().size();
+    const SetAside::Offsets& aside = backlog_.aside().all();
+    for (auto at = aside.begin(); at != aside.end() && stayed < kMaxReturned;) {
+      const Offset offset = *at;
+      if (offset >= consumer.until || room_of(consumer) == 0) break;
+      if (!take(offset)) ++stayed;
+      at = aside.upper_bound(offset);
+    }
     for (Offset offset = backlog_.segments().next_parked(0);
          offset < consumer.until && room_of(consumer) > 0 && stayed < kMaxReturned;
          offset = backlog_.segments().next_parked(offset + 1)) {
@@ -301,7 +341,7 @@ class Assignment {
     if (stayed >= kMaxReturned) return;
     backlog_.segments().offer([&](Offset offset, std::uint8_t) {
       if (offset >= consumer.until || room_of(consumer) == 0) return Choice::stop;
-      claim(consumer, offset);
+      add_claim(header_, consumer, offset);
       return Choice::take;
     });
   }
@@ -310,7 +350,7 @@ class Assignment {
   const Settings& settings_;
   Backlog& backlog_;
   Consumers& consumers_;
-  const bool parks_;                // the range has kParkingLevel
+  const bool parks_;                // the range has kParkingLevel and kRetryLevel
   std::size_t parked_in_vain_ = 0;  // parked messages that were offered, and stayed
   const std::size_t most_credit_ = credit_by_bytes();
   std::vector<Taker> takers_;
@@ -335,13 +375,40 @@ void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_
   if (backlog.waiting() > 0) Assignment(header, backlog, consumers, level >= kParkingLevel).run();
 }
 
+void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {
+  Segments& segments = backlog.segments();
+  if (backlog.returned().empty() && segments.next_sweep_ms() > now_ms) return;
+  Consumer& consumer = own_consumer(header, consumers, Stage::releases);
+  const auto room = [&consumer] { return consumer.credit - consumer.claims.size(); };
+  while (room() > 0 && !backlog.returned().empty()) {
+    const Offset offset = *backlog.returned().begin();
+    backlog.take(offset);
+    add_claim(header, consumer, offset);
+  }
+  // Cancelled messages take no room, so count the steps, too.
+  for (std::size_t left = consumer.credit;
+       left > 0 && room() > 0 && segments.next_sweep_ms() <= now_ms; --left) {
+    for (const Offset offset : segments.take_due(room())) add_claim(header, consumer, offset);
+  }
+}
+
+void add_claim(Header& header, Consumer& consumer, Offset offset, std::uint8_t hash) {
+  consumer.claims.push_back({++consumer.last, offset, hash});
+  consumer.turn = ++header.turns;
+  consumer.changed = true;
+  ++consumer.new_claims;
+}
+
 Consumer& own_consumer(Header& header, Consumers& consumers, Stage stage) {
   for (auto& [id, consumer] : consumers) {
     if (id.epoch.node) break;
     if (consumer.stage == stage) return consumer;
   }
   const ConsumerId id{{NodeId{0}, EpochNumber{header.birth}}, ++header.turns};
-  return consumers[id] = {.stage = stage, .credit = kMaxBlockMessages, .changed = true};
+  // Receivers know a delayed message by the number of its claim, so these must never repeat.
+  const std::uint64_t last = stage == Stage::releases ? header.turns : 0;
+  return consumers[id] = {
+             .stage = stage, .credit = kMaxBlockMessages, .last = last, .changed = true};
 }
 
 }  // namespace skald::queue

@@ -6,7 +6,10 @@
 //
 // An ordered queue groups messages by a one-byte hash of their topic. Messages with the same hash
 // are assigned in offset order, and to only one consumer at a time. A consumer does not wait
-// for a message that it has passed, because other topics have the same hash.
+// for a message that it has passed, because other topics have the same hash. A paused message holds
+// back its hash.
+//
+// A suspect (retries.h) goes to a consumer that has had no message yet, if there is one, and alone.
 #pragma once
 
 #include <map>
@@ -20,16 +23,21 @@ using Consumers = std::map<ConsumerId, Consumer>;
 /// If the next message of an ordered queue is blocked, at most this many later offsets are searched
 /// for one that can be assigned.
 inline constexpr std::size_t kLookAhead = 16'384;
-/// The number of tries after which a message is delivered alone, if its last consumer disconnected
-/// while holding it. This also applies to its last allowed try. It may be a poison message, and any
-/// messages sent along with it would use up their tries, too.
+/// Below kRetryLevel, each end of a connection is charged. A suspect then goes alone after this
+/// many tries, and for its last one.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
 /// `level` is Step::level.
 void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level);
 
-/// Finds or creates the queue's internal consumer for `stage`, which is Stage::dead_letters or
-/// Stage::moves_back. Such a consumer has no connection.
+/// Takes the place of assign() in the queue of delayed messages: gives those that are due to the
+/// consumer of Stage::releases, the earliest first.
+void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms);
+/// Requires: the message is not waiting.
+void add_claim(Header& header, Consumer& consumer, Offset offset, std::uint8_t hash = 0);
+
+/// Finds or creates the queue's internal consumer for `stage`: Stage::dead_letters, moves_back or
+/// releases. Such a consumer has no connection.
 Consumer& own_consumer(Header& header, Consumers& consumers, Stage stage);
 
 }  // namespace skald::queue

@@ -8,16 +8,27 @@ namespace skald::queue {
 
 std::optional<Offset> Backlog::oldest() const {
   if (waiting() == 0) return std::nullopt;
+  const auto first_of = [](const auto& set) { return set.empty() ? kNoOffset : *set.begin(); };
   return std::min(
-      {returned_.empty() ? kNoOffset : *returned_.begin(), segments_.next_parked(0), header_.head});
+      {first_of(returned_), first_of(aside_.all()), segments_.next_parked(0), header_.head});
 }
 
-std::vector<Offset> Backlog::first_waiting(std::size_t count) const {
-  std::vector<Offset> found = segments_.first_fresh(count);
-  std::copy_n(returned_.begin(), std::min<std::size_t>(count, returned_.size()),
-              std::back_inserter(found));
-  for (Offset from = 0, left = std::min<Offset>(count, segments_.parked()); left > 0; --left)
-    from = found.emplace_back(segments_.next_parked(from)) + 1;
+bool Backlog::has_waiting(Offset from, Offset to) const {
+  for (const auto* set : {&returned_, &aside_.all()}) {
+    if (const auto at = set->lower_bound(from); at != set->end() && *at < to) return true;
+  }
+  return segments_.has_waiting(from, to);
+}
+
+std::vector<Offset> Backlog::first_waiting(std::size_t count, Offset from) const {
+  std::vector<Offset> found = segments_.first_fresh(count, from);
+  for (const auto* set : {&returned_, &aside_.all()}) {
+    auto at = set->lower_bound(from);
+    for (std::size_t left = count; left > 0 && at != set->end(); --left) found.push_back(*at++);
+  }
+  for (std::size_t left = count; left > 0 && (from = segments_.next_parked(from)) != kNoOffset;
+       --left)
+    found.push_back(from++);
   std::ranges::sort(found);
   found.resize(std::min(count, found.size()));
   return found;
@@ -28,7 +39,8 @@ void Backlog::park(Offset offset) {
   segments_.set_parked(offset, true);
   segments_.unclaimed(offset);
   const Returned* history = history_of(offset);
-  if (history == nullptr || history->tries > 0 || !history->passed_by.empty()) return;
+  if (history == nullptr || history->tries > 0 || history->ends > 0 || !history->passed_by.empty())
+    return;
   histories_.erase(offset);
   changed_.insert(offset);
 }
@@ -40,9 +52,39 @@ Returned& Backlog::give_back(Offset offset) {
   return histories_[offset];
 }
 
+void Backlog::set_aside(Offset offset, Returned::Awaits awaits, std::uint64_t until_ms) {
+  returned_.erase(offset);
+  changed_.insert(offset);
+  Returned& history = histories_.at(offset);
+  history.awaits = awaits;
+  history.until_ms = until_ms;
+  aside_.add(offset, history, segments_.hash_of(offset));
+}
+
+void Backlog::give_up(Offset offset, Reason reason) {
+  if (header_.settings.dead_letters.empty()) {
+    return finish(offset, reason == Reason::rejected ? &Counters::dropped_rejected
+                                                     : &Counters::dropped_deliveries);
+  }
+  take(offset);
+  give_back(offset).reason = reason;
+  set_aside(offset, Returned::Awaits::dead_letters);
+}
+
+void Backlog::take(Offset offset) {
+  if (returned_.erase(offset) == 1) return;
+  if (!aside_.all().contains(offset)) return segments_.set_parked(offset, false);
+  Returned& history = histories_.at(offset);
+  aside_.remove(offset, history, segments_.hash_of(offset));
+  history.awaits = Returned::Awaits::nothing;
+  history.until_ms = 0;
+  changed_.insert(offset);
+}
+
 void Backlog::finish(Offset offset, Counter reason) {
-  if (histories_.erase(offset) == 1) {
-    returned_.erase(offset);
+  if (history_of(offset) != nullptr) {
+    take(offset);
+    histories_.erase(offset);
     changed_.insert(offset);
   }
   segments_.set_parked(offset, false);
@@ -62,7 +104,7 @@ void Backlog::drop_below(Offset end, Counter reason) {
   while (!returned_.empty() && *returned_.begin() < end) finish(*returned_.begin(), reason);
   for (auto at = histories_.begin(); at != histories_.end() && at->first < end;) {
     const Offset offset = (at++)->first;
-    if (segments_.is_parked(offset)) finish(offset, reason);
+    if (segments_.is_parked(offset) || aside_.all().contains(offset)) finish(offset, reason);
   }
   header_.counters.*reason += segments_.drop_parked(end);
   header_.counters.*reason += segments_.drop_fresh(end);
@@ -70,7 +112,8 @@ void Backlog::drop_below(Offset end, Counter reason) {
 
 void Backlog::sweep(std::uint64_t now_ms, std::string_view prefix, Writes& writes) {
   const auto drop = [this](Offset offset) {
-    const bool waits = returned_.contains(offset) || segments_.is_parked(offset);
+    const bool waits =
+        returned_.contains(offset) || aside_.all().contains(offset) || segments_.is_parked(offset);
     if (waits) finish(offset, &Counters::dropped_expired);
     return waits;
   };
@@ -91,10 +134,15 @@ void Backlog::write(std::string_view prefix, Writes& writes, std::size_t writes_
 }
 
 bool Backlog::load(Offset offset, Returned history) {
-  histories_.emplace(offset, std::move(history));
+  const Returned& loaded = histories_.emplace(offset, std::move(history)).first->second;
   if (segments_.is_parked(offset)) return true;
-  returned_.insert(offset);
-  return segments_.keep(offset);
+  if (!segments_.keep(offset)) return false;
+  if (loaded.awaits == Returned::Awaits::nothing) {
+    returned_.insert(offset);
+  } else {
+    aside_.add(offset, loaded, segments_.hash_of(offset));
+  }
+  return true;
 }
 
 }  // namespace skald::queue

@@ -1,5 +1,5 @@
 // The messages of a queue that are not settled. A waiting message is *fresh* (never assigned yet),
-// *returned* by a consumer, or *parked*.
+// *returned* by a consumer, *set aside* (set_aside.h), or *parked*.
 //
 // A parked message is one that a member has passed (Outcome::passed), and that waits for another
 // member. It is only a flag in its segment, so it takes no more memory than a fresh one, and does
@@ -14,18 +14,22 @@
 #include <optional>
 
 #include "mqtt/queue/segments.h"
+#include "mqtt/queue/set_aside.h"
 
 namespace skald::queue {
 
 class Backlog {
  public:
   /// `header` must outlive this object.
-  explicit Backlog(Header& header) : header_(header), segments_(header) {}
+  explicit Backlog(Header& header, bool delays = false)
+      : header_(header), segments_(header, delays) {}
 
   Segments& segments() { return segments_; }
   const Segments& segments() const { return segments_; }
   /// Returned messages that have not been claimed again.
   const absl::btree_set<Offset>& returned() const { return returned_; }
+  const SetAside& aside() const { return aside_; }
+  std::size_t histories() const { return histories_.size(); }
   /// Returns the record of the message's earlier delivery attempts, or null if there is nothing
   /// to remember. A returned message always has one.
   const Returned* history_of(Offset offset) const {
@@ -33,23 +37,33 @@ class Backlog {
     return found == histories_.end() ? nullptr : &found->second;
   }
   std::uint64_t waiting() const {
-    return returned_.size() + segments_.parked() + segments_.fresh();
+    return returned_.size() + aside_.all().size() + segments_.parked() + segments_.fresh();
   }
   /// The offset of the oldest waiting message.
   std::optional<Offset> oldest() const;
-  /// The offsets of the `count` oldest waiting messages, ascending.
-  std::vector<Offset> first_waiting(std::size_t count) const;
+  /// The offsets of the `count` oldest waiting messages from `from` on, ascending.
+  std::vector<Offset> first_waiting(std::size_t count, Offset from = 0) const;
+  /// True if a message in [from, to) waits.
+  bool has_waiting(Offset from, Offset to) const;
 
   /// Puts a claimed message back into the backlog. Returns the message's history, which the caller
   /// may update.
   Returned& give_back(Offset offset);
   /// Parks a claimed or returned message.
   void park(Offset offset);
-  /// Marks a returned or parked message as claimed.
-  void take(Offset offset) {
-    if (returned_.erase(offset) == 0) segments_.set_parked(offset, false);
+  /// Requires: the message is returned.
+  void set_aside(Offset offset, Returned::Awaits awaits, std::uint64_t until_ms = 0);
+  /// Makes a message that is set aside a returned one.
+  void resume(Offset offset) {
+    take(offset);
+    returned_.insert(offset);
   }
-  /// Removes a claimed, parked or returned message, and counts it under `reason`.
+  /// Ends the deliveries of a claimed or waiting message, which is not fresh. It is set aside for
+  /// the dead letters, or dropped if the queue has none.
+  void give_up(Offset offset, Reason reason);
+  /// Marks a message as claimed, unless it is fresh.
+  void take(Offset offset);
+  /// Removes a message that is not fresh, and counts it under `reason`.
   void finish(Offset offset, Counter reason);
   /// Requires: waiting() > 0.
   void drop_oldest();
@@ -70,6 +84,7 @@ class Backlog {
   Segments segments_;
   std::map<Offset, Returned> histories_;
   absl::btree_set<Offset> returned_;
+  SetAside aside_;
   absl::btree_set<Offset> changed_;  // offsets whose history has changed since the last write()
 };
 

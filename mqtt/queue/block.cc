@@ -5,6 +5,7 @@
 #include "mqtt/presence_guards.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/queue.h"
+#include "mqtt/sink/envelope.h"
 
 namespace skald::queue {
 
@@ -51,17 +52,28 @@ std::string_view BlockReader::message(const Queue& queue, Offset offset) {
 Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64_t from) {
   const Consumer& consumer = queue.consumers().at(id);
   const std::vector<Claim>& open = consumer.claims;
+  const Settings& settings = queue.header().settings;
+  const bool is_sink = sink::is_sink_queue(queue.id());
   Claims claims{.consumer = id,
                 .from = from,
                 .lowest = open.empty() ? consumer.last + 1 : open.front().number,
                 .last = consumer.last,
-                .ordered = queue.header().settings.ordered};
+                .ordered = settings.ordered,
+                .alone = consumer.is_alone && !open.empty() ? open.front().number : 0,
+                .revoked = consumer.revoked,
+                .ack_timeout_s = settings.ack_timeout_s,
+                .prefetch = settings.prefetch,
+                .delays_retries = settings.retry_delay_s != 0};
   auto next = std::ranges::lower_bound(open, from, {}, &Claim::number);
   for (; next != open.end() && claims.messages.size() < kClaimsBytes; ++next) {
     const std::string_view bytes = message(queue, next->offset);
     if (bytes.empty()) break;
     claims.numbers.push_back(next->number);
     claims.messages.append(bytes);
+    // A sink would pass the number of tries on to its target, as a property of the message.
+    const Returned* history = queue.backlog().history_of(next->offset);
+    if (history != nullptr && (!is_sink || is_transfer(consumer.stage)))
+      claims.repeats.push_back({next->number, history->tries, history->reason});
   }
   claims.to = next == open.end() ? consumer.last + 1 : next->number;
   return claims;

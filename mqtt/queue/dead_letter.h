@@ -1,5 +1,8 @@
 // A dead letter is the message as it was published, with two more user properties at its end:
 // `dead-letter-reason` and `dead-letter-queue`, the name of the queue that gave up on it.
+//
+// A publisher can send the same properties. So the record of a message counts the pairs that the
+// broker has added (PublicationInfo::marks), and only those have a meaning.
 #pragma once
 
 #include <optional>
@@ -11,6 +14,12 @@
 namespace skald::queue {
 
 inline constexpr std::uint8_t kUserProperty = 0x26;
+
+/// The marks of a message that was queued below level 2. Its properties have to be believed.
+inline constexpr std::uint8_t kMarksUnknown = 0;
+/// The marks of a message that is no dead letter. Each move to a queue of dead letters adds 1.
+inline constexpr std::uint8_t kUnmarked = 1;
+inline constexpr std::uint8_t kMarksMax = 31;
 
 /// Appends a User Property (MQTT 5.0 3.3.2.3.7). Requires: `name` and `value` have at most 65,535
 /// bytes each.
@@ -44,8 +53,7 @@ struct Origin {
   std::string_view reason;
 };
 
-/// The inverse of as_dead_letter(); absent if these are not the properties of a dead letter. A
-/// publisher can forge them, so the queue name must not grant any right.
+/// The inverse of as_dead_letter(); absent if the properties do not end like a dead letter's.
 inline std::optional<Origin> origin_of(std::string_view properties) {
   constexpr std::uint8_t kPayloadFormat = 0x01;
   // Parse each property instead of searching, because Correlation Data may contain the same bytes.
@@ -60,6 +68,15 @@ inline std::optional<Origin> origin_of(std::string_view properties) {
     if (id == kUserProperty) reader.raw(reader.be16());
   }
   return std::nullopt;
+}
+
+/// Takes the last mark off a dead letter. Absent, and without a change, for any other message.
+inline std::optional<Origin> unmark(std::string_view& properties, std::uint8_t& marks) {
+  const std::optional<Origin> origin = marks == kUnmarked ? std::nullopt : origin_of(properties);
+  if (!origin) return origin;
+  properties = origin->properties;
+  if (marks != kMarksUnknown) --marks;
+  return origin;
 }
 
 }  // namespace skald::queue

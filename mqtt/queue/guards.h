@@ -29,6 +29,11 @@ namespace skald::queue {
   X(340, ParkedAdmitted, "no publisher waits for the messages of an absent member", "P8")       \
   X(341, RightsRejoin, "a member with new rights is offered passed messages again", "I9")       \
   X(342, PartialQueued, "QoS 0 is not lost at a member that may not read it", "I9")             \
+  X(343, OnlyEvidenceCharged, "a job that was merely in flight is charged no try", "I9")        \
+  X(344, RetryPaused, "a message that was charged a try waits", "I9")                           \
+  X(345, PausedKeepsOrder, "an ordered queue holds a topic back behind a paused message", "I3") \
+  X(346, AckAwaitedInTime, "a consumer that withholds an ack is closed", "liveness")            \
+  X(347, ReleasedOnce, "a delayed message that is published again is known", "I2")              \
   X(348, ExpiredLeave, "expired messages leave a queue without consumers", "P9")                \
   X(349, OverdueLeave, "a message that expired while claimed leaves when it returns", "P9")
 

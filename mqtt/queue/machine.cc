@@ -78,14 +78,19 @@ void Machine::end_command(Step& step) {
 void Machine::index(Entry& entry) {
   const Queue& queue = entry.queue;
   const Segments& segments = queue.backlog().segments();
-  entry.counted = {queue.is_alive() ? 1U : 0U, segments.present(), segments.bytes(),
-                   queue.header().counters, segments.present() * tenant::key_bytes(queue.prefix())};
+  entry.counted = {queue.is_alive() && !queue.delays() ? 1U : 0U,
+                   segments.present(),
+                   segments.bytes(),
+                   queue.header().counters,
+                   segments.present() * tenant::key_bytes(queue.prefix()),
+                   queue.backlog().histories()};
   Usage& usage = usages_[entry.tenant];
   changed_.insert(entry.tenant);
   usage.queues += entry.counted.queues;
   usage.messages += entry.counted.messages;
   usage.bytes += entry.counted.bytes;
   usage.key_bytes += entry.counted.key_bytes;
+  usage.histories += entry.counted.histories;
   entry.due_ms = queue.next_due_ms();
   if (entry.due_ms) due_.emplace(*entry.due_ms, queue.prefix());
   if (std::ranges::any_of(queue.consumers(),
@@ -103,6 +108,7 @@ void Machine::unindex(Entry& entry) {
   usage.messages -= entry.counted.messages;
   usage.bytes -= entry.counted.bytes;
   usage.key_bytes -= entry.counted.key_bytes;
+  usage.histories -= entry.counted.histories;
   for (const Counter counter : kCounters) {
     usage.counters.*counter +=
         entry.queue.header().counters.*counter - entry.counted.counters.*counter;

@@ -25,6 +25,7 @@ struct Usage {
   std::uint64_t bytes = 0;     ///< size of those messages
   Counters counters{};
   std::uint64_t key_bytes = 0;  ///< tenant::key_bytes(), as if each message had its own block
+  std::uint64_t histories = 0;  ///< messages that have a Returned record
 };
 
 class Machine {

@@ -38,6 +38,11 @@ inline bool is_valid_id(std::string_view id) {
   return parsed.ok() && parsed.shared() && !id.starts_with(topic::kQueue);
 }
 
+/// The queue in which a tenant's delayed messages wait (mqtt/topic/delayed.h). It counts as
+/// declared, but the first Append creates it, and it has no route and no members.
+inline constexpr std::string_view kDelayedName = "$delayed";
+inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";
+
 /// The pseudo-filter under which a declared queue has an extra route in the dist range, so that
 /// loops can find the queue by name.
 inline std::string alias_of(std::string_view name) {
@@ -46,6 +51,10 @@ inline std::string alias_of(std::string_view name) {
 
 inline std::string inbox_of(std::string_view id) {
   return std::string("\xff").append(id.substr(1));
+}
+/// The publisher of a tenant's delayed messages when they are due.
+inline mqtt::Publisher publisher_of_delayed(std::string_view tenant) {
+  return mqtt::persistent_publisher(tenant, inbox_of(kDelayedId), 0);
 }
 inline bool is_queue(std::string_view inbox) { return inbox.starts_with('\xff'); }
 inline std::string id_of_inbox(std::string_view inbox) {

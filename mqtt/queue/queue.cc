@@ -1,12 +1,11 @@
 #include "mqtt/queue/queue.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/guards.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/queue/retries.h"
 #include "mqtt/sink/envelope.h"
 #include "mqtt/tenant/budget_guards.h"
 
@@ -16,6 +15,7 @@ namespace {
 using codec::QoS;
 
 constexpr std::uint64_t kAll = ~std::uint64_t{0};
+constexpr std::uint64_t kDelayedBytes = std::uint64_t{8} << 30;
 
 bool is_valid(const Append& append) {
   std::uint64_t bytes = 0;
@@ -25,18 +25,14 @@ bool is_valid(const Append& append) {
 
 std::uint64_t above(std::uint64_t high, std::uint64_t low) { return high - std::min(high, low); }
 
-std::vector<Offset> claimed_offsets(const Consumers& consumers) {
-  std::vector<Offset> all;
-  for (const auto& [id, consumer] : consumers) {
-    for (const Claim& claim : consumer.claims) all.push_back(claim.offset);
-  }
-  std::ranges::sort(all);
-  return all;
-}
-
 }  // namespace
 
 Answer Queue::apply(Step& step, const Operation& operation) {
+  if (delays() && step.level >= kRetryLevel && !is_alive() &&
+      std::holds_alternative<Append>(operation)) {
+    run(step, Declare{{.max_bytes = kDelayedBytes}});
+    header_.turns = std::max(header_.turns, header_.birth);  // see own_consumer()
+  }
   const bool needs_none = std::holds_alternative<Join>(operation) ||
                           std::holds_alternative<Declare>(operation) ||
                           std::holds_alternative<Resign>(operation);
@@ -49,6 +45,17 @@ bool Queue::has_active() const {
                              [](const auto& one) { return one.second.stage == Stage::active; });
 }
 
+bool Queue::has_hoarder() const {
+  constexpr std::size_t kMany = 4;
+  bool has_idle = false, has_many = false;
+  for (const auto& [id, consumer] : consumers_) {
+    if (consumer.stage != Stage::active) continue;
+    has_idle |= consumer.claims.empty();
+    has_many |= consumer.claims.size() >= kMany;
+  }
+  return has_idle && has_many && header_.settings.prefetch == 0 && !header_.settings.ordered;
+}
+
 Settings Queue::group_settings() const {
   return {.ordered = id_.starts_with(topic::kOrderedShare),
           .max_bytes = 0,
@@ -58,7 +65,7 @@ Settings Queue::group_settings() const {
 // -- appending
 
 Answer Queue::run(Step& step, const Append& append) {
-  if (append.route < header_.birth) return {.result = Answer::Result::no_queue};
+  if (append.route < header_.birth && !delays()) return {.result = Answer::Result::no_queue};
   if (!is_valid(append)) return {.result = Answer::Result::invalid};
   Settings& settings = header_.settings;
   if (!header_.route.declared) settings.max_bytes = append.group_bytes;
@@ -117,11 +124,14 @@ void Queue::store(Step& step, const Append& append, const std::vector<bool>& tak
   block.reserve(append.block.size());
   for (std::size_t i = 0, at = 0; i < taken.size(); at += append.heads[i++].bytes) {
     if (!taken[i]) continue;
-    heads.push_back(append.heads[i]);
     block.append(append.block, at, append.heads[i].bytes);
+    if (delays())
+      put(step.writes, key_of(prefix_, Tag::block, header_.next + heads.size()),
+          std::exchange(block, {}));
+    heads.push_back(append.heads[i]);
   }
   if (heads.empty()) return;
-  put(step.writes, key_of(prefix_, Tag::block, header_.next), std::move(block));
+  if (!delays()) put(step.writes, key_of(prefix_, Tag::block, header_.next), std::move(block));
   backlog_.segments().append(heads, step.now_ms);
   header_.counters.appended += heads.size();
   if (header_.settings.when_full != WhenFull::drop_oldest) return;
@@ -150,7 +160,7 @@ std::uint64_t Queue::admit(const Step& step, std::uint32_t timeout_ms) {
     admission.mark = bytes;
     return limit / 2;
   }
-  const std::uint64_t half = (limit + std::min(limit, bytes_for_absent())) / 2;
+  const std::uint64_t half = (limit + std::min(limit, passes_.bytes_for_absent())) / 2;
   admission.mark = std::max(half, std::min({admission.mark, limit, bytes + limit / 16}));
   return above(admission.mark, bytes);
 }
@@ -170,6 +180,7 @@ std::size_t Queue::count_members() const {
 Answer Queue::run(Step& step, const Join& join) {
   const Member& member = join.member;
   const bool consumes = join.consumer.number != 0;
+  if (delays() && step.level >= kRetryLevel) return {.result = Answer::Result::invalid};
   if (consumes ? !join.consumer.epoch.node || consumers_.contains(join.consumer)
                : !member.is_persistent()) {
     return {.result = Answer::Result::invalid};
@@ -200,6 +211,8 @@ Answer Queue::run(Step& step, const Join& join) {
                                  .credit = std::min(join.credit, kMaxCredit),
                                  .turn = ++header_.turns,
                                  .changed = true};
+    if (const auto& kept = backlog_.aside().for_new_consumer(); !kept.empty())
+      backlog_.resume(*kept.begin());
   }
   return {.route = header_.route};
 }
@@ -219,7 +232,7 @@ Answer Queue::run(Step& step, const Leave& leave) {
   const auto found = consumers_.find(leave.consumer);
   if (found != consumers_.end() && found->second.stage < Stage::lost) {
     if (found->second.stage == Stage::active) remember_passed(step, found->second);
-    end_consumer(found->second, leave.sent_up_to, leave.keeps_sent);
+    end_consumer(step, found->second, leave);
   }
   return {};
 }
@@ -235,25 +248,40 @@ bool Queue::end_epoch(LivenessEpoch epoch) {
   return any;
 }
 
-void Queue::end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keeps_sent) {
+void Queue::end_consumer(const Step& step, Consumer& consumer, const Leave& leave) {
+  const bool keeps_sent = leave.keeps_sent;
   const bool hands_over = consumer.member.is_persistent() && SKALD_GUARD(Guard::kHandOverGoesOn);
   for (const Claim& claim : std::exchange(consumer.claims, {})) {
     const QoS qos = std::min(consumer.qos, backlog_.segments().qos_of(claim.offset));
-    if (claim.number > sent_up_to && SKALD_GUARD(Guard::kUnsentReturn)) {
+    if (claim.number > leave.sent_up_to && SKALD_GUARD(Guard::kUnsentReturn)) {
       backlog_.give_back(claim.offset);
     } else if (keeps_sent || (qos == QoS::exactly_once && hands_over)) {
       consumer.claims.push_back(claim);
     } else if (qos == QoS::at_least_once ? SKALD_GUARD(Guard::kSentReturn)
                                          : !SKALD_GUARD(Guard::kSentStays)) {
-      // Requeue the message, and mark it as a possible cause of the disconnect. Sinks are exempt,
-      // because a message cannot crash a sink.
-      try_again(claim.offset, !sink::is_sink_queue(id_));
+      blame(step, consumer, claim, leave.blame);
     } else {
       backlog_.finish(claim.offset, &Counters::dropped_in_doubt);  // [MQTT-4.8.2-5]
     }
   }
   consumer.stage = keeps_sent ? Stage::retired : Stage::hands_over;
   consumer.changed = true;
+}
+
+/// Requeues a message that the consumer has not acknowledged by the end of its connection.
+void Queue::blame(const Step& step, const Consumer& consumer, const Claim& claim,
+                  Leave::Blame blame) {
+  const bool is_sink = sink::is_sink_queue(id_);  // a message cannot crash a sink
+  if (step.level < kRetryLevel || !SKALD_GUARD(Guard::kOnlyEvidenceCharged))
+    return try_again(step, claim.offset, !is_sink);
+  if (consumer.is_alone && claim.number == 1 && blame == Leave::Blame::first)
+    return try_again(step, claim.offset, true);
+  ++header_.counters.returned;
+  if (is_sink || blame == Leave::Blame::none) {
+    backlog_.give_back(claim.offset);
+  } else {
+    suspect(backlog_, claim.offset, consumer.is_alone, step.now_ms);
+  }
 }
 
 // -- settling
@@ -272,6 +300,7 @@ Answer Queue::run(Step& step, const Settle& settle) {
     }
     consumer.claims.erase(first, end);
   }
+  if (consumer.claims.empty()) consumer.is_alone = false;
   if (settle.credit != 0) {
     consumer.credit = std::min(settle.credit, kMaxCredit);
     consumer.changed = true;
@@ -297,7 +326,10 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
     case Outcome::in_doubt:
       return backlog_.finish(offset, &Counters::dropped_in_doubt);
     case Outcome::rejected:
-      return try_again(offset, false);
+      return try_again(step, offset, false);
+    case Outcome::discarded:
+      if (step.level < kRetryLevel) return backlog_.finish(offset, &Counters::settled);
+      return backlog_.give_up(offset, Reason::rejected);
     case Outcome::unsent:
       backlog_.give_back(offset);
       return;
@@ -317,18 +349,20 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
   passed_by.push_back(id);
 }
 
-void Queue::try_again(Offset offset, bool is_suspect) {
+void Queue::try_again(const Step& step, Offset offset, bool has_ended) {
+  ++header_.counters.returned;
+  if (step.level >= kRetryLevel)
+    return charge(backlog_, header_.settings, offset, has_ended, step.now_ms);
   Returned& history = backlog_.give_back(offset);
   ++history.tries;
-  history.is_suspect = is_suspect;
-  ++header_.counters.returned;
+  history.is_suspect = has_ended;
 }
 
 // -- passed messages
 
 /// Moves the passes of a consumer that ends to its member, if that is persistent.
 void Queue::remember_passed(Step& step, Consumer& consumer) {
-  if (consumer.has_passed_more) compact_passed();
+  if (consumer.has_passed_more) passes_.compact();
   Passed passed = std::exchange(consumer.passed, {});
   const auto found = members_.find(rest_of(consumer.member));
   if (found == members_.end() || !SKALD_GUARD(Guard::kPassedRemembered)) return;
@@ -340,104 +374,37 @@ void Queue::remember_passed(Step& step, Consumer& consumer) {
   put(step.writes, key_of(prefix_, Tag::member, rest), encoded(membership, step.level));
 }
 
-void Queue::compact_passed() {
-  std::optional<std::vector<Offset>> claimed;  // sorted; gathered on first use
-  const auto has_message = [&](Offset from, Offset to) {
-    const auto returned = backlog_.returned().lower_bound(from);
-    if (returned != backlog_.returned().end() && *returned < to) return true;
-    if (backlog_.segments().has_waiting(from, to)) return true;
-    if (!claimed) claimed = claimed_offsets(consumers_);
-    const auto first = std::ranges::lower_bound(*claimed, from);
-    return first != claimed->end() && *first < to;
-  };
-  for (auto& [id, consumer] : consumers_) {
-    if (std::exchange(consumer.has_passed_more, false) || consumer.passed.is_full())
-      consumer.changed |= consumer.passed.compact(has_message);
-  }
-}
-
-/// Returns the passes of each member of a group, absent ones too. The result is empty if no message
-/// can be unreadable.
-std::vector<const Passed*> Queue::passed_by_each_member() const {
-  if (header_.route.declared || backlog_.segments().parked() == 0) return {};
-  std::vector<const Passed*> by_each;
-  std::set<std::pair<std::string, std::uint64_t>> connected;
-  for (const auto& [id, consumer] : consumers_) {
-    if (consumer.stage != Stage::active) continue;
-    if (consumer.passed.empty()) return {};
-    by_each.push_back(&consumer.passed);
-    connected.emplace(rest_of(consumer.member), consumer.member.incarnation);
-  }
-  for (const auto& [rest, membership] : members_) {
-    if (connected.contains({rest, membership.incarnation}) || !SKALD_GUARD(Guard::kAbsentCounts))
-      continue;
-    if (membership.passed.empty()) return {};
-    by_each.push_back(&membership.passed);
-  }
-  return by_each;
-}
-
-/// The first parked message from `from` on that each member has passed, or kNoOffset.
-Offset Queue::next_unreadable(const std::vector<const Passed*>& by_each, Offset from) const {
-  if (by_each.empty()) return kNoOffset;
-  for (;;) {
-    const Offset offset = from = backlog_.segments().next_parked(from);
-    for (const Passed* passed : by_each) from = passed->next_inside(from);
-    if (from == offset) return offset;
-  }
-}
-
-/// Drops a bounded number of the messages that each member has passed. Ticks drop the rest.
-void Queue::drop_unreadable() {
-  const std::vector<const Passed*> by_each = passed_by_each_member();
-  Offset offset = 0;
-  for (std::size_t left = Step::kWritesMax; left > 0; --left) {
-    offset = next_unreadable(by_each, offset);
-    if (offset == kNoOffset) return;
-    backlog_.finish(offset, &Counters::dropped_passed);
-  }
-}
-
-/// Estimates the size of the messages that only an absent member can take: all parked ones, if each
-/// connected member has passed the oldest.
-std::uint64_t Queue::bytes_for_absent() const {
-  const Segments& segments = backlog_.segments();
-  if (segments.parked() == 0 || !SKALD_GUARD(Guard::kParkedAdmitted)) return 0;
-  const Offset oldest = segments.next_parked(0);
-  for (const auto& [id, consumer] : consumers_) {
-    if (consumer.stage == Stage::active && !consumer.passed.contains(oldest)) return 0;
-  }
-  return (segments.bytes() / segments.present() + 1) * segments.parked();
-}
-
 // -- operators
 
 /// Gives the queue's route a new incarnation, and records the intent to update it. Returns false if
 /// the command has used up its supply of incarnation numbers.
-bool Queue::reroute(Step& step, Reroute::Change change) {
+bool Queue::reroute(Step& step, Reroute::Change change, std::string dead_letters) {
   const std::uint64_t incarnation = step.next_number();
   if (incarnation == 0) return false;
-  header_.route = {incarnation, change == Reroute::Change::declared};
-  step.reroutes.push_back({incarnation, prefix_, change});
+  header_.route = {incarnation, change == Reroute::Change::declared, std::move(dead_letters)};
+  if (!delays())
+    step.reroutes.push_back({incarnation, prefix_, change, header_.route.dead_letters});
   return true;
 }
 
-void Queue::end_own_consumer(Stage stage) {
+void Queue::end_own_consumer(const Step& step, Stage stage) {
   for (auto& [id, consumer] : consumers_) {
-    if (consumer.stage == stage) end_consumer(consumer, 0, true);
+    if (consumer.stage == stage) end_consumer(step, consumer, {.consumer = id, .keeps_sent = true});
   }
 }
 
 Answer Queue::run(Step& step, const Declare& declare) {
   if (!is_alive() && !declare.may_found) return {.result = Answer::Result::full};
+  const std::string dead_letters = step.level >= kRetryLevel ? declare.settings.dead_letters : "";
+  const bool is_routed = header_.route.declared && header_.route.dead_letters == dead_letters;
   if (!id_.starts_with(topic::kShare) ||
       declare.settings.dead_letters == topic::parse_filter(id_).group ||
-      (!header_.route.declared && !reroute(step, Reroute::Change::declared))) {
+      (!is_routed && !reroute(step, Reroute::Change::declared, dead_letters))) {
     return {.result = Answer::Result::invalid};
   }
   if (!is_alive()) header_.birth = header_.route.incarnation;
   header_.settings = declare.settings;
-  if (declare.settings.dead_letters.empty()) end_own_consumer(Stage::dead_letters);
+  if (declare.settings.dead_letters.empty()) end_own_consumer(step, Stage::dead_letters);
   return {.route = header_.route};
 }
 
@@ -446,13 +413,13 @@ Answer Queue::run(Step& step, const Undeclare&) {
   if (!reroute(step, Reroute::Change::undeclared)) return {.result = Answer::Result::invalid};
   header_.settings = group_settings();
   header_.admission = {backlog_.segments().bytes(), step.now_ms};
-  end_own_consumer(Stage::dead_letters);
+  end_own_consumer(step, Stage::dead_letters);
   return {.route = header_.route};
 }
 
-Answer Queue::run(Step&, const Purge&) {
-  end_own_consumer(Stage::dead_letters);
-  end_own_consumer(Stage::moves_back);
+Answer Queue::run(Step& step, const Purge&) {
+  for (const Stage stage : {Stage::dead_letters, Stage::moves_back, Stage::releases})
+    end_own_consumer(step, stage);
   const std::uint64_t waiting = backlog_.waiting();
   backlog_.drop_below(header_.next, &Counters::dropped_purged);
   return {.amount = waiting};
@@ -463,6 +430,39 @@ Answer Queue::run(Step&, const MoveBack&) {
   consumer.until = header_.next;
   consumer.changed = true;
   return {.amount = backlog_.waiting()};
+}
+
+Answer Queue::run(Step& step, const Remove& remove) {
+  const Offset offset = remove.offset;
+  if (step.level < kRetryLevel) return {.result = Answer::Result::invalid};
+  if (remove.to == Remove::To::dead_letters && header_.settings.dead_letters.empty())
+    return {.result = Answer::Result::no_dead_letters};
+  Answer answer;
+  for (auto& [id, consumer] : consumers_) {
+    const auto claim = std::ranges::find(consumer.claims, offset, &Claim::offset);
+    if (claim == consumer.claims.end()) continue;
+    // A dead letter may be dropped on its way, because it stays there while its target is full.
+    const bool drops_dead =
+        consumer.stage == Stage::dead_letters && remove.to == Remove::To::nowhere;
+    if (is_transfer(consumer.stage) && !drops_dead) return {.result = Answer::Result::is_moving};
+    consumer.revoked = claim->number;
+    consumer.claims.erase(claim);
+    consumer.is_alone = false;
+    consumer.changed = consumer.has_lost_claim = true;
+    answer.amount = drops_dead ? 0 : 1;
+    backlog_.give_back(offset);
+  }
+  if (offset == kNoOffset || !backlog_.has_waiting(offset, offset + 1))
+    return {.result = Answer::Result::no_message};
+  if (!backlog_.segments().take_fresh(offset)) backlog_.take(offset);
+  if (remove.to == Remove::To::nowhere) {
+    backlog_.finish(offset, &Counters::dropped_purged);
+  } else if (remove.to == Remove::To::dead_letters) {
+    backlog_.give_up(offset, Reason::by_operator);
+  } else {
+    add_claim(header_, own_consumer(header_, consumers_, Stage::moves_back), offset);
+  }
+  return answer;
 }
 
 // -- the end of a command
@@ -499,13 +499,17 @@ void Queue::end_command(Step& step) {
     if (consumer.stage != Stage::lost || work >= Step::kWritesMax) continue;
     work += consumer.claims.size();
     remember_passed(step, consumer);
-    end_consumer(consumer, kAll, false);
+    end_consumer(step, consumer, {.consumer = id, .sent_up_to = kAll, .blame = Leave::Blame::none});
   }
   if (is_alive() && !is_wanted() && reroute(step, Reroute::Change::ended)) end();
-  drop_expired(step);
-  drop_unreadable();
-  compact_passed();
-  assign(header_, backlog_, consumers_, step.level);
+  if (!delays()) drop_expired(step);
+  for (std::size_t left = Step::kWritesMax;
+       left > 0 && backlog_.aside().next_due().first <= step.now_ms; --left)
+    backlog_.resume(backlog_.aside().next_due().second);
+  passes_.drop_unreadable(Step::kWritesMax);
+  passes_.compact();
+  delays() ? assign_due(header_, backlog_, consumers_, step.now_ms)
+           : assign(header_, backlog_, consumers_, step.level);
   backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
   write_consumers(step);
   std::string key = key_of(prefix_, Tag::header);
@@ -528,9 +532,10 @@ void Queue::write_consumers(Step& step) {
     if (!std::exchange(consumer.changed, false)) continue;
     put(step.writes, key(id), encoded(consumer, step.level));
     const std::uint32_t count = std::exchange(consumer.new_claims, 0);
+    const bool has_lost_claim = std::exchange(consumer.has_lost_claim, false);
     if (is_transfer(consumer.stage)) {
       step.claimed.push_back({prefix_, id, 0});
-    } else if (count > 0) {
+    } else if (count > 0 || has_lost_claim) {
       step.claimed.push_back({prefix_, id, consumer.last - count + 1});
     }
   }
@@ -540,10 +545,15 @@ std::optional<std::uint64_t> Queue::next_due_ms() const {
   const bool has_lost = std::ranges::any_of(
       consumers_, [](const auto& one) { return one.second.stage == Stage::lost; });
   if (has_lost || backlog_.segments().has_garbage() || !is_wanted()) return 0;
-  if (next_unreadable(passed_by_each_member(), 0) != kNoOffset) return 0;
+  if (passes_.has_unreadable()) return 0;
+  if (!backlog_.aside().given_up().empty() && header_.settings.dead_letters.empty()) return 0;
   const std::optional<Offset> oldest = backlog_.oldest();
   if (!oldest) return std::nullopt;
-  std::uint64_t due_ms = backlog_.segments().next_sweep_ms();
+  // While no more delayed messages can be released, the next Settle goes on.
+  const bool is_held = delays() && !consumers_.empty() &&
+                       consumers_.begin()->second.claims.size() >= kMaxBlockMessages;
+  std::uint64_t due_ms = std::min(is_held ? UINT64_MAX : backlog_.segments().next_sweep_ms(),
+                                  backlog_.aside().next_due().first);
   if (const std::uint64_t age_ms = std::uint64_t{1000} * header_.settings.max_age_s; age_ms != 0)
     due_ms = std::min(due_ms, backlog_.segments().closed_ms(*oldest) + age_ms);
   if (due_ms == UINT64_MAX) return std::nullopt;

@@ -14,6 +14,8 @@
 
 #include "mqtt/queue/assignment.h"
 #include "mqtt/queue/backlog.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/queue/passes.h"
 #include "mqtt/queue/recent_numbers.h"
 
 namespace skald::queue {
@@ -58,6 +60,10 @@ class Queue {
   bool is_alive() const { return header_.birth != 0; }
   /// True if the queue has ended and none of its records is left.
   bool is_erased() const { return !is_alive() && backlog_.segments().empty(); }
+  /// True for the queue of delayed messages (kDelayedId).
+  bool delays() const { return backlog_.segments().delays(); }
+  /// True if a consumer holds many messages while another has none, and `prefetch` is not set.
+  bool has_hoarder() const;
   const std::string& prefix() const { return prefix_; }
   const std::string& id() const { return id_; }
   const Header& header() const { return header_; }
@@ -76,6 +82,7 @@ class Queue {
   Answer run(Step& step, const Undeclare& undeclare);
   Answer run(Step& step, const Purge& purge);
   Answer run(Step& step, const MoveBack& move_back);
+  Answer run(Step& step, const Remove& remove);
 
   Settings group_settings() const;
   bool has_active() const;
@@ -87,16 +94,12 @@ class Queue {
   std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
   void settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
                   Outcome outcome);
-  void try_again(Offset offset, bool is_suspect);
-  void end_consumer(Consumer& consumer, std::uint64_t sent_up_to, bool keeps_sent);
+  void try_again(const Step& step, Offset offset, bool has_ended);
+  void blame(const Step& step, const Consumer& consumer, const Claim& claim, Leave::Blame blame);
+  void end_consumer(const Step& step, Consumer& consumer, const Leave& leave);
   void remember_passed(Step& step, Consumer& consumer);
-  void compact_passed();
-  std::vector<const Passed*> passed_by_each_member() const;
-  Offset next_unreadable(const std::vector<const Passed*>& by_each, Offset from) const;
-  void drop_unreadable();
-  std::uint64_t bytes_for_absent() const;
-  void end_own_consumer(Stage stage);
-  bool reroute(Step& step, Reroute::Change change);
+  void end_own_consumer(const Step& step, Stage stage);
+  bool reroute(Step& step, Reroute::Change change, std::string dead_letters = {});
   void drop_expired(Step& step);
   void end();
   void write_consumers(Step& step);
@@ -105,9 +108,10 @@ class Queue {
   const std::string id_;
   RecentNumbers& recent_;
   Header header_;
-  Backlog backlog_{header_};
+  Backlog backlog_{header_, id_ == kDelayedId};
   Consumers consumers_;
   std::map<std::string, Membership> members_;
+  Passes passes_{header_, backlog_, consumers_, members_};
 };
 
 }  // namespace skald::queue

@@ -105,6 +105,8 @@ struct Segment {
   std::string marks;  ///< two bytes for each message: see segments.cc
   /// One for each message up to the last that has an expiry: see segments.cc.
   std::vector<std::uint32_t> expiries{};
+  /// Only for delayed messages, which leave in any order: the size of each, or 0 if it is gone.
+  std::vector<std::uint32_t> sizes{};
 
   // The following fields exist only in memory.
   std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
@@ -114,19 +116,35 @@ struct Segment {
 
   void fields(auto& f) {
     f(bytes, first_ms, last_ms, marks);
-    if (f.since(kSweepLevel)) f(expiries);
+    if (f.since(kSweepLevel)) f(expiries, sizes);
   }
 };
 
 /// The delivery history of a message that a consumer has given back. It is kept until the message
 /// leaves the queue, even if the message is claimed again.
 struct Returned {
-  std::uint32_t tries = 0;
+  /// What a message that is set aside waits for (backlog.h).
+  enum class Awaits : std::uint8_t {
+    nothing,
+    time,          ///< `until_ms`
+    new_consumer,  ///< that, or a Join
+    dead_letters,  ///< room at the consumer of Stage::dead_letters
+  };
+  friend constexpr Awaits highest(Awaits) { return Awaits::dead_letters; }
+
+  std::uint32_t tries = 0;  ///< those that were charged
   bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
   /// From kParkingLevel on, only Stage::moves_back uses this; members have Consumer::passed.
   std::vector<ConsumerId> passed_by;
+  std::uint32_t ends = 0;  ///< the connections in a row that have ended while they had it
+  Awaits awaits = Awaits::nothing;
+  std::uint64_t until_ms = 0;
+  Reason reason = Reason::none;
 
-  void fields(auto& f) { f(tries, is_suspect, passed_by); }
+  void fields(auto& f) {
+    f(tries, is_suspect, passed_by);
+    if (f.since(kRetryLevel)) f(ends, awaits, until_ms, reason);
+  }
 };
 
 struct Claim {
@@ -150,10 +168,13 @@ struct Consumer {
   std::vector<Claim> claims{};  ///< the open claims, sorted by number
   /// Empty for a new consumer, because its rights or its packet size may have changed.
   Passed passed{};
+  bool is_alone = false;      ///< it has one claim, a suspect, and gets no other meanwhile
+  std::uint64_t revoked = 0;  ///< see Claims
 
   // Not stored; valid only while a command is applied.
   bool changed = false;
   bool has_passed_more = false;
+  bool has_lost_claim = false;
   std::uint32_t new_claims = 0;
 
   void fields(auto& f) {
@@ -163,7 +184,7 @@ struct Consumer {
       f.delta(claim.number, before.number);
       f.delta(claim.offset, before.offset);
     });
-    if (f.since(kParkingLevel)) f(passed);
+    if (f.since(kParkingLevel)) f(passed, is_alone, revoked);
   }
 };
 

@@ -31,24 +31,13 @@ constexpr std::uint64_t kPartsOfLimit = 16;
 constexpr std::uint32_t kNoExpiry = 0;
 constexpr std::uint32_t kSwept = 1;   // a sweep has dropped the message
 constexpr std::uint32_t kSpared = 2;  // it was claimed or gone when it expired
-// The whole second of Segment::first_ms. Higher values are the seconds after it.
-constexpr std::uint32_t kFirstSecond = 3;
-
-std::uint32_t expiry_value(const Segment& segment, std::uint64_t expiry_ms) {
-  if (expiry_ms <= segment.first_ms) return kFirstSecond;
-  const std::uint64_t seconds = (expiry_ms - 1) / 1000 + 1 - segment.first_ms / 1000;
-  return seconds > UINT32_MAX - kFirstSecond ? kNoExpiry
-                                             : static_cast<std::uint32_t>(seconds + kFirstSecond);
-}
-
-std::uint64_t expiry_time_ms(const Segment& segment, std::uint32_t value) {
-  return (segment.first_ms / 1000 + (value - kFirstSecond)) * 1000;
-}
+// Segment::first_ms, rounded down to Segments::unit_ms(). Higher values are the units after it.
+constexpr std::uint32_t kFirstUnit = 3;
 
 std::uint32_t earliest_of(const Segment& segment) {
   std::uint32_t earliest = kNoExpiry;
   for (const std::uint32_t value : segment.expiries) {
-    if (value >= kFirstSecond && (earliest == kNoExpiry || value < earliest)) earliest = value;
+    if (value >= kFirstUnit && (earliest == kNoExpiry || value < earliest)) earliest = value;
   }
   return earliest;
 }
@@ -68,10 +57,23 @@ std::uint8_t hash_at(const Segment& segment, std::size_t i) {
 }
 
 std::uint64_t present_bytes(const Segment& segment) {
-  return segment.present == 0 ? 0 : segment.bytes * segment.present / count_of(segment);
+  if (segment.present == 0) return 0;
+  return segment.sizes.empty() ? segment.bytes * segment.present / count_of(segment)
+                               : segment.bytes;
 }
 
 }  // namespace
+
+std::uint32_t Segments::expiry_value(const Segment& segment, std::uint64_t expiry_ms) const {
+  if (expiry_ms <= segment.first_ms) return kFirstUnit;
+  const std::uint64_t units = (expiry_ms - 1) / unit_ms() + 1 - segment.first_ms / unit_ms();
+  return units > UINT32_MAX - kFirstUnit ? kNoExpiry
+                                         : static_cast<std::uint32_t>(units + kFirstUnit);
+}
+
+std::uint64_t Segments::expiry_time_ms(const Segment& segment, std::uint32_t value) const {
+  return (segment.first_ms / unit_ms() + (value - kFirstUnit)) * unit_ms();
+}
 
 bool Segments::fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const {
   if (segments_.empty()) return false;
@@ -99,7 +101,9 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
   for (const Append::Head& head : heads) {
     segment.marks.push_back(static_cast<char>(flags | static_cast<unsigned>(head.qos)));
     segment.marks.push_back(static_cast<char>(head.hash));
-    flags = kFresh;
+    if (!delays_) flags = kFresh;
+    if (delays_ && segment.sizes.size() + 1 == count_of(segment))
+      segment.sizes.push_back(head.bytes);
     ++segment.fresh;
     ++segment.present;
     if (head.expiry_ms == 0) continue;
@@ -141,16 +145,51 @@ void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
   advance_head();
 }
 
+bool Segments::take_fresh(Offset offset) {
+  if (fresh_ == 0 || offset < header_.head) return false;
+  auto& [first, segment] = *find(offset);
+  if (offset - first >= count_of(segment) || (flags_at(segment, offset - first) & kFresh) == 0)
+    return false;
+  change_flags(segment, offset - first, kFresh);
+  --segment.fresh;
+  --fresh_;
+  changed_.insert(first);
+  if (offset == header_.head) advance_head();
+  return true;
+}
+
+std::vector<Offset> Segments::take_due(std::size_t most) {
+  const auto at = segments_.find(sweeps_.begin()->second);
+  auto& [first, segment] = *at;
+  std::vector<Offset> due;
+  for (std::size_t i = 0; i < segment.expiries.size() && due.size() < most; ++i) {
+    if (segment.expiries[i] != segment.earliest) continue;
+    segment.expiries[i] = kSpared;
+    if (take_fresh(first + i)) due.push_back(first + i);
+  }
+  set_earliest(at, earliest_of(segment));
+  changed_.insert(first);
+  return due;
+}
+
+std::uint64_t Segments::due_ms(Offset offset) const {
+  const auto& [first, segment] = *find(offset);
+  const std::size_t i = offset - first;
+  const bool waits = i < segment.expiries.size() && segment.expiries[i] >= kFirstUnit;
+  return waits ? expiry_time_ms(segment, segment.expiries[i]) : 0;
+}
+
 void Segments::advance_head() {
   header_.head = fresh_ == 0 ? header_.next : first_fresh(1).front();
 }
 
-std::vector<Offset> Segments::first_fresh(std::size_t count) const {
+std::vector<Offset> Segments::first_fresh(std::size_t count, Offset from) const {
   std::vector<Offset> found;
   if (fresh_ == 0) return found;
-  for (auto at = find(header_.head); at != segments_.end() && found.size() < count; ++at) {
+  from = std::max(from, header_.head);
+  for (auto at = find(from); at != segments_.end() && found.size() < count; ++at) {
     const auto& [first, segment] = *at;
-    for (std::size_t i = std::max(header_.head, first) - first;
+    for (std::size_t i = std::max(from, first) - first;
          i < count_of(segment) && segment.fresh > 0 && found.size() < count; ++i) {
       if ((flags_at(segment, i) & kFresh) != 0) found.push_back(first + i);
     }
@@ -172,6 +211,15 @@ void Segments::release(Offset offset) {
   const auto at = find(offset);
   SKALD_ASSERT(at->second.present > at->second.fresh + at->second.parked);
   set_present(at, at->second.present - 1U);
+  if (!delays_) return;
+  released_.push_back(offset);
+  Segment& segment = at->second;
+  if (offset - at->first >= segment.sizes.size()) return;
+  bytes_ -= present_bytes(segment);
+  segment.bytes -=
+      std::min<std::uint64_t>(segment.bytes, std::exchange(segment.sizes[offset - at->first], 0));
+  bytes_ += present_bytes(segment);
+  changed_.insert(at->first);
 }
 
 std::uint64_t Segments::drop_fresh(Offset end) {
@@ -266,7 +314,7 @@ std::uint64_t Segments::sweep(std::uint64_t now_ms, absl::FunctionRef<bool(Offse
   bool has_changed = false;
   for (std::size_t i = 0; i < segment.expiries.size(); ++i) {
     std::uint32_t& value = segment.expiries[i];
-    if (value >= kFirstSecond && expiry_time_ms(segment, value) <= now_ms) {
+    if (value >= kFirstUnit && expiry_time_ms(segment, value) <= now_ms) {
       const bool is_fresh = first + i >= header_.head && (flags_at(segment, i) & kFresh) != 0;
       if (is_fresh) {
         change_flags(segment, i, kFresh);
@@ -297,9 +345,11 @@ void Segments::unclaimed(Offset offset) {
   const auto at = find(offset);
   std::vector<std::uint32_t>& expiries = at->second.expiries;
   const std::size_t i = offset - at->first;
-  if (i >= expiries.size() || expiries[i] != kSpared || !SKALD_GUARD(Guard::kOverdueLeave)) return;
-  expiries[i] = kFirstSecond;
-  set_earliest(at, kFirstSecond);
+  if (delays_ || i >= expiries.size() || expiries[i] != kSpared ||
+      !SKALD_GUARD(Guard::kOverdueLeave))
+    return;
+  expiries[i] = kFirstUnit;
+  set_earliest(at, kFirstUnit);
   changed_.insert(at->first);
 }
 
@@ -334,6 +384,8 @@ Offset Segments::end_at(std::uint64_t until_ms) const {
 
 void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes_max,
                      std::uint32_t level) {
+  for (const Offset offset : std::exchange(released_, {}))
+    erase(writes, key_of(prefix, Tag::block, offset));
   while (!garbage_.empty() && writes.size() < writes_max) {
     const auto at = segments_.find(*garbage_.begin());
     const auto& [first, segment] = *at;
@@ -356,7 +408,7 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
 bool Segments::load(Offset first, Segment segment) {
   const std::size_t count = count_of(segment);
   if (count == 0 || count > kMessages || first + count > header_.next) return false;
-  if (segment.expiries.size() > count) return false;
+  if (segment.expiries.size() > count || segment.sizes.size() > count) return false;
   for (std::size_t i = std::max(header_.head, first) - first; i < count; ++i) {
     if ((flags_at(segment, i) & kFresh) != 0) ++segment.fresh;
   }

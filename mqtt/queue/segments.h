@@ -5,6 +5,9 @@
 // segment. A message is *fresh* until it is first claimed, and *present* until it is settled or
 // dropped. A segment without present messages is erased together with its blocks. For *parked*
 // messages, see backlog.h.
+//
+// The queue of delayed messages uses the place of the expiry for the time at which a message is
+// due. These leave in any order, so each has a block of its own.
 #pragma once
 
 #include <absl/container/btree_map.h>
@@ -27,7 +30,7 @@ class Segments {
   static constexpr std::uint64_t kSpanMs = 10'000;
 
   /// Maintains `head` and `next` in `header`, which must outlive this object.
-  explicit Segments(Header& header) : header_(header) {}
+  explicit Segments(Header& header, bool delays = false) : header_(header), delays_(delays) {}
 
   /// Adds the messages of a block at Header::next. Requires: 1 to kMessages heads.
   void append(std::span<const Append::Head> heads, std::uint64_t now_ms);
@@ -36,6 +39,10 @@ class Segments {
   /// that `choose` takes is not offered again. The search ends `look_ahead` offsets after the first
   /// skipped message.
   void offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose, std::size_t look_ahead = 0);
+  /// Takes one message, as offer() would. Returns false if it is not fresh.
+  bool take_fresh(Offset offset);
+  /// Takes up to `most` of the delayed messages that are due at next_sweep_ms(), in order.
+  std::vector<Offset> take_due(std::size_t most);
   /// Call when a message is settled or dropped.
   /// Requires: the message is present, and neither fresh nor parked.
   void release(Offset offset);
@@ -51,7 +58,7 @@ class Segments {
   /// True if a message in [from, to) is fresh or parked.
   bool has_waiting(Offset from, Offset to) const;
 
-  /// The time from which sweep() has work, on a whole second; UINT64_MAX if there is none.
+  /// The time from which sweep() or take_due() has work; UINT64_MAX if there is none.
   std::uint64_t next_sweep_ms() const {
     return sweeps_.empty() ? UINT64_MAX : sweeps_.begin()->first;
   }
@@ -74,8 +81,12 @@ class Segments {
   std::uint64_t closed_ms(Offset offset) const { return find(offset)->second.last_ms; }
   /// Returns the offset just past the segments that contain no message newer than `until_ms`.
   Offset end_at(std::uint64_t until_ms) const;
-  /// The first `count` fresh offsets.
-  std::vector<Offset> first_fresh(std::size_t count) const;
+  /// The time at which a delayed message is due; 0 if it has fallen due.
+  std::uint64_t due_ms(Offset offset) const;
+  /// The first `count` fresh offsets, from `from` on.
+  std::vector<Offset> first_fresh(std::size_t count, Offset from = 0) const;
+
+  bool delays() const { return delays_; }
 
   std::uint64_t fresh() const { return fresh_; }
   std::uint64_t parked() const { return parked_; }
@@ -102,8 +113,13 @@ class Segments {
   void count_parked(Map::iterator at, std::size_t parked);
   void set_earliest(Map::iterator at, std::uint32_t earliest);
   void advance_head();
+  std::uint64_t unit_ms() const { return delays_ ? 100 : 1000; }  // of Segment::expiries
+  std::uint32_t expiry_value(const Segment& segment, std::uint64_t expiry_ms) const;
+  std::uint64_t expiry_time_ms(const Segment& segment, std::uint32_t value) const;
 
   Header& header_;
+  const bool delays_;
+  std::vector<Offset> released_;     // delayed messages whose blocks the next write() erases
   Map segments_;                     // by first offset
   absl::btree_set<Offset> garbage_;  // segments without present messages
   absl::btree_set<Offset> changed_;  // segments changed since the last write()

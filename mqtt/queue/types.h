@@ -33,7 +33,7 @@ inline constexpr std::size_t kMaxMembers = 10'000;
 /// Maximum number of messages in one Append.
 inline constexpr std::size_t kMaxBlockMessages = 256;
 /// While at least this many requeued messages are waiting, no new messages are assigned.
-/// Parked messages (backlog.h) do not count.
+/// Parked messages and those that are set aside (backlog.h) do not count.
 inline constexpr std::size_t kMaxReturned = 4096;
 /// From this level on, passed messages are parked, and wait for absent members, too.
 inline constexpr std::uint32_t kParkingLevel = 2;
@@ -41,6 +41,9 @@ inline constexpr std::uint32_t kParkingLevel = 2;
 inline constexpr std::uint32_t kSweepLevel = 2;
 /// From this level on, sessions and queues have shares, and full queues refuse first.
 inline constexpr std::uint32_t kShareLevel = 2;
+/// From this level on, tries are charged only on evidence and are followed by a pause, operators
+/// handle single messages, and messages can be delayed.
+inline constexpr std::uint32_t kRetryLevel = 2;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
@@ -72,10 +75,17 @@ struct Settings {
   /// The name of the declared queue that gets a message after max_deliveries tries. If empty, the
   /// message is dropped.
   std::string dead_letters{};
+  /// The pause after a message's first charged try. It doubles with each further one. 0: none.
+  std::uint32_t retry_delay_s = 1;
+  /// How long a claim may be its consumer's oldest before the loop closes the connection. 0: no
+  /// limit.
+  std::uint32_t ack_timeout_s = 300;
+  std::uint32_t prefetch = 0;  ///< the most open claims of one consumer; 0: its window
 
   bool operator==(const Settings&) const = default;
   void fields(auto& f) {
     f(ordered, max_bytes, max_age_s, when_full, max_deliveries, dead_letters);
+    if (f.since(kRetryLevel)) f(retry_delay_s, ack_timeout_s, prefetch);
   }
 };
 
@@ -112,8 +122,9 @@ struct Append {
   struct Head {
     std::uint32_t bytes = 0;  ///< encoded size in the block
     codec::QoS qos = codec::QoS::at_least_once;
-    std::uint8_t hash = 0;       ///< hash byte of the topic
-    mqtt::TimeMs expiry_ms = 0;  ///< 0: never. Append::fields() lists it
+    std::uint8_t hash = 0;  ///< hash byte of the topic
+    /// 0: never. For a delayed message, the time at which it is due. Append::fields() lists it.
+    mqtt::TimeMs expiry_ms = 0;
 
     void fields(auto& f) { f(bytes, qos, hash); }
   };
@@ -178,16 +189,19 @@ struct Join {
 };
 
 enum class Outcome : std::uint8_t {
-  done,     ///< acked, even with an error code [MQTT-4.8.2-6], or sent at QoS 0
+  done,     ///< acked, or sent at QoS 0
   expired,  ///< [MQTT-3.3.2-5]
   /// Declined, because the client is not allowed to read the message or it is too large for the
   /// client [MQTT-3.1.2-25].
   passed,
-  rejected,  ///< negative ack by a `$queue/` subscriber: requeued, and counts as a try
+  rejected,  ///< a negative ack under `$queue/`, or none in time: requeued, and charged a try
   unsent,    ///< requeued without counting a try
   in_doubt,  ///< dropped, because it may have reached a session that has since ended
+  /// A negative ack under `$share/`. The message leaves the group [MQTT-4.8.2-6]. From kRetryLevel
+  /// on; `done` below.
+  discarded,
 };
-constexpr Outcome highest(Outcome) { return Outcome::in_doubt; }
+constexpr Outcome highest(Outcome) { return Outcome::discarded; }
 
 /// Reports the outcomes of a consumer's claims. Claims that are not open are ignored.
 struct Settle {
@@ -222,8 +236,19 @@ struct Leave {
   /// them after UNSUBSCRIBE [MQTT-3.10.4-3]. If false, sent QoS 1 messages are requeued. Sent
   /// messages of any other QoS never go to another member [MQTT-4.8.2-5].
   bool keeps_sent = false;
+  /// What the end of the connection says about the sent messages.
+  enum class Blame : std::uint8_t {
+    first,     ///< they are suspects; one that was sent alone, as the first, is charged a try
+    suspects,  ///< the same without a charge, because the connection has had earlier messages
+    none,      ///< the node or an operator has ended the connection
+  };
+  friend constexpr Blame highest(Blame) { return Blame::none; }
+  Blame blame = Blame::first;
 
-  void fields(auto& f) { f(consumer, sent_up_to, keeps_sent); }
+  void fields(auto& f) {
+    f(consumer, sent_up_to, keeps_sent);
+    if (f.since(kRetryLevel)) f(blame);
+  }
 };
 
 /// The subscription of a persistent member has ended. A late Join for it is refused.
@@ -249,10 +274,20 @@ struct Undeclare {};
 struct Purge {};
 /// Returns the dead letters that wait in this queue to the queues that they came from.
 struct MoveBack {};
+/// Takes one message out of the queue, even from its consumer. From kRetryLevel on.
+struct Remove {
+  enum class To : std::uint8_t { nowhere, dead_letters, origin };
+  friend constexpr To highest(To) { return To::origin; }
+
+  Offset offset = 0;
+  To to = To::nowhere;
+
+  void fields(auto& f) { f(offset, to); }
+};
 
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation =
-    std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge, MoveBack>;
+    std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge, MoveBack, Remove>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -261,8 +296,12 @@ struct Route {
   /// Increases with each change, even when an ended queue is recreated under the same name.
   std::uint64_t incarnation = 0;
   bool declared = false;
+  std::string dead_letters{};  ///< as in Settings, from kRetryLevel on; see dist::QueueReceiver
 
-  void fields(auto& f) { f(incarnation, declared); }
+  void fields(auto& f) {
+    f(incarnation, declared);
+    if (f.since(kRetryLevel)) f(dead_letters);
+  }
 };
 
 /// How full a queue is. Loops judge by it whether to admit a publish.
@@ -285,13 +324,16 @@ struct Answer {
     resigned,  ///< Join: the member has already resigned
     invalid,
     fenced,  ///< the liveness epoch of the sender has ended; an earlier try may have been applied
+    no_message,       ///< Remove: the queue has no such message
+    is_moving,        ///< Remove: the message is on its way to another queue, inbox or topic
+    no_dead_letters,  ///< Remove: Settings::dead_letters is empty
   };
-  friend constexpr Result highest(Result) { return Result::fenced; }
+  friend constexpr Result highest(Result) { return Result::no_dead_letters; }
 
   Result result = Result::done;
   Route route{};  ///< The queue's current route. Set for Join, Declare and Undeclare.
   /// For Append, how many more bytes the queue accepts before publishers must wait. For Purge and
-  /// MoveBack, the number of messages that were waiting.
+  /// MoveBack, the number of messages that were waiting. For Remove, 1 if a consumer had it.
   std::uint64_t amount = 0;
   /// For Append, the indexes of the messages that did not fit, ascending.
   std::vector<std::uint32_t> left_out{};
@@ -316,8 +358,9 @@ enum class Stage : std::uint8_t {
   hands_over,    ///< Moves the QoS 2 claims of a disconnected persistent member into its inbox.
   dead_letters,  ///< takes messages to the dead-letter queue
   moves_back,    ///< returns dead letters to their original queues
+  releases,      ///< publishes delayed messages that are due
 };
-constexpr Stage highest(Stage) { return Stage::moves_back; }
+constexpr Stage highest(Stage) { return Stage::releases; }
 constexpr bool is_transfer(Stage stage) { return stage >= Stage::hands_over; }
 
 /// Tells the range's leader to send a consumer its claims, starting at claim number `from`.
@@ -336,9 +379,19 @@ struct Reroute {
   std::uint64_t intent = 0;  ///< the intent's id, which is also the route's new incarnation
   std::string prefix;
   Change change = Change::ended;
+  std::string dead_letters{};  ///< see Route
 
-  void fields(auto& f) { f(change); }
+  void fields(auto& f) {
+    f(change);
+    if (f.since(kRetryLevel)) f(dead_letters);
+  }
 };
+
+/// Why a queue has given up on a message. kReasons has the words that a dead letter shows.
+enum class Reason : std::uint8_t { none, max_deliveries, rejected, too_large, by_operator };
+constexpr Reason highest(Reason) { return Reason::by_operator; }
+inline constexpr const char* kReasons[] = {"max_deliveries", "max_deliveries", "rejected",
+                                           "too_large", "operator"};
 
 /// The leader sends this batch to a consumer. It holds all of the consumer's open claims with
 /// numbers in [from, to). Claims are replicated state, so a consumer that misses a batch can ask
@@ -353,7 +406,25 @@ struct Claims {
   std::vector<std::uint64_t> numbers{};
   std::string messages{};  ///< one encoded publication for each entry of `numbers`, concatenated
 
-  void fields(auto& f) { f(consumer, from, to, lowest, last, ordered, numbers, messages); }
+  /// A claim whose message has been sent before, or is given up.
+  struct Repeat {
+    std::uint64_t number = 0;
+    std::uint32_t tries = 0;
+    Reason reason = Reason::none;
+
+    void fields(auto& f) { f(number, tries, reason); }
+  };
+  std::vector<Repeat> repeats{};  ///< sorted by number
+  std::uint64_t alone = 0;        ///< the claim that must be the connection's only one; 0: none
+  std::uint64_t revoked = 0;      ///< the last claim that an operator has taken away; 0: none
+  std::uint32_t ack_timeout_s = Settings{}.ack_timeout_s;
+  std::uint32_t prefetch = 0;
+  bool delays_retries = false;
+
+  void fields(auto& f) {
+    f(consumer, from, to, lowest, last, ordered, numbers, messages);
+    if (f.since(kRetryLevel)) f(repeats, alone, revoked, ack_timeout_s, prefetch, delays_retries);
+  }
 };
 
 /// Asks a loop on the leader's node to move claimed messages to an inbox or to another queue. The
@@ -384,11 +455,13 @@ struct Counters {
   std::uint64_t dropped_deliveries = 0;  ///< reached max_deliveries, with no dead-letter queue
   std::uint64_t dropped_purged = 0;
   std::uint64_t dropped_with_end = 0;
+  std::uint64_t dropped_rejected = 0;  ///< Outcome::discarded, with no dead-letter queue
 
   void fields(auto& f) {
     f(appended, repeated, refused, dropped_full, returned, settled, dead_letters, dropped_oldest,
       dropped_expired, dropped_passed, dropped_in_doubt, dropped_deliveries, dropped_purged,
       dropped_with_end);
+    if (f.since(kRetryLevel)) f(dropped_rejected);
   }
 };
 using Counter = std::uint64_t Counters::*;
@@ -397,6 +470,6 @@ inline constexpr Counter kCounters[] = {
     &Counters::dropped_full,   &Counters::returned,         &Counters::settled,
     &Counters::dead_letters,   &Counters::dropped_oldest,   &Counters::dropped_expired,
     &Counters::dropped_passed, &Counters::dropped_in_doubt, &Counters::dropped_deliveries,
-    &Counters::dropped_purged, &Counters::dropped_with_end};
+    &Counters::dropped_purged, &Counters::dropped_with_end, &Counters::dropped_rejected};
 
 }  // namespace skald::queue

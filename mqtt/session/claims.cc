@@ -1,6 +1,7 @@
 // Messages that the queue of a shared group has given to this client [MQTT-4.8.2].
 
 #include "config/base/assert.h"
+#include "config/base/random.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
@@ -46,6 +47,11 @@ Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, C
   if (!persistent_ && queued() > 0 &&
       window_.claims() >= (window_.size() + window_.last_id() % 2) / 2)
     return Offer::later;
+  // Some clients send an ack of their previous connection after they have reconnected. If the ids
+  // began at 1 again, it would settle another message. StoredFlow::resume() does the same.
+  if (!persistent_ && !std::exchange(has_sent_claim_, true))
+    window_.skip_to(
+        static_cast<std::uint16_t>(Random(forms.now_ms() ^ claim.consumer << 32).next()));
   const std::uint16_t packet_id = persistent_ ? persistent_->out.borrow(claim) : window_.take(qos);
   if (packet_id == 0) return Offer::later;
   const bool is_sent = send(forms, delivery, qos, packet_id);
@@ -64,6 +70,14 @@ std::uint16_t Session::window() const {
 bool Session::has_received(inbox::Seq seq) const {
   const StoredFlow& out = persistent_->out;
   return seq < out.next() && out.stage(seq) != StoredFlow::Stage::awaits_pubrec;
+}
+
+bool Session::keeps_up_with_inbox() const {
+  return persistent_->out.free() > 0 && !persistent_->out.behind();
+}
+
+std::size_t Session::open_claims() const {
+  return persistent_ ? persistent_->out.borrowed() : window_.claims();
 }
 
 }  // namespace skald::session

@@ -9,6 +9,7 @@
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/session_write.h"
+#include "mqtt/topic/delayed.h"
 #include "mqtt/topic/topic.h"
 #include "mqtt/trace/event.h"
 
@@ -203,7 +204,9 @@ ReasonCode Session::judge_topic(std::string_view topic) const {
       }
     }
   }
-  return reserved_topic(topic) ? ReasonCode::not_authorized : ReasonCode::success;
+  if (topic.front() != '$') return ReasonCode::success;
+  return reserved_topic(topic::destination_of(topic)) ? ReasonCode::not_authorized
+                                                      : ReasonCode::success;
 }
 
 /// A will must pass the same checks as a publish of its client [MQTT-3.2.2-13].
@@ -211,6 +214,7 @@ ReasonCode Session::judge_will(const codec::Will& will) const {
   if (const ReasonCode refusal = judge_topic(will.topic); refusal != ReasonCode::success) {
     return refusal;
   }
+  if (will.topic.starts_with(topic::kDelayed)) return ReasonCode::topic_name_invalid;
   if (will.retain && !limits_->retain_available) {
     return ReasonCode::retain_not_supported;
   }

@@ -322,6 +322,11 @@ void Session::pump(mqtt::TimeMs now_ms) {
 
 std::optional<std::uint32_t> Session::stalled_at() const {
   if (state_ != State::connected) return std::nullopt;
+  // Further messages of a group wait in its queue, where the session cannot see them.
+  if (open_claims() > 0) {
+    return persistent_ ? persistent_->out.given_back()
+                       : static_cast<std::uint16_t>(window_.last_id() - window_.open());
+  }
   if (persistent_) {
     const StoredFlow& out = persistent_->out;
     if (out.free() > 0 || !out.behind()) return std::nullopt;

@@ -25,6 +25,8 @@ class SendWindow {
   /// The packet id of the last publish; 0: none yet.
   std::uint16_t last_id() const { return last_id_; }
 
+  /// Makes the ids go on after `id`.
+  void skip_to(std::uint16_t id) { last_id_ = id; }
   /// A packet id for a new publish, or 0 if the window is full. `qos` is 1 or 2.
   std::uint16_t take(codec::QoS qos);
   /// Records that the publish with this id came from a shared group's queue, so that its ack can

@@ -273,6 +273,10 @@ class Session {
   std::uint16_t window() const;
   /// True if the client has received this stored QoS 2 message, or will never get it.
   bool has_received(inbox::Seq seq) const;
+  /// True if a message that is added to the session's inbox now could be sent at once.
+  bool keeps_up_with_inbox() const;
+  /// The number of messages of shared groups that await their ack.
+  std::size_t open_claims() const;
 
   // -- sessions in an inbox: outbound -------------------------------------------------------------
 
@@ -357,6 +361,9 @@ class Session {
 
   // -- state --------------------------------------------------------------------------------------
 
+  /// Makes a new session the publisher of messages that the broker sends for a client, so that
+  /// back-pressure can pause them. It counts as connected, but has no shell, input or output.
+  void stand_in() { state_ = State::connected; }
   Workspace& workspace() { return *workspace_; }
   /// Switches the session's statistics to `counters`, which must outlive the session.
   void use_counters(Counters& counters) { counters_ = &counters; }
@@ -423,7 +430,7 @@ class Session {
   bool remove_subscription(const std::string& filter);
 
   // Fields that the shell and the dispatch core maintain.
-  void* shell = nullptr;     // the connection this session belongs to
+  void* shell = nullptr;     // the connection this session belongs to; null for a stand-in
   std::uint64_t number = 0;  // identifies the session in its loop's dispatch core
   bool dirty = false;        // on the list of sessions whose output is to be flushed
   bool pressed = false;      // on the list of sessions with a lot of output in this burst
@@ -548,6 +555,7 @@ class Session {
   bool awaits_rights_ = false;  // a message waits for a permission lookup
   bool bridge_ = false;
   bool claims_wait_ = false;
+  bool has_sent_claim_ = false;
   bool clean_start_ : 1 = true;
   bool expiry_was_zero_ : 1 = true;  // the CONNECT requested a session expiry of 0
   bool request_problem_information_ : 1 = true;

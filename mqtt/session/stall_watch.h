@@ -1,6 +1,6 @@
-// Detects a stalled client: its send window is full, messages are waiting, and no ack comes. Some
-// small clients drop a packet that is too large for them and never acknowledge it; they look
-// connected but receive nothing more.
+// Detects a stalled client: no ack comes, although its send window is full and messages are
+// waiting, or although it holds messages of a group. Some small clients drop a packet that is too
+// large for them and never acknowledge it; they look connected but receive nothing more.
 //
 // Each connection has one StallWatch, whose look() is called every kPeriodMs.
 #pragma once

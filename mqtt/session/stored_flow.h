@@ -119,6 +119,9 @@ class StoredFlow {
   /// use only half of the send window while inbox messages are waiting. If the window size is odd,
   /// the two kinds take turns at the extra slot, so that even a window of 1 is shared.
   std::uint16_t borrow(Claim claim);
+  std::size_t borrowed() const { return borrowed_.size(); }
+  /// Changes whenever a borrowed id is given back.
+  std::uint16_t given_back() const { return static_cast<std::uint16_t>(borrow_at_ - borrowed()); }
   /// Frees a borrowed id and returns its claim, which is empty if the id was not borrowed.
   Claim give_back(std::uint16_t packet_id);
 

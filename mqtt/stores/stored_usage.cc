@@ -40,7 +40,8 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     held.queues = usage.queues;
     held.queue_bytes = usage.bytes;
     keys += usage.key_bytes;
-    held.cost += kQueue * usage.queues + kQueueMessage * usage.messages + kDiskByte * usage.bytes;
+    held.cost += kQueue * usage.queues + kQueueMessage * usage.messages +
+                 kReturnedMessage * usage.histories + kDiskByte * usage.bytes;
   }
   if (SKALD_GUARD(budget::Guard::kNamesCharged)) held.cost += kDiskByte * keys;
   return held;

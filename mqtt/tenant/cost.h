@@ -40,6 +40,8 @@ inline constexpr Amount kSubscription{40, 30};
 inline constexpr Amount kSessionMessage{64, 32};
 inline constexpr Amount kQueue{200, 1500};
 inline constexpr Amount kQueueMessage{3, 3};
+/// More for one that has been sent, and has returned to its queue.
+inline constexpr Amount kReturnedMessage{40, 150};
 
 /// The bytes of disk that the name of a session or queue adds to each of its records. A short name
 /// adds none, because neighbouring keys in a table share it.

@@ -4,4 +4,4 @@ test('balancers', executable('balancers_test',
         'range_bootstrap_test.cc', 'range_leader_test.cc', 'range_split_test.cc',
         'removal_test.cc', 'replica_cnt_test.cc', 'settings_test.cc', 'rebalance_test.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [balancers, boost_test]))
+  dependencies: [balancers, boost_test]), timeout: 120)

@@ -43,7 +43,7 @@ BOOST_AUTO_TEST_CASE(mistakes) {
       {named + "filter = '$queue/a'", "3: [[queue]] filter: cannot be a shared"},
       {named + "filter = '" + std::string(200, '/') + "'", "3: [[queue]] filter: has too many"},
       {queue_table("a", "max_bytes = 8589934593"), "4: [[queue]] max_bytes = 8589934593: must be"},
-      {queue_table("a", "dead_letters = 'b'"), "4: [[queue]] dead_letters: needs max_deliveries"},
+      {queue_table("a", "dead_letters = 'sink:b'"), "4: [[queue]] dead_letters: cannot be a sink"},
       {queue_table("a", letters_to("a")), "4: [[queue]] dead_letters: must be another"},
       {queue_table("a", letters_to("b")) + queue_table("b", "tenant = 'red'"),
        "4: [[queue]] dead_letters: no [[queue]]"},

@@ -332,6 +332,9 @@ int perform(const Command& command, admin::DeclareQueue& declare, const Invocati
   keep("--when-full", declare.when_full, now.when_full);
   keep("--max-deliveries", declare.max_deliveries, now.max_deliveries);
   keep("--dead-letters", declare.dead_letters, now.dead_letters);
+  keep("--retry-delay-s", declare.retry_delay_s, now.retry_delay_s);
+  keep("--ack-timeout-s", declare.ack_timeout_s, now.ack_timeout_s);
+  keep("--prefetch", declare.prefetch, now.prefetch);
   return call.show(declare);
 }
 

@@ -120,13 +120,14 @@ function subscriptions(answer) {
 }
 
 /** `live`: followed with QoS 0, whatever they were published with. */
-export function messages(rows, label, live = false) {
+export function messages(rows, label, live = false, more = []) {
   return table([
     ["Topic", (one) => el("code", one.topic)],
     mayWatch() && ["Payload", (one) => el("code.payload", one.payload + (one.bytes > 256 ? " …" : ""))],
     ["Size", (one) => size(one.bytes), "number"],
     !live && ["QoS", (one) => one.qos, "number"],
     ["Received", (one) => time(one.received_ms), "time"],
+    ...more,
   ].filter(Boolean), rows, {label});
 }
 

@@ -4,7 +4,10 @@
 #include <vector>
 
 #include "config/base/utf8.h"
+#include "config/keys.h"
+#include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/auth/filters.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop_state.h"
@@ -82,6 +85,41 @@ LoopRights::Wait LoopRights::await(Connection& client, std::span<const auth::Top
   return wait;
 }
 
+static bool takes_only_dead_letters(const dist::QueueReceiver& queue) {
+  return topic::parse_filter(queue.queue).filter.starts_with(config::kDeadLetters);
+}
+
+/// The reason why `filter` may not read the queue of dead letters that it names, or null. Client
+/// libraries discard messages whose topics do not match the filter.
+const char* LoopRights::misses_dead_letters(std::string_view tenant, std::string_view filter) {
+  if (filter.starts_with(topic::kOrderedShare))
+    return "a queue of dead letters is read under $share/";
+  const topic::Filter parsed = topic::parse_filter(filter);
+  const std::vector<std::string_view> sources =
+      loop_.dispatch.dead_letter_sources(tenant, parsed.group);
+  if (sources.empty() && parsed.filter != "#")
+    return "no queue names this one as its dead_letters; subscribe to # for now";
+  const auto is_covered = [&parsed](std::string_view source) {
+    return auth::covers(parsed.filter, source);
+  };
+  return std::ranges::all_of(sources, is_covered)
+             ? nullptr
+             : "the filter does not cover the filters of all queues whose dead letters go here";
+}
+
+void LoopRights::warn_of_near_miss(std::string_view tenant, std::string_view client_id,
+                                   std::string_view filter, const dist::QueueReceiver& declared) {
+  constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
+  if (loop_.now_ms < near_miss_ms_) return;
+  near_miss_ms_ = loop_.now_ms + kWarnEveryMs;
+  loop_.ready.notices.push_back(
+      {Notice::Level::warning,
+       "the client " + config::escaped(client_id) + " of the tenant " + std::string(tenant) +
+           " subscribes to " + config::escaped(filter) +
+           ", a group of its own; to read the declared queue, subscribe to " +
+           config::escaped(declared.queue)});
+}
+
 LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::string_view client_id,
                                                  std::string& filter) {
   using codec::ReasonCode;
@@ -91,8 +129,19 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
   if (parsed.group.starts_with(config::kSinkQueue) &&
       access.identity->kind != auth::ClientKind::sink)
     return {ReasonCode::not_authorized, "only a sink reads its queue"};
+  if (parsed.group == queue::kDelayedName)
+    return {ReasonCode::topic_filter_invalid, "the name is reserved"};
   const dist::QueueReceiver* declared =
       loop_.dispatch.declared(access.identity->tenant, parsed.group);
+  if (declared != nullptr && !is_short && declared->queue != queue::id_of(filter)) {
+    if (takes_only_dead_letters(*declared)) {
+      if (const char* why = misses_dead_letters(access.identity->tenant, filter))
+        return {ReasonCode::topic_filter_invalid, why};
+      filter = queue::subscription_of(declared->queue, queue::member_of({}, filter, 0));
+    } else if (!filter.starts_with(topic::kQueue)) {
+      warn_of_near_miss(access.identity->tenant, client_id, filter, *declared);
+    }
+  }
   if (declared == nullptr || (!is_short && declared->queue != queue::id_of(filter))) {
     if (!filter.starts_with(topic::kQueue)) return {};
     return {ReasonCode::topic_filter_invalid, declared == nullptr
@@ -105,6 +154,16 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
             "a declared queue needs the right to receive its whole filter"};
   if (is_short) filter.append("/").append(whole);
   return {};
+}
+
+std::string LoopRights::filter_to_judge(std::string_view tenant, const std::string& filter) {
+  if (!topic::is_shared(filter)) return filter;
+  const topic::Filter parsed = topic::parse_filter(filter);
+  const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
+  const auto* declared =
+      parsed.ok() || is_short ? loop_.dispatch.declared(tenant, parsed.group) : nullptr;
+  if (declared == nullptr || (!is_short && !takes_only_dead_letters(*declared))) return filter;
+  return std::string(topic::parse_filter(declared->queue).filter);
 }
 
 bool LoopRights::may_consume(Connection& client, std::string_view subscription) {

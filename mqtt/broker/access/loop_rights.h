@@ -69,6 +69,9 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Checks what a shared subscription needs if it names a declared queue. Appends the queue's
   /// filter to `$queue/NAME`.
   QueueVerdict check_queue(auth::Access& access, std::string_view client_id, std::string& filter);
+  /// The filter whose rights decide about a SUBSCRIBE to `filter`: that of the queue, if
+  /// check_queue() would put it in.
+  std::string filter_to_judge(std::string_view tenant, const std::string& filter);
   /// See auth::Authorizer::may_consume().
   bool may_consume(Connection& client, std::string_view subscription);
   /// See auth::Authorizer::digest().
@@ -105,6 +108,9 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   void tick();
 
  private:
+  const char* misses_dead_letters(std::string_view tenant, std::string_view filter);
+  void warn_of_near_miss(std::string_view tenant, std::string_view client_id,
+                         std::string_view filter, const dist::QueueReceiver& declared);
   /// A client with open permission requests to the HTTP service, or one that waits to retry after
   /// the service has failed.
   struct Requester {
@@ -128,6 +134,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   // The requesters that tick() must resume, as pairs of due time and requester id, earliest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> paused_;
   std::uint64_t last_id_ = 0;
+  mqtt::TimeMs near_miss_ms_ = 0;  // no warning of a near miss before this time
 };
 
 }  // namespace skald::broker

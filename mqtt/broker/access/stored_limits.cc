@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/inbox/record.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::broker {
 
@@ -62,7 +63,11 @@ std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, 
       !loop_.node.usage.spend(tenant, kRate, room * bytes, loop_.now_ms)) {
     return 0;
   }
-  if (limits.queued_bytes != 0 && !reserve(tenant, room * bytes, token)) return 0;
+  if (limits.queued_bytes == 0) return static_cast<std::size_t>(room);
+  // A delayed message leaves its own queue, which counts towards the same limit.
+  const std::uint64_t added =
+      room - (earlier == 0 && publication.info().publisher == queue::publisher_of_delayed(tenant));
+  if (added > 0 && !reserve(tenant, added * bytes, token)) return 0;
   return static_cast<std::size_t>(room);
 }
 

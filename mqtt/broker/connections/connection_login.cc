@@ -223,13 +223,9 @@ bool Connection::has_rights_for(std::string_view in) {
   std::vector<auth::TopicUse> uses;
   const auth::Action action = topics.published ? auth::Action::publish : auth::Action::subscribe;
   for (const std::string& name : topics.names) {
-    const bool names_queue = !topics.published && name.starts_with(topic::kQueue);
-    const dist::QueueReceiver* queue =
-        names_queue
-            ? broker_.dispatch().declared(session_.tenant(), name.substr(topic::kQueue.size()))
-            : nullptr;
-    uses.push_back(
-        {action, queue == nullptr ? name : std::string(topic::parse_filter(queue->queue).filter)});
+    uses.push_back({action, topics.published
+                                ? std::string(topic::destination_of(name))
+                                : broker_.rights().filter_to_judge(session_.tenant(), name)});
   }
   const LoopRights::Wait wait = broker_.rights().await(*this, uses);
   if (wait == LoopRights::Wait::in_vain) close_without_rights();

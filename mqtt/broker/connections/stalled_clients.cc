@@ -21,6 +21,7 @@ void StalledClients::look_at(Connection& connection) {
   if (was_stalled && !connection.stall.is_stalled()) --stalled_;
   if (!is_new) return;
   ++stalled_;
+  if (session.open_claims() > 0) return loop_.node.journal.stalled_member(loop_.now_ms, connection);
   if (!session.persistent()) {
     return loop_.node.journal.stalled(loop_.now_ms, connection, *session.first_waiting());
   }

@@ -33,6 +33,8 @@ class Journal {
   /// message that it is stuck at.
   virtual void stalled(mqtt::TimeMs now_ms, const Connection& connection,
                        const mqtt::Publication& next) = 0;
+  /// The same for a client that holds messages of groups or queues.
+  virtual void stalled_member(mqtt::TimeMs now_ms, const Connection& connection) = 0;
   /// Reports that the client has disconnected `ends` times in a row without acknowledging
   /// `message`. `dropped` is true if the message is now skipped.
   virtual void stuck(mqtt::TimeMs now_ms, const Connection& connection,

@@ -134,7 +134,8 @@ void InboxInserts::tick_fleets() {
   for (auto next = fleets_.begin(); next != fleets_.end();) {
     const auto fleet = next++;
     session::Session* publisher = loop_.dispatch.find(fleet->session);
-    if (has_progressed && publisher != nullptr) Connection::of(*publisher).owed.publishes = {};
+    if (has_progressed && publisher != nullptr && publisher->shell != nullptr)
+      Connection::of(*publisher).owed.publishes = {};
     if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kTimeoutMs) continue;
     const PublisherKey key = publisher_of(fleet->message.delivery);
     if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish)) {

@@ -137,6 +137,18 @@ void HeldPublishes::publish_presence(const mqtt::PublicationRef& message, Presen
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
+void HeldPublishes::publish_delayed(Session& stand_in, const mqtt::PublicationRef& message,
+                                    QueueAppends::Author author, DelayedPublish publish) {
+  if (message->info().retain || hold_.holds(stand_in.number)) {
+    const std::uint64_t number = hold(stand_in.number, message);
+    own_[number] = publish;
+    return parts_.appends.name_author(std::move(author), number);
+  }
+  parts_.appends.name_author(std::move(author), 0);
+  mqtt::PublicationView view = mqtt::PublicationView::of(message);
+  parts_.publishes.hand_out(view, &stand_in, publish);
+}
+
 bool HeldPublishes::put_behind(const Connection& from) {
   if (!hold_.holds(from.session_id)) return false;
   auto pause = loop_.dispatch.back_pressure().pause(*loop_.dispatch.find(from.session_id),
@@ -161,7 +173,10 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   const WillPublish publish{range, will.intent};
   const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
   const session::Limits& limits = parts_.limits.of(identity.tenant);
-  if ((limits.sparkplug && will.publication->topic().starts_with(kCertificates)) ||
+  const QueueAppends::Author author{will.publication->info().publisher, will.name.client_id,
+                                    will.user};
+  if (will.publication->topic().starts_with(topic::kDelayed) ||  // Skald 1.0.0 has taken such wills
+      (limits.sparkplug && will.publication->topic().starts_with(kCertificates)) ||
       !loop_.rights.may_publish_will(identity, will.name.client_id, will.publication->topic())) {
     loop_.stats.done(EventKind::will_dist_error, identity.tenant, will.publication->topic());
     parts_.open.settle(publish, ReasonCode::not_authorized);
@@ -181,9 +196,9 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   } else if (publication.info.retain) {
     const std::uint64_t number = hold(kWillSession | ++last_will_, publication.share());
     own_[number] = publish;
-    return parts_.appends.name_will(will, number);
+    return parts_.appends.name_author(author, number);
   }
-  parts_.appends.name_will(will, 0);
+  parts_.appends.name_author(author, 0);
   parts_.publishes.hand_out(publication, nullptr, publish);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }

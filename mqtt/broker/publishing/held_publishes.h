@@ -72,6 +72,9 @@ class HeldPublishes {
   void publish_will(RangeId range, const inbox::PublishWill& will);
   /// Publishes a presence message, in order with the others of its publisher.
   void publish_presence(const mqtt::PublicationRef& message, PresencePublish publish);
+  /// Publishes a delayed message that is due and admitted, in order with the stand-in's others.
+  void publish_delayed(session::Session& stand_in, const mqtt::PublicationRef& message,
+                       QueueAppends::Author author, DelayedPublish publish);
 
   void on_replies(const Replies& replies);
   void completed(const AcceptWait& wait, const inbox::Completion& completion);

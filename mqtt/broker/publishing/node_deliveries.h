@@ -5,8 +5,8 @@
 // travels on this loop's delivery channel to each of those nodes (mqtt/wire/delivery_channel.h). A
 // publish of QoS 1 or 2 is acknowledged once all of those nodes have passed it to their sessions.
 //
-// Batches follow the rules of the commit interval (kv/route/commit_interval.h) with a shorter period,
-// because a frame costs less than a commit.
+// Batches follow the rules of the commit interval (kv/route/commit_interval.h) with a shorter
+// period, because a frame costs less than a commit.
 //
 // A channel is *crowded* when too many of its bytes are unacknowledged. A publisher that adds to it
 // then waits until the other node has caught up (burst_done()).

@@ -100,6 +100,12 @@ void OpenPublishes::settle(const Publish& any, ReasonCode reason) {
     if (reason != kEpochEnded) --*presence->open;
     return;
   }
+  if (const auto* delayed = std::get_if<DelayedPublish>(&any)) {
+    StorageAccounts::release(delayed->reservation);
+    if (reason != kEpochEnded)
+      std::exchange(*delayed->settled, nullptr)(reason != kDropped && !codec::is_error(reason));
+    return;
+  }
   const auto& publish = std::get<ClientPublish>(any);
   StorageAccounts::release(publish.reservation);
   if (reason == kDropped) reason = reason_for_drop(loop_.dispatch.find(publish.session), publish);

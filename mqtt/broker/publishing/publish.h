@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <variant>
 
@@ -40,10 +41,18 @@ struct PresencePublish {
   std::uint32_t* open = nullptr;  ///< a counter to decrement when the publish is settled
 };
 
-using Publish = std::variant<ClientPublish, WillPublish, PresencePublish>;
+/// A delayed message that is due.
+struct DelayedPublish {
+  /// Is emptied and called, unless the epoch has ended. False: each receiver has dropped it.
+  std::function<void(bool)>* settled = nullptr;
+  std::uint64_t done_below = 0;  ///< see inbox::Insert
+  StorageAccounts::Reservation reservation{};
+};
 
-/// True if the publish is repeated after a failure: a will, a presence message, or QoS 2 from a
-/// persistent session. Receivers must deduplicate such a publish, and it never times out.
+using Publish = std::variant<ClientPublish, WillPublish, PresencePublish, DelayedPublish>;
+
+/// True if the publish is repeated after a failure: a will, a presence or delayed message, or QoS 2
+/// from a persistent session. Receivers must deduplicate such a publish, and it never times out.
 inline bool may_come_again(const Publish& publish) {
   const auto* client = std::get_if<ClientPublish>(&publish);
   return client == nullptr || client->accepted != 0;

@@ -27,15 +27,28 @@ PublishAdmission::Verdict PublishAdmission::judge_new(Connection& from) {
     account.admitted_room = room.share + room.allowance;
     return Verdict::admit;
   }
-  const Verdict verdict = judge(from, publication, Verdict::wait);
+  const Verdict verdict = judge(&from, publication, Verdict::wait);
   if (verdict == Verdict::refuse) refuse(from, publication, parts_.open.defer(session));
   return verdict;
 }
 
+PublishAdmission::Verdict PublishAdmission::judge_due(const mqtt::PublicationRef& message,
+                                                      std::function<void(bool)> decided) {
+  const Verdict verdict = judge(nullptr, mqtt::PublicationView::of(message), Verdict::wait);
+  if (verdict <= Verdict::refuse) return verdict;
+  Waiting& waiting = waiting_[++last_id_];
+  waiting.publication = message;
+  waiting.until_ms = loop_.now_ms + ReceiverKind::kTimeoutMs;
+  waiting.step = verdict;
+  waiting.decided = std::move(decided);
+  ask(last_id_, nullptr);
+  return verdict;
+}
+
 PublishAdmission::Receivers PublishAdmission::receivers_of(
-    const Connection& from, const mqtt::PublicationView& publication) {
+    const Connection* from, const mqtt::PublicationView& publication) {
   if (publication.info.qos == codec::QoS::at_most_once) return {};
-  if (from.peer().queue) return {from.peer().queue.get(), {}};
+  if (from != nullptr && from->peer().queue) return {from->peer().queue.get(), {}};
   return loop_.dispatch.stored_receivers(publication.tenant, publication.topic);
 }
 
@@ -46,14 +59,14 @@ std::size_t PublishAdmission::sessions_in(const Receivers& to) const {
 }
 
 /// `done` is the earlier verdict that has just been carried out.
-PublishAdmission::Verdict PublishAdmission::judge(const Connection& from,
+PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
                                                   const mqtt::PublicationView& publication,
                                                   Verdict done) {
   const Receivers to = receivers_of(from, publication);
   const bool retains = publication.info.retain && !publication.payload.empty();
   const bool is_stored = retains || to.inboxes != nullptr || !to.groups.empty();
   if (loop_.cannot_commit && (is_stored || (publication.info.qos == codec::QoS::exactly_once &&
-                                            from.session().persistent())))
+                                            from != nullptr && from->session().persistent())))
     return refusal("the disk refuses writes");
   const bool clears = publication.info.retain && !retains;
   if (clears && !loop_.accounts.admits_request(publication.tenant, publication.size_bytes(),
@@ -68,8 +81,12 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection& from,
   const tenant::Room& room = account.room(place);
   const std::size_t bytes = publication.size_bytes();
   const Amount kept = retains ? tenant::cost_of_retained(publication.topic, bytes) : Amount{};
-  Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions_in(to), to.groups.size());
-  const std::uint64_t written = cost.disk, loops = loop_.all_loops();
+  std::size_t sessions = sessions_in(to), queues = to.groups.size();
+  const std::uint64_t written =
+      (kept + StorageAccounts::cost_of_copies(bytes, sessions, queues)).disk;
+  if (std::size_t& moved = queues > 0 ? queues : sessions; from == nullptr && moved > 0) --moved;
+  Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
+  const std::uint64_t loops = loop_.all_loops();
   Amount needed = StorageAccounts::on_all(cost, loops);
   const bool is_full = !needed.fits(room.share);
   bool only_passes = is_full;
@@ -89,7 +106,8 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection& from,
   if (account.writes_too_fast(place)) return Verdict::wait;
 
   const tenant::Room& of_inboxes = account.room(Place::inboxes);
-  const Amount shared = is_full ? of_inboxes.share + of_inboxes.allowance : of_inboxes.share;
+  const Amount shared =
+      is_full || from == nullptr ? of_inboxes.share + of_inboxes.allowance : of_inboxes.share;
   const Verdict of_sessions =
       only_passes ? judge_sessions(publication.tenant, to, done) : Verdict::admit;
   if (of_sessions == Verdict::refuse) return of_sessions;
@@ -98,7 +116,7 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection& from,
   if (const Verdict both = std::max(of_sessions, of_queues); both != Verdict::admit) return both;
 
   if (!parts_.limits.empty() && !clears &&
-      !(parts_.limits.has_space(publication.tenant, bytes, sessions_in(to), to.groups.size()) &&
+      !(parts_.limits.has_space(publication.tenant, bytes, sessions, queues) &&
         parts_.appends.spend_fan_out(publication, to.groups)))
     return refusal("a limit of the tenant on queued messages is reached");
   account.admitted_room = shared;
@@ -180,11 +198,11 @@ void PublishAdmission::postpone(Connection& from, Verdict verdict) {
       loop_.now_ms + ReceiverKind::kTimeoutMs,
       verdict};
   publication.shared = {};
-  ask(last_id_, from);
+  ask(last_id_, &from);
 }
 
 /// Sends the questions that the last verdict calls for, if any.
-void PublishAdmission::ask(std::uint64_t id, const Connection& from) {
+void PublishAdmission::ask(std::uint64_t id, const Connection* from) {
   Waiting& waiting = waiting_.at(id);
   if (waiting.step == Verdict::wait) return;
   const auto publication = mqtt::PublicationView::of(waiting.publication);
@@ -219,10 +237,10 @@ void PublishAdmission::answered(std::uint64_t id, bool passes) {
 void PublishAdmission::judge_again(std::uint64_t id) {
   Waiting& waiting = waiting_.at(id);
   session::Session* session = loop_.dispatch.find(waiting.publish.session);
-  if (session == nullptr)
+  if (session == nullptr && !waiting.decided)
     return parts_.open.settle(waiting_.extract(id).mapped().publish,
                               codec::ReasonCode::quota_exceeded);
-  Connection& from = Connection::of(*session);
+  Connection* const from = waiting.decided ? nullptr : &Connection::of(*session);
   const auto publication = mqtt::PublicationView::of(waiting.publication);
   if (loop_.now_ms >= waiting.until_ms) {
     waiting.step = refusal("there was no room in time; a range may have no leader");
@@ -234,10 +252,11 @@ void PublishAdmission::judge_again(std::uint64_t id) {
   }
   if (waiting.step > Verdict::refuse) return ask(id, from);
   Waiting done = std::move(waiting_.extract(id).mapped());
-  if (done.step == Verdict::refuse) return refuse(from, publication, done.publish);
+  if (from == nullptr) return done.decided(done.step == Verdict::admit);
+  if (done.step == Verdict::refuse) return refuse(*from, publication, done.publish);
   StorageAccounts::release(
       std::exchange(done.publish.reservation, loop_.accounts.reserve_admitted()));
-  parts_.held.resume(from, done.publication, done.publish, done.packet_id);
+  parts_.held.resume(*from, done.publication, done.publish, done.packet_id);
 }
 
 void PublishAdmission::tick() {

@@ -11,6 +11,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 
 #include "mqtt/broker/connections/connection.h"
@@ -47,6 +48,9 @@ class PublishAdmission {
     return needs_no_room ? Verdict::admit : judge_new(from);
   }
   void postpone(Connection& from, Verdict verdict);
+  /// Judges a delayed message that is due. One copy of it needs no room, because it leaves its own
+  /// queue. For a verdict beyond a refusal, `decided` is called later, with true if it is admitted.
+  Verdict judge_due(const mqtt::PublicationRef& message, std::function<void(bool)> decided);
   void tick();
 
  private:
@@ -56,24 +60,26 @@ class PublishAdmission {
     std::uint16_t packet_id = 0;
     dispatch::PausePtr pause;
     mqtt::TimeMs until_ms = 0;
-    Verdict step = Verdict::wait;  // the last verdict
-    std::size_t answers = 0;       // still awaited
-    bool passes = true;            // no session has answered that it is absent or behind
+    Verdict step = Verdict::wait;         // the last verdict
+    std::size_t answers = 0;              // still awaited
+    bool passes = true;                   // no session has answered that it is absent or behind
+    std::function<void(bool)> decided{};  // only for a delayed message
   };
   using Receivers = dispatch::Dispatch::StoredReceivers;
 
   Verdict judge_new(Connection& from);
-  Verdict judge(const Connection& from, const mqtt::PublicationView& publication, Verdict done);
+  // Here and below, `from` is null for a delayed message.
+  Verdict judge(const Connection* from, const mqtt::PublicationView& publication, Verdict done);
   Verdict judge_transit(const mqtt::PublicationView& publication, const Receivers& to);
   Verdict judge_sessions(std::string_view tenant, const Receivers& to, Verdict done);
   Verdict judge_queues(const mqtt::PublicationView& publication, const Receivers& to,
                        tenant::Amount room, Verdict done);
-  Receivers receivers_of(const Connection& from, const mqtt::PublicationView& publication);
+  Receivers receivers_of(const Connection* from, const mqtt::PublicationView& publication);
   std::size_t sessions_in(const Receivers& to) const;
   Verdict refusal(const char* why);
   void refuse(const Connection& from, const mqtt::PublicationView& publication,
               const ClientPublish& publish);
-  void ask(std::uint64_t id, const Connection& from);
+  void ask(std::uint64_t id, const Connection* from);
   void answered(std::uint64_t id, bool passes);
   void judge_again(std::uint64_t id);
 

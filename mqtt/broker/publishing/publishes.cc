@@ -3,6 +3,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/presence_guards.h"
+#include "mqtt/queue/guards.h"
 
 namespace skald::broker {
 
@@ -19,7 +20,7 @@ void Publishes::send(Session& from, const dispatch::PublishResult& result) {
 
 void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
                          const Publish& publish) {
-  const auto* peer = publisher == nullptr || publication.info.retain
+  const auto* peer = publisher == nullptr || publisher->shell == nullptr || publication.info.retain
                          ? nullptr
                          : &Connection::of(*publisher).peer();
   const dispatch::PublishResult result =
@@ -37,6 +38,14 @@ void Publishes::hand_out(mqtt::PublicationView& publication, Session* publisher,
                  .done_below = publication.info.sequence},
                 result);
   }
+  if (const auto* delayed = std::get_if<DelayedPublish>(&publish)) {
+    return send({.publication = publication,
+                 .publisher = publisher,
+                 .publish = open_.open(publish),
+                 .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
+                 .done_below = delayed->done_below},
+                result);
+  }
   send({publication, publisher, open_.open(publish), std::holds_alternative<WillPublish>(publish),
         may_come_again(publish) && SKALD_GUARD(Guard::kInsertOnce)},
        result);
@@ -52,7 +61,7 @@ void Publishes::hand_out_again(Session& from) {
 }
 
 void Publishes::send(Outgoing outgoing, const dispatch::PublishResult& result) {
-  if (outgoing.once && outgoing.publisher != nullptr)
+  if (outgoing.once && outgoing.publisher != nullptr && outgoing.done_below == 0)
     outgoing.done_below = outgoing.publisher->lowest_open_sequence();
   if (result.pending && outgoing.publisher != nullptr)
     loop_.commits.count(outgoing.publisher->number);

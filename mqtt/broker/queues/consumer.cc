@@ -5,6 +5,8 @@
 #include "kv/timing.h"
 #include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/queue/block.h"
+#include "mqtt/queue/dead_letter.h"
+#include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::broker {
@@ -14,28 +16,38 @@ using queue::Outcome;
 using session::Session;
 
 Consumer::Consumer(LoopState& loop, QueueCalls& calls, Session& session, std::uint64_t number,
-                   Subscription subscription, std::size_t& buffered_bytes)
+                   Subscription subscription, Siblings& siblings, const Consumer* replaced)
     : loop_(loop),
       calls_(calls),
       session_(session),
       subscription_(std::move(subscription)),
       queue_(queue::id_of(subscription_.filter)),
       group_(topic::parse_filter(queue_).group),
-      buffered_bytes_(buffered_bytes),
+      siblings_(siblings),
       earlier_(session.backlog(loop.now_ms).last),
-      settle_{{loop.node.epoch, number}} {}
+      settle_{{loop.node.epoch, number}},
+      follows_(replaced != nullptr && (replaced->follows_ || replaced->buffer_.taken_up_to() > 0)) {
+}
 
 // -- from the queue to the client
 
 void Consumer::hear(const queue::Claims& claims, bool has_room) {
   if (!is_active_) return;
   is_ordered_ = claims.ordered;
+  ack_timeout_s_ = claims.ack_timeout_s;
+  prefetch_ = claims.prefetch;
+  delays_retries_ = claims.delays_retries;
+  alone_ = std::max(alone_, claims.alone);
+  revoked_ = std::max(revoked_, claims.revoked);
   buffer_.hear(claims);
   if (!buffer_.wants(claims)) return;
   fetch_ms_ = fetch_pause_ms_ = 0;
   if (!has_room) return;
   buffer_.add(claims);
-  buffered_bytes_ += claims.messages.size();
+  siblings_.buffered_bytes += claims.messages.size();
+  for (const queue::Claims::Repeat& one : claims.repeats) {
+    if (one.number > buffer_.taken_up_to()) tries_[one.number] = one.tries;
+  }
 }
 
 void Consumer::fetch() {
@@ -55,11 +67,26 @@ void Consumer::send(session::WireForms& forms) {
     if (seq == 0 || !session_.has_received(seq)) break;
     finish(claim, Outcome::done);
   }
-  buffered_bytes_ -= buffer_.bytes();
+  siblings_.buffered_bytes -= buffer_.bytes();
   buffer_.take_while([&](std::uint64_t claim, mqtt::PublicationView& publication) {
     return send_one(forms, claim, publication);
   });
-  buffered_bytes_ += buffer_.bytes();
+  siblings_.buffered_bytes += buffer_.bytes();
+  if (!tries_.empty()) tries_.erase(tries_.begin(), tries_.upper_bound(buffer_.taken_up_to()));
+}
+
+/// Like Session::judge_claim(). A redelivery gets its number of tries as a user property, unless
+/// that makes it too large for the client.
+Session::Offer Consumer::judge(std::uint64_t claim, mqtt::PublicationView& publication,
+                               const session::Delivery& delivery) {
+  const Session::Offer offer = session_.judge_claim(publication, delivery, loop_.now_ms);
+  if (tries_.empty() || offer != Session::Offer::taken || !tries_.contains(claim)) return offer;
+  properties_ = publication.properties;
+  queue::put_user_property(properties_, "tries", std::to_string(tries_[claim]));
+  const std::string_view plain = std::exchange(publication.properties, properties_);
+  if (session_.judge_claim(publication, delivery, loop_.now_ms) != offer)
+    publication.properties = plain;
+  return offer;
 }
 
 /// Tries to send one queue message to the client. Returns false if the message has to wait.
@@ -71,10 +98,17 @@ bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
       .retain = options.retain_as_published && publication.info.retain,
       .subscription_ids = {&id, id == 0 ? 0U : 1U},
       .group = &group_};
-  Session::Offer offer = session_.judge_claim(publication, delivery, loop_.now_ms);
+  if (siblings_.alone != 0 && siblings_.alone != number()) return false;
+  if (claim == alone_ && delivery.granted == QoS::at_least_once) {
+    siblings_.alone = number();
+    if (session_.open_claims() > 0) return false;
+  }
+  Session::Offer offer = judge(claim, publication, delivery);
   if (offer == Session::Offer::taken && session_.persistent() &&
       delivery.granted == QoS::exactly_once) {
-    if (handing_bytes_ > queue::kClaimsBytes || !session_.has_received(earlier_)) return false;
+    const bool hoards =
+        !session_.has_received(earlier_) && (handing_bytes_ > 0 || !session_.keeps_up_with_inbox());
+    if (handing_bytes_ > queue::kClaimsBytes || hoards) return false;
     hand_over(claim, publication);
     return true;
   }
@@ -90,7 +124,7 @@ bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
   } else if (delivery.granted == QoS::at_most_once) {
     finish(claim, Outcome::done);
   } else {
-    ++in_flight_;
+    sent_.add(claim, delivery.granted);
   }
   return true;
 }
@@ -132,10 +166,14 @@ void Consumer::handed_over(std::uint64_t claim, const inbox::OperationResult& re
 // -- from the client to the queue
 
 void Consumer::acknowledged(std::uint64_t claim, bool negatively) {
-  --in_flight_;
-  if (negatively && subscription_.filter.starts_with(topic::kQueue))
-    return rejected_.push_back(claim);
-  if (negatively) ++session_.counters().dropped_by_client;  // [MQTT-4.8.2-6]
+  if (!sent_.remove(claim)) return;  // it has timed out
+  if (!negatively) return finish(claim, Outcome::done);
+  const bool has_level = calls_.level_of(session_.tenant(), queue_) >= queue::kRetryLevel;
+  if (subscription_.filter.starts_with(topic::kQueue))
+    return has_level && delays_retries_ ? finish(claim, Outcome::rejected)
+                                        : rejected_.push_back(claim);
+  if (has_level) return finish(claim, Outcome::discarded);
+  ++session_.counters().dropped_by_client;  // [MQTT-4.8.2-6]
   finish(claim, Outcome::done);
 }
 
@@ -143,7 +181,7 @@ void Consumer::finish(std::uint64_t claim, Outcome outcome) {
   settle_.add(claim, outcome);
   has_passed_ |= outcome == Outcome::passed;
   ++finished_;
-  stalled_ms_ = 0;
+  if (claim == alone_ && siblings_.alone == number()) siblings_.alone = 0;
 }
 
 void Consumer::set_credit(std::uint32_t credit, bool is_told) {
@@ -163,12 +201,30 @@ void Consumer::settle_all() {
 }
 
 void Consumer::end_round() {
-  if (finished_ > 0 && (2 * finished_ >= credit_ || (in_flight_ == 0 && !has_work()))) settle();
+  const std::uint32_t credit = prefetch_ == 0 ? credit_ : std::min(credit_, prefetch_);
+  if (finished_ > 0 && (2 * finished_ >= credit || (sent_.empty() && !has_work()))) settle();
 }
 
-void Consumer::tick() {
+/// The oldest claim that the client has been given; 0 if there is none. An unsent one counts only
+/// in an ordered queue, where it holds back its topic.
+std::uint64_t Consumer::oldest_claim() const {
+  std::uint64_t oldest = is_ordered_ && has_work() ? buffer_.taken_up_to() + 1 : UINT64_MAX;
+  if (!sent_.empty()) oldest = sent_.oldest().claim;
+  if (!handed_.empty()) oldest = std::min(oldest, handed_.begin()->first);
+  return oldest == UINT64_MAX ? 0 : oldest;
+}
+
+bool Consumer::tick(bool may_time_out) {
   settle_all();
-  stalled_ms_ = is_idle() ? 0 : stalled_ms_ + TimingWheel::kTickMs;
+  const std::uint64_t before = std::exchange(oldest_, oldest_claim());
+  oldest_ms_ = oldest_ == 0 || oldest_ != before ? 0 : oldest_ms_ + TimingWheel::kTickMs;
+  if (!may_time_out || ack_timeout_s_ == 0 || oldest_ms_ < std::uint64_t{1000} * ack_timeout_s_ ||
+      !SKALD_GUARD(queue::Guard::kAckAwaitedInTime))
+    return false;
+  // A message of QoS 2 must go to no other member [MQTT-4.8.2-5].
+  if (!sent_.empty() && sent_.oldest().qos == QoS::at_least_once && sent_.remove(oldest_))
+    finish(oldest_, Outcome::rejected);
+  return true;
 }
 
 void Consumer::leave(bool keeps_sent, QueueCalls::Answered answered) {
@@ -185,10 +241,15 @@ void Consumer::leave(bool keeps_sent, QueueCalls::Answered answered) {
   });
   settle_all();
   is_active_ = false;
-  buffered_bytes_ -= buffer_.bytes();
+  siblings_.buffered_bytes -= buffer_.bytes();
+  if (siblings_.alone == number() && sent_.empty()) siblings_.alone = 0;
   buffer_.clear();
+  using Blame = queue::Leave::Blame;
+  const session::End end = session_.end();
+  const bool is_by_node = end == session::End::shutting_down || end == session::End::administrative;
+  const Blame blame = is_by_node ? Blame::none : follows_ ? Blame::suspects : Blame::first;
   calls_.call(session_.tenant(), queue_,
-              queue::Leave{settle_.consumer, buffer_.taken_up_to(), keeps_sent},
+              queue::Leave{settle_.consumer, buffer_.taken_up_to(), keeps_sent, blame},
               std::move(answered));
 }
 

@@ -15,15 +15,20 @@
 #include <vector>
 
 #include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/queues/sent_claims.h"
 #include "mqtt/queue/claim_buffer.h"
 
 namespace skald::broker {
 
 class Consumer : public std::enable_shared_from_this<Consumer> {
  public:
-  /// A client that has messages from an ordered queue must finish one within this time. Otherwise
-  /// it is disconnected.
-  static constexpr mqtt::TimeMs kOrderedTimeoutMs = 60'000;
+  /// What the consumers of one connection share.
+  struct Siblings {
+    std::size_t buffered_bytes = 0;
+    /// The consumer that has a suspect to send alone (mqtt/queue/retries.h), or awaits its ack. The
+    /// others send nothing meanwhile. 0: none.
+    std::uint64_t alone = 0;
+  };
 
   struct Subscription {
     /// The filter from the SUBSCRIBE. `$queue/NAME` is expanded to `$queue/NAME/FILTER`.
@@ -32,10 +37,10 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     inbox::Incarnation incarnation = 0;  ///< 0: the session is transient
   };
 
-  /// `buffered_bytes` counts the message bytes that all consumers of the connection have buffered.
-  /// This consumer adds its own bytes to that counter.
+  /// `siblings` must outlive this object. `replaced` is the subscription's earlier consumer, if
+  /// any.
   Consumer(LoopState& loop, QueueCalls& calls, session::Session& session, std::uint64_t number,
-           Subscription subscription, std::size_t& buffered_bytes);
+           Subscription subscription, Siblings& siblings, const Consumer* replaced);
 
   /// Takes the messages that the queue has newly assigned to this consumer. Without `has_room` they
   /// are not buffered, and are fetched again later.
@@ -52,8 +57,11 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Reports finished messages to the queue in batches: when their number reaches half of the
   /// consumer's limit (its credit), or when no other message is pending.
   void end_round();
-  /// Reports all remaining finished messages to the queue.
-  void tick();
+  /// Reports all remaining finished messages to the queue. Returns true if the client has not
+  /// answered its oldest claim within the queue's `ack_timeout_s`. That claim is then charged a
+  /// try, and the caller must close the connection, because MQTT forbids a resend on it
+  /// [MQTT-4.4.0-1].
+  bool tick(bool may_time_out);
   /// Tells the queue to assign no more messages to this consumer, and to take back the unsent ones.
   /// For `keeps_sent`, see queue::Leave.
   void leave(bool keeps_sent, QueueCalls::Answered answered = {});
@@ -66,11 +74,14 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     return !buffer_.empty() || !handed_.empty() || (is_active_ && buffer_.has_gap());
   }
   bool is_idle() const {
-    return !has_work() && in_flight_ == 0 && finished_ == 0 && rejected_.empty();
+    return !has_work() && sent_.empty() && finished_ == 0 && rejected_.empty();
   }
   /// True if this consumer has ever passed a message (queue::Outcome::passed).
   bool has_passed() const { return has_passed_; }
-  bool blocks_order() const { return is_ordered_ && stalled_ms_ >= kOrderedTimeoutMs; }
+  /// True if an operator has taken away a message that this consumer still works on.
+  bool is_revoked() const {
+    return revoked_ != 0 && (revoked_ > buffer_.taken_up_to() || sent_.contains(revoked_));
+  }
 
   // These flags are maintained by the owner, Consumers.
   bool has_joined = false;
@@ -80,6 +91,9 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
 
  private:
   bool send_one(session::WireForms& forms, std::uint64_t claim, mqtt::PublicationView& publication);
+  session::Session::Offer judge(std::uint64_t claim, mqtt::PublicationView& publication,
+                                const session::Delivery& delivery);
+  std::uint64_t oldest_claim() const;
   void hand_over(std::uint64_t claim, mqtt::PublicationView& publication);
   void handed_over(std::uint64_t claim, const inbox::OperationResult& result);
   void finish(std::uint64_t claim, queue::Outcome outcome);
@@ -93,26 +107,37 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   const std::string queue_;  // the queue's id
   const std::string group_;
   queue::ClaimBuffer buffer_;
-  std::size_t& buffered_bytes_;
+  Siblings& siblings_;
   // The last message that was in the session's inbox when this consumer was created. Until the
-  // client has received it, nothing more is moved from the queue to the inbox. Otherwise a client
-  // that keeps reconnecting would hoard more of the group's messages each time.
+  // client has received it, only as much is moved from the queue to the inbox as the window takes.
+  // Otherwise a client that keeps reconnecting would hoard more of the group's messages each time.
   const inbox::Seq earlier_;
-  std::uint32_t in_flight_ = 0;  // messages sent to the client and not yet acknowledged
+  SentClaims sent_;
+  std::map<std::uint64_t, std::uint32_t> tries_;  // of the buffered claims that are redeliveries
+  std::string properties_;                        // of the redelivery that is being sent
   // Maps each claim that was handed over to the session's inbox to its sequence number there. The
   // number is 0 until the inbox answers.
   std::map<std::uint64_t, inbox::Seq> handed_;
   std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
   queue::Settle settle_;           // the next Settle to send
   std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_
-  std::vector<std::uint64_t>
-      rejected_;  // claims that the client rejected; held for a tick to slow down redeliveries
+  // Claims that the client has rejected. They are held for a tick if the queue itself would retry
+  // at once.
+  std::vector<std::uint64_t> rejected_;
   std::uint32_t credit_ = 1;
   mqtt::TimeMs fetch_ms_ = 0;  // earliest time of the next fetch
   mqtt::TimeMs fetch_pause_ms_ = 0;
-  // How long this consumer has had pending messages without finishing one. It advances with each
-  // tick, so a pause of the process does not count.
-  mqtt::TimeMs stalled_ms_ = 0;
+  std::uint64_t oldest_ = 0;  // oldest_claim() at the last tick
+  // How long that has been so. It advances with each tick, so a pause of the process does not
+  // count.
+  mqtt::TimeMs oldest_ms_ = 0;
+  // From the last Claims:
+  std::uint64_t alone_ = 0;
+  std::uint64_t revoked_ = 0;
+  std::uint32_t ack_timeout_s_ = 0;
+  std::uint32_t prefetch_ = 0;
+  bool delays_retries_ = false;
+  const bool follows_;  // an earlier consumer of this subscription has sent messages
   bool is_active_ = true;
   bool is_ordered_ = false;
   bool has_passed_ = false;

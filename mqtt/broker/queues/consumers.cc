@@ -60,7 +60,7 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
     join.credit = replaced != nullptr ? 0 : credit_of_each(*session, client.by_filter.size());
     if (replaced != nullptr && replaced->has_joined) join.max_members = queue::kMaxMembers + 1;
     auto& consumer = consumers_[number] = std::make_shared<Consumer>(
-        loop_, calls_, *session, number, subscription, client.buffered_bytes);
+        loop_, calls_, *session, number, subscription, client.siblings, replaced);
     consumer->set_credit(join.credit, true);
     consumer->rights = loop_.rights.digest(Connection::of(*session));
     if (replaced == nullptr) share_window(client, *session);
@@ -252,6 +252,12 @@ void Consumers::hear(const queue::Claims& claims) {
   if (consumer == nullptr || claims.consumer.epoch != loop_.node.epoch) return;
   Client& client = clients_.at(consumer->session().number);
   consumer->hear(claims, client.has_room());
+  if (consumer->is_revoked()) {
+    // MQTT has no way to take a message back.
+    return Connection::of(consumer->session())
+        .close(codec::ReasonCode::administrative_action, session::End::administrative,
+               "an operator has removed a message that it holds");
+  }
   client.working.insert(consumer->number());
   touch(*consumer);
   // If there are too many consumers to try them all, begin with this one.
@@ -318,15 +324,16 @@ void Consumers::tick() {
   for (const std::uint64_t number : std::exchange(watched_, {})) {
     Consumer* const consumer = find(number);
     if (consumer == nullptr) continue;
-    consumer->tick();
+    take_acks();
     Session& session = consumer->session();
+    // A sink may wait indefinitely for its database or service, and blocks no other consumer.
+    const bool is_overdue =
+        consumer->tick(Connection::of(session).identity()->kind != auth::ClientKind::sink);
     Client& client = clients_.at(session.number);
-    // Close a client that blocks an ordered queue, unless it is a sink. A sink may wait
-    // indefinitely for its database or service, and blocks no other consumer.
-    if (consumer->blocks_order() &&
-        Connection::of(session).identity()->kind != auth::ClientKind::sink) {
-      Connection::of(session).close(codec::ReasonCode::quota_exceeded, session::End::quota,
-                                    "it holds up an ordered queue: nothing acknowledged for 60 s");
+    if (is_overdue) {
+      Connection::of(session).close(
+          codec::ReasonCode::quota_exceeded, session::End::quota,
+          "it has not acknowledged a message within its queue's ack_timeout_s");
     } else if (!consumer->is_idle() || client.working.contains(number)) {
       watched_.insert(number);
       if (working.insert(session.number).second) serve(session, SIZE_MAX);

@@ -76,9 +76,9 @@ class Consumers {
     std::set<std::uint64_t> working;  // consumers that have pending messages (Consumer::has_work())
     std::uint64_t served = 0;         // the next round robin in serve() starts after this consumer
     std::uint32_t credit = 0;         // limit on unfinished messages for each consumer
-    std::size_t buffered_bytes = 0;
+    Consumer::Siblings siblings;
 
-    bool has_room() const { return buffered_bytes < kBufferedBytes; }
+    bool has_room() const { return siblings.buffered_bytes < kBufferedBytes; }
   };
 
   std::uint64_t next_number() { return ++last_number_ << 8 | loop_.index; }

@@ -35,10 +35,18 @@ queue::Settings settings_of(const QueueOptions& wanted) {
           .max_age_s = wanted.max_age_s,
           .when_full = static_cast<queue::WhenFull>(wanted.when_full),
           .max_deliveries = wanted.max_deliveries,
-          .dead_letters = wanted.dead_letters};
+          .dead_letters = wanted.dead_letters,
+          .retry_delay_s = wanted.retry_delay_s,
+          .ack_timeout_s = wanted.ack_timeout_s,
+          .prefetch = wanted.prefetch};
 }
 
+constexpr const char* kRaiseLevel =
+    " level 2; when all nodes are upgraded, run `skald ctl level 2`";
+constexpr const char* kOfLevel2 = "retry_delay_s, ack_timeout_s and prefetch need";
+
 Error no_such_queue(const std::string& name) {
+  if (name == queue::kDelayedName) return {"the tenant has no delayed messages"};
   return {"there is no queue " + config::quoted(name) + "; `queues` lists them"};
 }
 
@@ -58,6 +66,13 @@ Error failure_of(const Answer& answer, const std::string& name) {
     case Answer::Result::fenced:
       return {"this node has lost its cluster; see with `queues` whether " + config::quoted(name) +
               " was changed"};
+    case Answer::Result::no_message:
+      return {"the queue " + config::quoted(name) +
+              " has no message of this number; `peek` lists them"};
+    case Answer::Result::is_moving:
+      return {"the message is already on its way out of the queue " + config::quoted(name)};
+    case Answer::Result::no_dead_letters:
+      return {"the queue " + config::quoted(name) + " has no dead_letters; `declare` can name one"};
     default:
       return {"the range of the queue " + config::quoted(name) + " has refused the change"};
   }
@@ -71,6 +86,13 @@ std::string outcome_of(const queue::Operation& operation, const Answer& answer) 
   if (std::holds_alternative<queue::MoveBack>(operation)) {
     return "messages that wait: " + count + "; the dead letters among them move back";
   }
+  if (const auto* remove = std::get_if<queue::Remove>(&operation)) {
+    constexpr const char* kWords[] = {
+        "the message is dropped", "the message moves to the dead letters when they have room",
+        "the dead letter moves back, unless its queue no longer exists"};
+    return kWords[static_cast<std::size_t>(remove->to)] +
+           std::string(answer.amount == 0 ? "" : "; the worker that held it is disconnected");
+  }
   return "the queue is deleted; if it has members, they keep its messages as a shared group";
 }
 
@@ -78,6 +100,13 @@ std::string outcome_of(const queue::Operation& operation, const Answer& answer) 
 
 const dist::QueueReceiver* DeclaredQueues::find(const QueueOptions& wanted) const {
   return loop_.dispatch.declared(config::tenant_of(wanted), wanted.name);
+}
+
+bool DeclaredQueues::lacks_level(const QueueOptions& wanted) const {
+  const QueueOptions usual;
+  return calls_.level_of(config::tenant_of(wanted), declared_id(wanted)) < queue::kRetryLevel &&
+         (wanted.retry_delay_s != usual.retry_delay_s ||
+          wanted.ack_timeout_s != usual.ack_timeout_s || wanted.prefetch != usual.prefetch);
 }
 
 void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told) {
@@ -98,7 +127,8 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
          (wanted.filter.empty() ? "dead letters only" : wanted.filter) +
          (wanted.name.starts_with(config::kSinkQueue)
               ? ""
-              : "; workers subscribe to " + queue::alias_of(wanted.name)));
+              : "; workers subscribe to " +
+                    (wanted.filter.empty() ? queue::alias_of(wanted.name) : id)));
   };
   calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found}, answered);
 }
@@ -149,6 +179,9 @@ void DeclaredQueues::declare_of_file(const QueueOptions& wanted) {
   if (is_awaited) ++missing_;
   const std::string place =
       (wanted.place.text.empty() ? "environment" : wanted.place.text) + ": " + table_of(wanted);
+  if (loop_.index == 0 && lacks_level(wanted))
+    loop_.ready.notices.push_back(
+        {Notice::Level::error, place + ": " + kOfLevel2 + kRaiseLevel + ", and reload"});
   submit(wanted, true, [this, is_new, is_awaited, place](const Result<std::string>& result) {
     --of_file_;
     if (is_awaited) --missing_;
@@ -204,6 +237,7 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
       loop_.dispatch.declared(tenant, wanted.dead_letters) == nullptr) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
+  if (lacks_level(wanted)) return told(Error{std::string(kOfLevel2) + kRaiseLevel});
   submit(wanted, false, told);
 }
 
@@ -213,8 +247,21 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
   const std::string bare = name.substr(name.starts_with(topic::kQueue) ? topic::kQueue.size() : 0);
   const bool is_name = !bare.empty() && bare.find_first_of("/+#") == std::string::npos;
   const auto* declared = is_name ? loop_.dispatch.declared(tenant, bare) : nullptr;
-  const std::string id = declared != nullptr ? declared->queue : name;
+  std::string id = declared != nullptr ? declared->queue : name;
+  if (name == queue::kDelayedName) id = queue::kDelayedId;
   if (!queue::is_valid_id(id)) return told(no_such_queue(name));
+  const auto* remove = std::get_if<queue::Remove>(&operation);
+  if (remove != nullptr && calls_.level_of(tenant, id) < queue::kRetryLevel)
+    return told(Error{std::string("a command for one message needs") + kRaiseLevel});
+  const bool drops = remove != nullptr ? remove->to == queue::Remove::To::nowhere
+                                       : std::holds_alternative<queue::Purge>(operation);
+  if (id == queue::kDelayedId && !drops)
+    return told(Error{"delayed messages can only be dropped or purged"});
+  if (remove != nullptr && remove->to == queue::Remove::To::origin &&
+      !topic::parse_filter(id).filter.starts_with(config::kDeadLetters) &&
+      loop_.dispatch.dead_letter_sources(tenant, bare).empty()) {
+    return told(Error{config::quoted(name) + " gets no dead letters; name the queue that does"});
+  }
   if (std::holds_alternative<queue::Undeclare>(operation)) {
     if (!is_name)
       return told(Error{"a shared group ends with its last member; name a declared queue"});

@@ -40,14 +40,15 @@ class DeclaredQueues {
   /// Creates a queue, or replaces its settings. If `wanted` has no filter, an existing queue keeps
   /// its filter.
   void declare(config::QueueOptions wanted, Told told);
-  /// Runs an Undeclare, Purge or MoveBack. `name` is a declared queue's name, with or without
-  /// `$queue/`, or the id of a shared group.
+  /// Runs an Undeclare, Purge, MoveBack or Remove. `name` is a declared queue's name, with or
+  /// without `$queue/`, `$delayed`, or the id of a shared group.
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
                Told told);
 
  private:
   const dist::QueueReceiver* find(const config::QueueOptions& wanted) const;
   bool admit(Told& told);
+  bool lacks_level(const config::QueueOptions& wanted) const;
   Status check_not_in_file(std::string_view tenant, const std::string& id) const;
   void follow_sinks();
   void declare_of_file(const config::QueueOptions& wanted);

@@ -214,6 +214,8 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
     pipeline.append.room = room;
+    if (pipeline.marks != queue::kUnmarked)
+      pipeline.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked);
     gathering_.push_back(&pipeline);
   }
   if (outgoing.once) {
@@ -224,11 +226,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
     pipeline.append.once.push_back({static_cast<std::uint32_t>(pipeline.messages.size()), publisher,
                                     info.sequence, outgoing.done_below});
   }
-  if (sink::is_sink_queue(pipeline.id)) {
-    queue::add_message(pipeline.append, for_sink(outgoing));
-  } else {
-    queue::add_message(pipeline.append, outgoing.publication);
-  }
+  add_copy(pipeline, outgoing);
   Message& message = pipeline.messages.emplace_back();
   message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
   message.is_told = info.qos != codec::QoS::at_most_once;
@@ -243,9 +241,30 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   if (queue::is_full(pipeline.append)) submit(pipeline);
 }
 
-/// Copies the publication for a sink, adding an envelope with its id, time and publisher. The copy
-/// always has QoS 1, so that the sink acknowledges each message.
-mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
+void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
+  const bool is_delayed = pipeline.id == queue::kDelayedId;
+  if (!is_delayed && !sink::is_sink_queue(pipeline.id)) {
+    outgoing.publication.info.marks = pipeline.marks;
+    queue::add_message(pipeline.append, outgoing.publication);
+    outgoing.publication.info.marks = queue::kMarksUnknown;
+    return;
+  }
+  mqtt::PublicationView copy = with_envelope(outgoing);
+  mqtt::PublicationInfo& info = copy.info;
+  info.marks = pipeline.marks;
+  if (is_delayed) info.retain = info.retains_later;
+  if (!is_delayed)
+    info.qos = codec::QoS::at_least_once;  // so that the sink acknowledges each message
+  queue::add_message(pipeline.append, copy);
+  if (!is_delayed) return;
+  const std::uint64_t unix_ms = loop_.node.shared.wall_time().of(info.stamp_ms);
+  // Stamps are rounded down, and no message may come early.
+  pipeline.append.heads.back().expiry_ms =
+      info.stamp_ms + 1 + topic::parse_delayed(copy.topic).delay_ms(unix_ms);
+}
+
+/// Copies the publication, adding an envelope with its id, time and publisher.
+mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing) {
   if (last_id_ == 0) {
     // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
     // be recovered from the ids, which are public. The seed must stay secret, because hash tables
@@ -259,7 +278,7 @@ mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   const sink::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
   sink::Envelope envelope{id.text(), wall.of(copy.info.stamp_ms),
                           static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
-  if (outgoing.publisher != nullptr) {
+  if (outgoing.publisher != nullptr && outgoing.publisher->shell != nullptr) {
     envelope.client_id = outgoing.publisher->client_id();
     envelope.user = Connection::of(*outgoing.publisher).identity()->user;
   } else if (author_.publisher == copy.info.publisher) {
@@ -269,13 +288,7 @@ mqtt::PublicationView QueueAppends::for_sink(const Outgoing& outgoing) {
   properties_.clear();
   sink::put_envelope(properties_, envelope);
   copy.properties = properties_.append(copy.properties);
-  copy.info.qos = codec::QoS::at_least_once;
   return copy;
-}
-
-void QueueAppends::name_will(const inbox::PublishWill& will, std::uint64_t held) {
-  Author& author = held == 0 ? author_ : expected_[held].author;
-  author = {will.publication->info().publisher, will.name.client_id, will.user};
 }
 
 void QueueAppends::add_dead_letter(session::Session& sink) {
@@ -290,7 +303,8 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
   // A dead letter needs an envelope, so that it can be requeued.
   sink::Envelope envelope;
   if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
-    letter = for_sink({letter});
+    letter = with_envelope({letter});
+  letter.info.marks = marks_for(sink.tenant(), queue->queue, queue::kUnmarked + 1);
   const std::uint64_t publish = open_.open(open_.defer(sink));
   queue::Append append = begin(queue->incarnation);
   queue::add_message(append, letter);
@@ -317,7 +331,7 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
                           session::Session& publisher) {
   for (const dist::QueueReceiver* queue : loop_.dispatch.queues_for(publication)) {
     Expected& expected = expected_[number];
-    if (sink::is_sink_queue(queue->queue)) {
+    if (sink::is_sink_queue(queue->queue) || queue->queue == queue::kDelayedId) {
       expected.author = {publication.info.publisher, publisher.client_id(),
                          Connection::of(publisher).identity()->user};
     }

@@ -20,6 +20,7 @@
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/queue/dead_letter.h"
 
 namespace skald::broker {
 
@@ -27,6 +28,14 @@ class QueueAppends final : public ReceiverKind {
  public:
   static constexpr const char* kTooManyCopies =
       "the copies for its groups exceed the fan-out limit in bytes";
+
+  /// A copy of a publisher's identity, because its session may be gone when the message is handed
+  /// out.
+  struct Author {
+    mqtt::Publisher publisher;
+    std::string client_id;
+    std::string user;
+  };
 
   QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
       : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
@@ -41,9 +50,15 @@ class QueueAppends final : public ReceiverKind {
   void expect(std::uint64_t number, const mqtt::PublicationView& publication,
               session::Session& publisher);
   void forget_expected(std::uint64_t number);
-  /// Records a will's client id and user, which sinks get with the message. `held` is the will's
+  /// Records the author of a will or a delayed message, which sinks get with it. `held` is its
   /// number in HeldPublishes, or 0 if it is dispatched now.
-  void name_will(const inbox::PublishWill& will, std::uint64_t held);
+  void name_author(Author author, std::uint64_t held) {
+    (held == 0 ? author_ : expected_[held].author) = std::move(author);
+  }
+  /// The marks (queue/dead_letter.h) with which a message enters the queue `id`.
+  std::uint8_t marks_for(std::string_view tenant, std::string_view id, std::uint8_t marks) const {
+    return calls_.level_of(tenant, id) >= queue::kRetryLevel ? marks : queue::kMarksUnknown;
+  }
   /// Appends an undeliverable message to the sink's dead-letter queue. Reads the message from the
   /// payload of the publish that the sink has just sent (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
@@ -100,6 +115,7 @@ class QueueAppends final : public ReceiverKind {
     std::deque<Held> held;
     tenant::Pool::Holder* memory = nullptr;
     bool is_declared = false;
+    std::uint8_t marks = queue::kMarksUnknown;  // of new messages
     // From the last answer:
     bool refuses = false;
     std::optional<queue::Fill> fill;
@@ -107,13 +123,6 @@ class QueueAppends final : public ReceiverKind {
 
     /// True if the queue takes `bytes` when it has grown by `more`. Requires: `fill`.
     bool takes(std::uint64_t bytes, std::uint64_t more, tenant::Amount tenant_room) const;
-  };
-  /// A copy of a publisher's identity, because its session may be gone when the message is handed
-  /// out.
-  struct Author {
-    mqtt::Publisher publisher;
-    std::string client_id;
-    std::string user;
   };
   struct Expected {
     Author author;
@@ -131,7 +140,8 @@ class QueueAppends final : public ReceiverKind {
   Pipeline& pipeline_of(std::string_view tenant, const dist::QueueReceiver& queue);
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
-  mqtt::PublicationView for_sink(const Outgoing& outgoing);
+  void add_copy(Pipeline& pipeline, const Outgoing& outgoing);
+  mqtt::PublicationView with_envelope(const Outgoing& outgoing);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
   queue::Append::Room room_for(const Pipeline& pipeline, const Outgoing& outgoing,
@@ -160,7 +170,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
   Author author_;               // the publisher of the message being handed out
   std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (sink::Id)
-  std::string properties_;      // holds the properties of the copy that for_sink() returns
+  std::string properties_;      // holds the properties of the copy that with_envelope() returns
 };
 
 }  // namespace skald::broker

@@ -53,7 +53,7 @@ void QueueCalls::manage(const std::string& tenant, const std::string& id,
     using Change = queue::Reroute::Change;
     reroute(tenant, id, answer.route.incarnation,
             answer.route.declared ? Change::declared : Change::undeclared,
-            [answered, answer] { answered(answer); });
+            answer.route.dead_letters, [answered, answer] { answered(answer); });
   };
   const auto* declare = std::get_if<queue::Declare>(&operation);
   if (declare == nullptr || declare->may_found)
@@ -84,7 +84,8 @@ void QueueCalls::change_route(RouteRequest::Kind kind, std::string_view tenant, 
 }
 
 void QueueCalls::reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
-                         queue::Reroute::Change change, Done done) {
+                         queue::Reroute::Change change, const std::string& dead_letters,
+                         Done done) {
   using Kind = RouteRequest::Kind;
   if (change == queue::Reroute::Change::ended)
     return change_route(Kind::remove, tenant, id, {incarnation}, std::move(done));
@@ -93,7 +94,7 @@ void QueueCalls::reroute(std::string_view tenant, const std::string& id, std::ui
   change_route({.kind = declared ? Kind::add : Kind::remove,
                 .tenant = tenant,
                 .filter = queue::alias_of(topic::parse_filter(id).group),
-                .receiver = dist::QueueReceiver{id, incarnation, true},
+                .receiver = dist::QueueReceiver{id, incarnation, true, dead_letters},
                 .leaves_tombstone = !declared},
                std::move(done));
 }

@@ -13,7 +13,7 @@
 
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/queue/types.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::broker {
 
@@ -32,6 +32,10 @@ class QueueCalls {
     };
   }
 
+  /// The level of the queue's range. It may have a higher one by now.
+  std::uint32_t level_of(std::string_view tenant, std::string_view id) const {
+    return inbox_.level_for({std::string(tenant), queue::inbox_of(id)});
+  }
   /// Sends `operation` to the queue `id` (mqtt/queue/names.h), and passes the result to `answered`.
   void call(std::string_view tenant, std::string_view id, queue::Operation operation,
             Answered answered = {});
@@ -64,7 +68,7 @@ class QueueCalls {
                     queue::Route route, Done done = {});
   /// Updates the route of a queue that was declared or undeclared, or has ended (queue::Reroute).
   void reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
-               queue::Reroute::Change change, Done done);
+               queue::Reroute::Change change, const std::string& dead_letters, Done done);
 
   void completed(const QueueWait& wait, const inbox::Completion& completion) {
     wait.answered(completion.result);

@@ -17,7 +17,7 @@ QueueCalls::Done QueueIntents::intent_done(RangeId range, std::uint64_t intent) 
 void QueueIntents::reroute(RangeId range, const queue::Reroute& reroute) {
   const inbox::Name name = inbox::name_of(reroute.prefix);
   calls_.reroute(name.tenant, queue::id_of_inbox(name.client_id), reroute.intent, reroute.change,
-                 intent_done(range, reroute.intent));
+                 reroute.dead_letters, intent_done(range, reroute.intent));
 }
 
 void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
@@ -42,23 +42,49 @@ void QueueIntents::transfer(const queue::Transfer& transfer) {
   const Key key{transfer.tenant, transfer.queue, claims.consumer};
   // Require the serve lease. Without it, this node's routes may be stale, so an existing queue
   // could seem to be missing.
-  if (!loop_.node.shared.leases().may_act() || !under_way_.insert(key).second) return;
-  const auto work = std::make_shared<Work>(Work{key, {claims.consumer}});
+  if (!loop_.node.shared.leases().may_act() || under_way_.contains(key)) return;
+  const auto work = under_way_[key] = std::make_shared<Work>(Work{key, {claims.consumer}});
   Reader reader(claims.messages);
   for (const std::uint64_t claim : claims.numbers) {
     mqtt::PublicationView message;
     if (!mqtt::read_publication(reader, message)) break;
-    transfer.stage == queue::Stage::hands_over ? hand_over(work, transfer, claim, message)
-                                               : move(work, transfer, claim, message);
+    if (settling_.contains({key, claim})) continue;
+    if (transfer.stage == queue::Stage::releases) {
+      release(work, claim, claims.lowest, message);
+    } else if (transfer.stage == queue::Stage::hands_over) {
+      hand_over(work, transfer, claim, message);
+    } else {
+      move(work, transfer, claim, message);
+    }
   }
+  if (transfer.stage == queue::Stage::releases) due_.go_on();
   answered(*work);
 }
 
 void QueueIntents::answered(Work& work) {
   if (--work.calls > 0) return;
-  under_way_.erase(work.key);
+  const auto kept = under_way_.extract(work.key);
+  if (work.settle.runs.empty()) return;
+  const auto for_claims = [key = work.key, runs = work.settle.runs](auto change) {
+    for (const queue::Settle::Run& run : runs) {
+      for (std::uint32_t i = 0; i < run.count; ++i) change(std::pair(key, run.first + i));
+    }
+  };
+  for_claims([this](auto claim) { settling_.insert(std::move(claim)); });
   const auto& [tenant, id, consumer] = work.key;
-  if (!work.settle.runs.empty()) calls_.call(tenant, id, std::move(work.settle));
+  calls_.call(tenant, id, std::move(work.settle), [this, for_claims](const queue::Answer&) {
+    for_claims([this](const auto& claim) { settling_.erase(claim); });
+  });
+}
+
+/// A message that finds no room is rejected, so its queue offers it again after a pause.
+void QueueIntents::release(const WorkRef& work, std::uint64_t claim, std::uint64_t lowest,
+                           const mqtt::PublicationView& message) {
+  ++work->calls;
+  due_.add(message, claim, lowest, [this, work, claim](std::optional<Outcome> outcome) {
+    if (outcome) work->settle.add(claim, *outcome);
+    answered(*work);
+  });
 }
 
 void QueueIntents::hand_over(const WorkRef& work, const queue::Transfer& transfer,
@@ -85,27 +111,36 @@ void QueueIntents::hand_over(const WorkRef& work, const queue::Transfer& transfe
 
 void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, std::uint64_t claim,
                         mqtt::PublicationView message) {
-  const std::optional<queue::Origin> origin = queue::origin_of(message.properties);
   const dist::QueueReceiver* target = nullptr;
   std::string properties;
+  std::uint8_t& marks = message.info.marks;
   if (transfer.stage == queue::Stage::dead_letters) {
     // Detect a cycle of dead-letter queues, which would pass the message around for ever.
-    for (auto earlier = origin; earlier; earlier = queue::origin_of(earlier->properties)) {
-      if (earlier->name == transfer.dead_letters) return work->settle.add(claim, Outcome::passed);
+    for (mqtt::PublicationView rest = message;
+         const auto earlier = queue::unmark(rest.properties, rest.info.marks);) {
+      if (earlier->name == transfer.dead_letters || marks == queue::kMarksMax)
+        return work->settle.add(claim, Outcome::passed);
     }
     target = loop_.dispatch.declared(transfer.tenant, transfer.dead_letters);
     if (target == nullptr) return;
+    const auto repeat =
+        std::ranges::find(transfer.claims.repeats, claim, &queue::Claims::Repeat::number);
+    const queue::Reason reason =
+        repeat == transfer.claims.repeats.end() ? queue::Reason::none : repeat->reason;
     properties =
-        queue::as_dead_letter(message.properties, topic::parse_filter(transfer.queue).group);
+        queue::as_dead_letter(message.properties, topic::parse_filter(transfer.queue).group,
+                              queue::kReasons[static_cast<std::size_t>(reason)]);
     message.properties = properties;
+    if (marks != queue::kMarksUnknown) ++marks;
   } else {
-    if (origin) target = loop_.dispatch.declared(transfer.tenant, origin->name);
+    if (const auto origin = queue::unmark(message.properties, marks))
+      target = loop_.dispatch.declared(transfer.tenant, origin->name);
     if (target == nullptr ||
         !topic::matches(topic::parse_filter(target->queue).filter, message.topic)) {
       return work->settle.add(claim, Outcome::passed);
     }
-    message.properties = origin->properties;
   }
+  marks = appends_.marks_for(transfer.tenant, target->queue, marks);
   const queue::ConsumerId& consumer = transfer.claims.consumer;
   const mqtt::Publisher publisher{
       {NodeId{dispatch::group_hash(transfer.tenant, transfer.queue)}, consumer.epoch.number},

@@ -58,15 +58,16 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
     }
     queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header),
                queue::encoded(one.header(), level));
-    if (!one.is_alive()) continue;
-    const dist::QueueReceiver receiver{one.id(), one.header().route.incarnation,
-                                       one.header().route.declared};
+    if (!one.is_alive() || one.delays()) continue;
+    dist::QueueReceiver receiver{one.id(), one.header().route.incarnation,
+                                 one.header().route.declared};
     const auto route_from = [&](std::string_view filter) {
       const dist::Route route{name.tenant, std::string(filter), receiver};
       queue::put(out.dist, dist::route_key(route), dist::route_value(route, level));
     };
     const topic::Filter parsed = topic::parse_filter(one.id());
     route_from(parsed.filter);
+    receiver.dead_letters = one.header().route.dead_letters;
     if (receiver.declared) route_from(queue::alias_of(parsed.group));
   }
   return out;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "config/queues.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
@@ -45,6 +46,14 @@ template <class Sorted>
 void add_queue_filter(std::string& filter, const Sorted& subscriptions) {
   const auto found = subscriptions.lower_bound(filter + '/');
   if (found != subscriptions.end() && found->first.starts_with(filter + '/')) filter = found->first;
+}
+
+bool has_subscription(const Connection& client, const std::string& filter) {
+  if (const auto& kept = client.persistent)
+    return kept->subscriptions.contains(filter) ||
+           (kept->changes && kept->changes->contains(filter));
+  return client.session().subscriptions() != nullptr &&
+         client.session().subscriptions()->contains(filter);
 }
 
 /// Appends `filter` to a comma-separated list for the log.
@@ -236,6 +245,11 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
                                         std::uint32_t subscription_id, AckEntry ack,
                                         PendingAck& pending) {
   Session& session = from.session();
+  if (entry.filter.starts_with("$exclusive/")) {
+    loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter,
+                               "exclusive subscriptions are not supported; use an ordered queue");
+    return ReasonCode::topic_filter_invalid;
+  }
   if (topic::is_shared(entry.filter) && session.limits().shared_available) {
     const auto [reason, why] =
         loop_.rights.check_queue(from.access(), session.client_id(), entry.filter);
@@ -350,6 +364,12 @@ ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter,
   // Parse without the tenant's limits, which may have changed since the SUBSCRIBE.
   const topic::Filter parsed = topic::parse_filter(filter);
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
+  if (parsed.shared() && !has_subscription(from, filter)) {  // see LoopRights::check_queue()
+    std::string of_dead_letters = filter.substr(0, filter.size() - parsed.filter.size());
+    of_dead_letters.append(config::kDeadLetters).append(parsed.group);
+    if (has_subscription(from, of_dead_letters))
+      return unsubscribe_one(from, filter = of_dead_letters, ack, pending);
+  }
   if (session.persistent()) return unsubscribe_kept(from, filter, ack, pending);
   if (session.subscriptions() == nullptr || !session.subscriptions()->contains(filter)) {
     return ReasonCode::no_subscription_existed;

@@ -166,15 +166,15 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Four payload fields are in answers (queue, peek, retained, messages). The fifth is a parameter
-  // of publish.
-  BOOST_TEST(payloads == 5U);
+  // Five payload fields are in answers (queue, two of peek, retained, messages). The sixth is a
+  // parameter of publish.
+  BOOST_TEST(payloads == 6U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;
   retained.messages.emplace_back().payload = "secret";
   admin::QueueDetail peeked;
-  peeked.messages = queue.messages;
+  peeked.messages = peeked.held = queue.messages;
   for (const admin::Answer& answer :
        {admin::Answer(queue), admin::Answer(retained), admin::Answer(peeked)}) {
     BOOST_TEST(response_to(answer, kReads).text->find("secret") == std::string::npos);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "kv/host/lazy_writes.h"
 #include "kv/host/maintenance.h"
 #include "kv/host/requests.h"
 #include "kv/store/memory_engine.h"
@@ -156,6 +157,23 @@ BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
   maintenance.tidied({}, 120);
   BOOST_TEST(!compacts("q8", 129));
   BOOST_TEST(compacts("q9", 130));
+}
+
+BOOST_AUTO_TEST_CASE(lazy_writes_count_at_once_but_not_before_an_awaited_one_or_without_bound) {
+  using Commits = std::vector<std::uint64_t>;
+  LazyWrites lazy;
+  BOOST_TEST(lazy.add(1, 100, true));
+  BOOST_TEST(lazy.take_logged() == Commits{1});
+  BOOST_TEST(!lazy.add(2, 100, false));
+  BOOST_TEST(lazy.add(3, 100, true));
+  lazy.synced(1);
+  BOOST_TEST(lazy.take_logged().empty());
+  lazy.synced(2);
+  BOOST_TEST(lazy.take_logged() == Commits{3});
+  BOOST_TEST(!lazy.add(4, LazyWrites::kBytesMax, true));
+  lazy.synced(4);
+  BOOST_TEST(lazy.add(5, LazyWrites::kBytesMax, true));
+  BOOST_TEST(lazy.take_logged() == Commits{5});
 }
 
 }  // namespace

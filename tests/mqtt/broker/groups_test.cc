@@ -324,19 +324,20 @@ constexpr std::pair<std::uint32_t, QoS> kKindsOfMembers[] = {{0, QoS::at_least_o
                                                              {kHour, QoS::at_least_once},
                                                              {kHour, QoS::exactly_once}};
 
-BOOST_AUTO_TEST_CASE(a_connection_that_holds_up_an_ordered_queue_is_closed_after_60_s) {
+BOOST_AUTO_TEST_CASE(a_connection_that_holds_up_a_queue_is_closed_after_300_s) {
   for (const bool ordered : {true, false}) {
     const std::string filter = ordered ? "$oshare/g/a" : "$share/g/a";
     Stalled scene(filter, 0, QoS::at_least_once);
     MqttConnection& other = scene.world.connect("other");
     scene.world.subscribe(other, filter, QoS::at_least_once);
-    scene.world.pass(55 * kSecond);
+    scene.world.pass(295 * kSecond);
     BOOST_TEST(scene.has_last(other, ordered ? 0 : Stalled::kMessages - kWindow));
     scene.world.pass(10 * kSecond);
-    BOOST_TEST(scene.has_last(other, Stalled::kMessages - (ordered ? 0 : kWindow)));
+    BOOST_TEST(scene.world.delivered(other) == Stalled::kMessages);
+    BOOST_TEST(scene.has_last(other, Stalled::kMessages) == ordered);
     scene.member.set_reading(true);
     scene.world.pass(kSecond);
-    BOOST_TEST(scene.member.is_closed() == ordered);
+    BOOST_TEST(scene.member.is_closed());
     BOOST_TEST(other.is_open());
   }
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/base/random.h"
+#include "config/base/release.h"
 #include "tests/mqtt/inbox/harness.h"
 
 namespace skald::inbox::codec_test {
@@ -215,7 +216,7 @@ BOOST_AUTO_TEST_CASE(no_beginning_of_a_command_is_a_command) {
   }
   BOOST_TEST(!decode_command(encoded + std::string(1, '\0')).ok());
   std::string newer = encoded;
-  newer[0] = 8;
+  newer[0] = static_cast<char>(encoded[0] + kLevelNow);
   const auto refused = decode_command(newer);
   BOOST_REQUIRE(!refused.ok());
   BOOST_TEST(refused.error().message.find("newer release") != std::string::npos);

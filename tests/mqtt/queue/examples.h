@@ -14,6 +14,7 @@ inline std::vector<Operation> every_operation() {
           append,
           Settle{consumer(2), {{1, 2, Outcome::rejected}}, 4},
           Leave{consumer(2), 3, true},
+          Remove{5, Remove::To::dead_letters},
           MoveBack{},
           Purge{},
           Undeclare{},

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/queue/retries.h"
+
 namespace skald::queue {
 
 using codec::QoS;
@@ -65,6 +67,11 @@ Model::Result Model::run(const Join& join, const Answer& answer) {
   found(answer);
   takers_[join.consumer] = {Stage::active, member.is_persistent(), join.qos, join.credit, 0, {},
                             member};
+  for (auto& [offset, message] : messages_) {
+    if (message.paused_until_ms == 0 || !message.awaits_join) continue;
+    message.paused_until_ms = 0;
+    break;
+  }
   return Result::done;
 }
 
@@ -90,18 +97,20 @@ Model::Result Model::run(const Settle& settle, const Answer&) {
       if (outcome == Outcome::passed && is_dead) finish(offset, &Counters::dropped_deliveries);
       if (outcome == Outcome::expired) finish(offset, &Counters::dropped_expired);
       if (outcome == Outcome::in_doubt) finish(offset, &Counters::dropped_in_doubt);
+      if (outcome == Outcome::discarded)
+        parks() ? give_up(offset, Reason::rejected) : finish(offset, &Counters::settled);
       if (outcome == Outcome::done)
         finish(offset, is_dead ? &Counters::dead_letters : &Counters::settled);
     }
   }
+  if (taker.claims.empty()) taker.is_alone = false;
   return Result::done;
 }
 
 Model::Result Model::run(const Leave& leave, const Answer&) {
   const auto at = takers_.find(leave.consumer);
   if (at != takers_.end() && at->second.stage == Stage::active) remember(at->first, at->second);
-  if (at != takers_.end() && at->second.stage <= Stage::retired)
-    end_taker(at->second, leave.sent_up_to, leave.keeps_sent);
+  if (at != takers_.end() && at->second.stage <= Stage::retired) end_taker(at->second, leave);
   return Result::done;
 }
 
@@ -133,6 +142,33 @@ Model::Result Model::run(const MoveBack&, const Answer&) {
   return Result::done;
 }
 
+Model::Result Model::run(const Remove& remove, const Answer&) {
+  const auto [offset, to] = remove;
+  if (!parks()) return Result::invalid;
+  if (to == Remove::To::dead_letters && !has_dead_letters()) return Result::no_dead_letters;
+  if (!messages_.contains(offset)) return Result::no_message;
+  for (auto& [id, taker] : takers_) {
+    const auto is_it = [&remove](const auto& claim) { return claim.second == remove.offset; };
+    if (std::ranges::none_of(taker.claims, is_it)) continue;
+    if (is_transfer(taker.stage) &&
+        (taker.stage != Stage::dead_letters || to != Remove::To::nowhere))
+      return Result::is_moving;
+    std::erase_if(taker.claims, is_it);
+    taker.is_alone = false;
+  }
+  messages_.at(offset).paused_until_ms = 0;
+  messages_.at(offset).is_picked = true;
+  waiting_.erase(offset);
+  if (to == Remove::To::nowhere) finish(offset, &Counters::dropped_purged);
+  if (to == Remove::To::dead_letters) give_up(offset, Reason::by_operator);
+  for (const auto& [id, consumer] : real()->consumers()) {
+    if (to != Remove::To::origin || consumer.stage != Stage::moves_back) continue;
+    Taker& taker = takers_.try_emplace(id, Taker{consumer.stage}).first->second;
+    taker.claims[++taker.last] = offset;
+  }
+  return Result::done;
+}
+
 void Model::end_epoch(LivenessEpoch epoch) {
   for (auto& [id, taker] : takers_) {
     if (id.epoch.node == epoch.node && id.epoch <= epoch && taker.stage <= Stage::retired)
@@ -147,22 +183,59 @@ void Model::finish(Offset offset, Counter reason) {
 }
 
 void Model::try_again(Offset offset, bool is_suspect) {
-  ++messages_.at(offset).tries;
-  messages_.at(offset).is_suspect = is_suspect;
+  Message& message = messages_.at(offset);
+  ++message.tries;
+  message.is_suspect = is_suspect;
   waiting_.insert(offset);
   ++counters_.returned;
+  if (!parks()) return;
+  message.ends = is_suspect ? message.ends + 1 : 0;
+  if (declared_ && declared_->max_deliveries != 0 && message.tries >= declared_->max_deliveries)
+    return give_up(offset, Reason::max_deliveries);
+  std::uint64_t pause_ms = 1000 * (declared_ ? declared_->retry_delay_s : 1);
+  for (std::uint32_t i = 1; i < message.tries; ++i)
+    pause_ms = std::min(2 * pause_ms, kLongestPauseMs);
+  message.paused_until_ms = pause_ms == 0 ? 0 : replica_.now_ms + pause_ms;
+  message.awaits_join = false;
 }
 
-void Model::end_taker(Taker& taker, std::uint64_t sent_up_to, bool keeps_sent) {
+void Model::give_up(Offset offset, Reason reason) {
+  if (!has_dead_letters()) {
+    return finish(offset, reason == Reason::rejected ? &Counters::dropped_rejected
+                                                     : &Counters::dropped_deliveries);
+  }
+  messages_.at(offset).given_up = reason;
+  waiting_.insert(offset);
+}
+
+void Model::blame(const Taker& taker, std::uint64_t number, Offset offset, Leave::Blame blame) {
+  if (!parks() || (taker.is_alone && number == 1 && blame == Leave::Blame::first))
+    return try_again(offset, true);
+  waiting_.insert(offset);
+  ++counters_.returned;
+  if (blame == Leave::Blame::none) return;
+  Message& message = messages_.at(offset);
+  message.is_suspect = true;
+  ++message.ends;
+  if (!taker.is_alone) return;
+  std::uint64_t pause_ms = kAwaitConsumerMs;
+  for (std::uint32_t i = kAloneFromEnds + 1; i < message.ends; ++i)
+    pause_ms = std::min(2 * pause_ms, kLongestPauseMs);
+  message.paused_until_ms = replica_.now_ms + pause_ms;
+  message.awaits_join = true;
+}
+
+void Model::end_taker(Taker& taker, const Leave& leave) {
+  const bool keeps_sent = leave.keeps_sent;
   taker.stage = keeps_sent ? Stage::retired : Stage::hands_over;
   for (const auto& [number, offset] : std::exchange(taker.claims, {})) {
     const QoS qos = std::min(taker.qos, messages_.at(offset).head.qos);
-    if (number > sent_up_to) {
+    if (number > leave.sent_up_to) {
       waiting_.insert(offset);
     } else if (keeps_sent || (qos == QoS::exactly_once && taker.is_persistent)) {
       taker.claims[number] = offset;
     } else {
-      qos == QoS::at_least_once ? try_again(offset, true)
+      qos == QoS::at_least_once ? blame(taker, number, offset, leave.blame)
                                 : finish(offset, &Counters::dropped_in_doubt);
     }
   }
@@ -171,7 +244,8 @@ void Model::end_taker(Taker& taker, std::uint64_t sent_up_to, bool keeps_sent) {
 void Model::end_takers(Stage stage) {
   for (auto& [id, taker] : takers_) {
     if (taker.stage == stage && stage == Stage::lost) remember(id, taker);
-    if (taker.stage == stage) end_taker(taker, stage == Stage::lost ? UINT64_MAX : 0, false);
+    if (taker.stage == stage)
+      end_taker(taker, {id, stage == Stage::lost ? UINT64_MAX : 0, false, Leave::Blame::none});
   }
 }
 
@@ -188,10 +262,26 @@ void Model::forget_passes() {
 // -- checks of the choices that the state machine makes
 
 bool Model::is_used_up(const Message& message) const {
+  if (message.given_up != Reason::none) return true;
   return declared_ && declared_->max_deliveries != 0 && message.tries >= declared_->max_deliveries;
 }
 
-bool Model::goes_alone(const Message& message) const {
+std::size_t Model::credit_of(const ConsumerId& id) const {
+  const Taker& taker = takers_.at(id);
+  if (!declared_ || declared_->prefetch == 0 || !id.epoch.node) return taker.credit;
+  return std::min<std::size_t>(taker.credit, declared_->prefetch);
+}
+
+/// True if the message is paused, or in an ordered queue another of its topic.
+bool Model::is_held_back(const Message& message) const {
+  return message.paused_until_ms != 0 ||
+         (is_ordered() && std::ranges::any_of(messages_, [&message](const auto& one) {
+            return one.second.paused_until_ms != 0 && one.second.head.hash == message.head.hash;
+          }));
+}
+
+bool Model::goes_alone(const Message& message, bool is_first) const {
+  if (parks()) return message.is_suspect && (is_first || message.ends >= kAloneFromEnds);
   const bool is_last_try = declared_ && message.tries + 1 == declared_->max_deliveries;
   return message.is_suspect && (message.tries >= kAloneFrom || is_last_try);
 }
@@ -231,6 +321,7 @@ bool Model::all_have_passed(const Message& message) const {
 bool Model::is_first_of_topic(Offset offset, const ConsumerId& id) const {
   return std::none_of(waiting_.begin(), waiting_.find(offset), [&](Offset earlier) {
     return messages_.at(earlier).head.hash == messages_.at(offset).head.hash &&
+           messages_.at(earlier).given_up == Reason::none &&
            !(parks() && messages_.at(earlier).passed_by.contains(id));
   });
 }
@@ -244,7 +335,11 @@ void Model::end_command(bool is_busy) {
   }
   BOOST_REQUIRE_EQUAL(real() != nullptr, birth_ != 0);
   if (birth_ != 0) {
+    for (auto& [offset, message] : messages_) {
+      if (message.paused_until_ms <= replica_.now_ms) message.paused_until_ms = 0;
+    }
     follow_drops();
+    follow_given_up();
     for (const auto& [id, consumer] : real()->consumers()) follow_claims(id, consumer);
     std::erase_if(takers_, [](const auto& one) {
       return one.second.stage != Stage::active && one.second.claims.empty();
@@ -280,12 +375,27 @@ void Model::follow_drops() {
   for (const Offset offset : std::vector(waiting_.begin(), waiting_.end())) {
     if (std::binary_search(present.begin(), present.end(), offset)) continue;
     const Message& message = messages_.at(offset);
-    BOOST_REQUIRE(declared_ ? is_used_up(message) && declared_->dead_letters.empty()
-                            : all_have_passed(message));
-    finish(offset, declared_ ? &Counters::dropped_deliveries : &Counters::dropped_passed);
+    BOOST_REQUIRE(is_used_up(message) ? !has_dead_letters()
+                                      : !declared_ && all_have_passed(message));
+    is_used_up(message) ? give_up(offset, message.given_up)
+                        : finish(offset, &Counters::dropped_passed);
   }
   BOOST_REQUIRE(
       std::ranges::equal(present, messages_, {}, {}, [](const auto& one) { return one.first; }));
+}
+
+/// Checks the reason of each message that the state machine has meant for the dead letters.
+void Model::follow_given_up() {
+  for (auto& [offset, message] : messages_) {
+    const Returned* history = real()->backlog().history_of(offset);
+    const Reason reason = history != nullptr ? history->reason : Reason::none;
+    if (reason == message.given_up) continue;
+    BOOST_REQUIRE(message.given_up == Reason::none && has_dead_letters());
+    BOOST_REQUIRE(reason == Reason::too_large
+                      ? all_have_passed(message)
+                      : reason == Reason::max_deliveries && is_used_up(message));
+    message.given_up = reason;
+  }
 }
 
 void Model::follow_claims(const ConsumerId& id, const Consumer& consumer) {
@@ -297,8 +407,11 @@ void Model::follow_claims(const ConsumerId& id, const Consumer& consumer) {
     if (claim.number < from) continue;
     judge_claim(id, claim.offset);
     waiting_.erase(claim.offset);
+    Message& message = messages_.at(claim.offset);
+    message.paused_until_ms = 0;
+    taker.is_alone = parks() && id.epoch.node && goes_alone(message, taker.last == 0);
     taker.claims[++taker.last] = claim.offset;
-    bytes += messages_.at(claim.offset).bytes;
+    bytes += message.bytes;
   }
   const auto is_same = [](const Claim& a, const auto& b) {
     return a.number == b.first && a.offset == b.second;
@@ -316,17 +429,19 @@ void Model::judge_claim(const ConsumerId& id, Offset offset) const {
   const Taker& taker = takers_.at(id);
   const Message& message = messages_.at(offset);
   BOOST_REQUIRE(waiting_.contains(offset) && !message.passed_by.contains(id));
-  BOOST_REQUIRE_LT(taker.claims.size(), taker.credit);
+  BOOST_REQUIRE_LT(taker.claims.size(), credit_of(id));
   if (!id.epoch.node) {
     BOOST_REQUIRE(taker.stage == Stage::moves_back ? offset < move_below_ : is_used_up(message));
     return;
   }
   BOOST_REQUIRE(taker.stage == Stage::active && !is_used_up(message));
-  BOOST_REQUIRE(taker.claims.empty() || !goes_alone(message));
+  BOOST_REQUIRE(taker.claims.empty() || !(goes_alone(message) || taker.is_alone));
+  BOOST_REQUIRE(!is_held_back(message));
   if (!is_ordered()) return;
   // Several consumers may hold messages of one topic if the queue became ordered only later.
   const std::set<ConsumerId> holders = holders_of(message.head.hash);
-  BOOST_REQUIRE(is_first_of_topic(offset, id) && (holders.empty() || holders.contains(id)));
+  BOOST_REQUIRE(message.is_picked || is_first_of_topic(offset, id));
+  BOOST_REQUIRE(holders.empty() || holders.contains(id));
 }
 
 /// Checks that no message waits while a consumer has room for it. The exception: while some message
@@ -335,12 +450,13 @@ void Model::require_nobody_idles() const {
   const bool has_suspect =
       std::ranges::any_of(messages_, [this](const auto& one) { return goes_alone(one.second); });
   for (const auto& [id, taker] : takers_) {
-    if (taker.stage != Stage::active || taker.claims.size() >= taker.credit ||
+    if (taker.stage != Stage::active || taker.claims.size() >= credit_of(id) || taker.is_alone ||
         (has_suspect && !taker.claims.empty()))
       continue;
     for (const Offset offset : waiting_) {
       const Message& message = messages_.at(offset);
-      if (message.passed_by.contains(id) || (is_ordered() && !is_first_of_topic(offset, id)))
+      if (message.passed_by.contains(id) || message.given_up != Reason::none ||
+          is_held_back(message) || (is_ordered() && !is_first_of_topic(offset, id)))
         continue;
       BOOST_REQUIRE(is_ordered() && !holders_of(message.head.hash).empty());
     }

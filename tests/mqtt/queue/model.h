@@ -21,6 +21,7 @@ class Model {
     std::uint64_t last = 0;
     std::map<std::uint64_t, Offset> claims{};
     Member member{};
+    bool is_alone = false;
   };
 
   Model(const Replica& replica, std::string id) : replica_(replica), id_(std::move(id)) {}
@@ -34,6 +35,7 @@ class Model {
 
   const std::string& id() const { return id_; }
   std::uint64_t birth() const { return birth_; }
+  Offset next() const { return next_; }
   const std::map<ConsumerId, Taker>& takers() const { return takers_; }
 
  private:
@@ -45,6 +47,11 @@ class Model {
     std::uint32_t tries = 0;
     bool is_suspect = false;
     std::set<ConsumerId> passed_by{};
+    std::uint32_t ends = 0;
+    std::uint64_t paused_until_ms = 0;
+    bool awaits_join = false;  // a Join ends its pause
+    Reason given_up = Reason::none;
+    bool is_picked = false;  // an operator has taken it out of its order
   };
 
   Result run(const Append& append, const Answer& answer);
@@ -56,11 +63,15 @@ class Model {
   Result run(const Undeclare& undeclare, const Answer& answer);
   Result run(const Purge& purge, const Answer& answer);
   Result run(const MoveBack& move_back, const Answer& answer);
+  Result run(const Remove& remove, const Answer& answer);
 
   const Queue* real() const { return replica_.machine.find(Replica::prefix_of(id_)); }
   bool is_ordered() const { return declared_ ? declared_->ordered : id_.starts_with("$oshare"); }
   bool is_used_up(const Message& message) const;
-  bool goes_alone(const Message& message) const;
+  bool goes_alone(const Message& message, bool is_first = false) const;
+  bool has_dead_letters() const { return declared_ && !declared_->dead_letters.empty(); }
+  std::size_t credit_of(const ConsumerId& id) const;
+  bool is_held_back(const Message& message) const;
   std::set<ConsumerId> active() const;
   std::set<ConsumerId> holders_of(std::uint8_t hash) const;
   bool is_first_of_topic(Offset offset, const ConsumerId& id) const;
@@ -70,9 +81,12 @@ class Model {
   void found(const Answer& answer);
   void finish(Offset offset, Counter reason);
   void try_again(Offset offset, bool is_suspect);
-  void end_taker(Taker& taker, std::uint64_t sent_up_to, bool keeps_sent);
+  void give_up(Offset offset, Reason reason);
+  void blame(const Taker& taker, std::uint64_t number, Offset offset, Leave::Blame blame);
+  void end_taker(Taker& taker, const Leave& leave);
   void end_takers(Stage stage);
   void follow_drops();
+  void follow_given_up();
   void follow_claims(const ConsumerId& id, const Consumer& consumer);
   void judge_claim(const ConsumerId& id, Offset offset) const;
   void require_nobody_idles() const;

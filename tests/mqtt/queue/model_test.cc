@@ -122,26 +122,34 @@ class Script {
     if (kind < 30) return Purge{};
     if (kind < 31) return MoveBack{};
     if (kind < 33) return Undeclare{};
-    if (kind < 36) {
-      return Declare{{random_.one_in(2), some_limit(), 4 * below(2), below<WhenFull>(3), below(4),
-                      random_.one_in(2) ? "dead" : ""}};
-    }
-    if (kind < 45 || model.takers().empty()) {
+    if (kind < 36) return Declare{some_settings()};
+    if (kind < 38) return Remove{model.next() - below(12), below<Remove::To>(3)};
+    if (kind < 47 || model.takers().empty()) {
       return Join{{some_epoch(), ++last_},
                   random_.one_in(3) ? some_member() : Member{"clean"},
                   some_qos(),
                   below(8)};
     }
     const auto& [id, taker] = pick(model.takers());
-    if (kind < 56) return Leave{id, taker.last - below(3), random_.one_in(4)};
+    if (kind < 58)
+      return Leave{id, taker.last - below(3), random_.one_in(4), below<Leave::Blame>(3)};
     Settle settle{.consumer = id, .credit = id.epoch.node && random_.one_in(5) ? below(8) : 0};
     const Outcome usual = passes_often_ && id.number % 4 != 0 ? Outcome::passed : Outcome::done;
     for (const auto& [number, offset] : taker.claims) {
-      if (!random_.one_in(4)) settle.add(number, random_.one_in(3) ? below<Outcome>(6) : usual);
+      if (!random_.one_in(4)) settle.add(number, random_.one_in(3) ? below<Outcome>(7) : usual);
     }
     // Also settle random claim numbers, most of which are not open.
     settle.runs.push_back({below(taker.last + 2), below(3)});
     return settle;
+  }
+
+  Settings some_settings() {
+    Settings settings{random_.one_in(2),  some_limit(), 4 * below(2),
+                      below<WhenFull>(3), below(4),     random_.one_in(2) ? "dead" : ""};
+    if (leader_.level < kRetryLevel) return settings;
+    settings.retry_delay_s = below(3);
+    settings.prefetch = below(2) * below(4);
+    return settings;
   }
 
   Append some_append(const Model& model) {

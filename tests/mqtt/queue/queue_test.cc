@@ -1,62 +1,13 @@
 // Tests the rules of a queue case by case. The random tests are in model_test.cc.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/mqtt/queue/replica.h"
+#include "tests/mqtt/queue/one_queue.h"
 
 namespace skald::queue::queue_test {
 namespace {
 
 using codec::QoS;
 using Result = Answer::Result;
-
-/// A fixture with a single queue. It applies each operation as a separate command, and identifies
-/// consumers by number.
-struct OneQueue : Replica {
-  static constexpr std::uint32_t kTimeoutMs = 2000;
-
-  Answer run(const Operation& operation) {
-    Answer answer;
-    command([&](Step& step) { answer = apply(step, id, operation); });
-    return answer;
-  }
-  void join(std::uint64_t number, std::uint32_t credit) {
-    run(Join{consumer(number), {"clean"}, QoS::exactly_once, credit});
-  }
-  /// Appends one message for each letter of `topics`, with that letter as its topic.
-  Answer append(std::string_view topics, QoS qos = QoS::at_least_once) {
-    Append block{last_number, bytes_of(group_limit), kTimeoutMs, room};
-    for (const char topic : topics) add_numbered(block, 0, qos, static_cast<std::uint8_t>(topic));
-    return run(block);
-  }
-  Answer append(std::size_t count) {
-    for (; count > kMaxBlockMessages; count -= kMaxBlockMessages) append(kMaxBlockMessages);
-    return append(std::string(count, 'a'));
-  }
-  void settle_all(const ConsumerId& who, Outcome outcome = Outcome::done) {
-    run(Settle{who, {{1, UINT32_MAX, outcome}}});
-  }
-  void die(std::uint64_t number) { run(Leave{consumer(number), UINT64_MAX}); }
-
-  const Queue& state() const {
-    BOOST_REQUIRE(machine.find(prefix_of(id)) != nullptr);
-    return *machine.find(prefix_of(id));
-  }
-  /// Returns the offsets of the consumer's open claims as text, or "gone" if there is no such
-  /// consumer.
-  std::string held(const ConsumerId& who) const {
-    std::string text;
-    if (!state().consumers().contains(who)) return "gone";
-    for (const Claim& claim : state().consumers().at(who).claims)
-      text.append(text.empty() ? "" : " ").append(std::to_string(claim.offset));
-    return text;
-  }
-  std::string held(std::uint64_t number) const { return held(consumer(number)); }
-  Counters counters() const { return usage_of(id).counters; }
-
-  std::string id = "$share/g/a";
-  std::uint64_t group_limit = 1'000'000;  // maximum size of the group's queue, in messages
-  Append::Room room = Append::Room::any;
-};
 
 BOOST_FIXTURE_TEST_SUITE(assignment, OneQueue)
 
@@ -102,7 +53,8 @@ BOOST_AUTO_TEST_CASE(an_ordered_queue_looks_a_bounded_way_past_a_topic_that_is_s
   BOOST_TEST(held(2) == std::to_string(1 + kLookAhead));
 }
 
-BOOST_AUTO_TEST_CASE(a_message_that_ends_its_consumers_is_claimed_alone) {
+BOOST_AUTO_TEST_CASE(at_level_1_a_message_that_ends_its_consumers_is_claimed_alone) {
+  level = 1;
   run(Declare{{.max_deliveries = 5}});
   append(3);
   for (std::uint64_t number = 1; number <= 5; ++number) {
@@ -232,7 +184,7 @@ BOOST_AUTO_TEST_CASE(what_becomes_of_the_claims_of_a_member_that_goes) {
     run(Join{consumer(1), {"c", false, one.incarnation}, QoS::exactly_once, 10});
     for (int offset = 0; offset < 6; ++offset) append("a", static_cast<QoS>(offset % 3));
     join(2, 10);
-    run(Leave{consumer(1), 3, one.unsubscribes});
+    run(Leave{consumer(1), 3, one.unsubscribes, Leave::Blame::none});
     BOOST_TEST(held(1) == one.kept);
     BOOST_TEST(held(2) == one.returned);
     BOOST_TEST(counters().dropped_in_doubt == one.in_doubt);
@@ -303,7 +255,7 @@ BOOST_AUTO_TEST_CASE(old_messages_go_unless_they_are_claimed) {
 
 BOOST_AUTO_TEST_CASE(a_dead_letter_stays_until_its_transfer_is_settled) {
   BOOST_CHECK(run(Declare{{.dead_letters = "g"}}).result == Result::invalid);
-  run(Declare{{.max_deliveries = 2, .dead_letters = "dead"}});
+  run(Declare{{.max_deliveries = 2, .dead_letters = "dead", .retry_delay_s = 0}});
   join(1, 1);
   append(1);
   for (const Outcome outcome : {Outcome::rejected, Outcome::unsent, Outcome::rejected}) {

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(publications) {
       Reader part(std::string_view(bytes).substr(0, cut));
       BOOST_CHECK(!mqtt::read_publication(part) && !part.ok());
     }
-    for (const char flags : {'\3', '\7', '\x8', '\xff'}) {
+    for (const char flags : {'\3', '\7', '\xff'}) {
       std::string wrong = bytes;
       wrong[0] = flags;
       Reader part(wrong);

@@ -17,9 +17,10 @@ enum class World : std::uint8_t {
   kKills,   ///< a cluster with MQTT clients, whose nodes die one after the other
   /// New nodes form a cluster with MQTT clients, and its membership changes (changes.h).
   kMembers,
-  kRoom,  ///< like kMqtt, while another tenant fills small disks or memory (greedy_tenant.h)
+  kRoom,     ///< like kMqtt, while another tenant fills small disks or memory (greedy_tenant.h)
+  kWorkers,  ///< workers that fail, and delayed messages (workers_world.h)
 };
-inline constexpr std::size_t kWorlds = 7;
+inline constexpr std::size_t kWorlds = 8;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.

@@ -111,6 +111,7 @@ Violation a_request_to_a_leader_that_stands_still_is_asked_again();
 Violation a_request_to_a_store_that_has_failed_is_asked_again();
 Violation no_ack_waits_for_an_election_after_a_hand_over();
 Violation a_hand_over_ends_though_the_other_nodes_are_gone();
+Violation only_retained_qos_0_waits_for_a_later_sync();
 Violation a_store_whose_data_fails_reopens_it_and_loses_nothing();
 
 // disk_cases.cc
@@ -194,6 +195,10 @@ Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group();
 Violation a_join_after_its_resign_founds_no_queue();
 Violation an_ack_waits_for_the_queue();
 Violation a_slow_group_holds_its_publisher();
+Violation a_job_that_was_only_in_flight_is_charged_no_try();
+Violation a_rejected_job_pauses_with_its_topic();
+Violation a_worker_that_withholds_an_ack_is_closed();
+Violation a_delayed_message_that_two_leaders_publish_comes_once();
 Violation passed_messages_wait_for_an_absent_member();
 Violation a_message_is_unreadable_when_the_last_member_passes_it();
 Violation no_publisher_waits_for_an_absent_member();

@@ -204,4 +204,28 @@ Violation a_store_whose_data_fails_reopens_it_and_loses_nothing() {
   return {};
 }
 
+/// Guard 410: on a node alone, retained publishes of QoS 0 wait for a later sync. One of QoS 1
+/// among them must still be on disk when it is acked, and the others within a second.
+Violation only_retained_qos_0_waits_for_a_later_sync() {
+  World world;
+  MqttConnection& writer = world.connect("w");
+  const std::uint64_t syncs = world.node.disk().counters().syncs;
+  for (int i = 0; i < 20; ++i) {
+    writer.publish("home/" + std::to_string(i), QoS::at_most_once, true);
+    world.pass(20 * kMillisecond);
+  }
+  if (world.node.disk().counters().syncs > syncs + 2) return {"cost", "QoS 0 was synced at once"};
+  world.pass(kSecond);
+  writer.publish("home/0", QoS::at_most_once, true);
+  writer.publish("home/promised", QoS::at_least_once, true);
+  time_until(world, 2 * kSecond, [&writer] { return writer.acked == 1; });
+  world.node.crash();
+  world.node.start();
+  world.pass(3 * kSecond);
+  MqttConnection& reader = world.connect("r");
+  world.subscribe(reader, "home/#", QoS::at_most_once);
+  if (reader.retained_topics.size() == 21) return {};
+  return {"P1", std::to_string(reader.retained_topics.size()) + " of 21 topics are left"};
+}
+
 }  // namespace skald::sim

@@ -158,6 +158,7 @@ void MqttConnection::on_message(const session::testing::Message& message) {
     lag_ = history_.age(std::strtoull(message.payload.c_str(), nullptr, 10));
   }
   if (message.topic == session_.dies_of) return abort();
+  if (session_.takes && session_.takes(message)) return;
   if (message.qos == QoS::exactly_once) {
     const bool first = session_.unreleased.insert(message.packet_id).second;
     if (first && !message.retain) {
@@ -178,6 +179,13 @@ void MqttConnection::acknowledge() {
         session::testing::ack_of(is_last ? PacketType::puback : PacketType::pubrec, packet_id)));
   }
   unacknowledged_.clear();
+}
+
+void MqttConnection::puback(std::uint16_t packet_id, ReasonCode reason) {
+  codec::Ack ack = session::testing::ack_of(PacketType::puback, packet_id);
+  ack.reason = reason;
+  log("ack", field("p", packet_id) + field("rc", static_cast<unsigned>(reason)));
+  send(codec::ControlPacket(ack));
 }
 
 void MqttConnection::set_hanging(bool hangs) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -83,6 +84,8 @@ struct MqttSession {
   std::string tenant{auth::kDefaultTenant};  // any other needs MqttNodeOptions::has_tenants
   std::size_t padding = 0;                   // spaces behind the number in each payload
   std::optional<std::string> certified_user{};  // instead of the user of `tenant`
+  /// Sees each message. If it returns true, the script answers it with MqttConnection::puback().
+  std::function<bool(const session::testing::Message&)> takes{};
 
   std::uint16_t next_packet_id();
   Outgoing* find(std::uint16_t packet_id);
@@ -127,6 +130,7 @@ class MqttConnection final : public MqttClientEnd {
   std::uint32_t unsubscribe(const std::string& filter);
   std::optional<codec::ReasonCode> answer(std::uint32_t operation) const;
   void ping() { send(codec::ControlPacket(codec::Pingreq{})); }
+  void puback(std::uint16_t packet_id, codec::ReasonCode reason = codec::ReasonCode::success);
   void read_end(std::uint32_t operation);
   void drained(Micros quiet);
   void disconnect(codec::ReasonCode reason = codec::ReasonCode::success,

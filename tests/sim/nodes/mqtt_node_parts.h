@@ -17,6 +17,7 @@ class MqttNode::Journal final : public broker::Journal {
   void done(mqtt::TimeMs, broker::EventKind, std::string_view, std::string_view,
             std::string_view) override {}
   void stalled(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
+  void stalled_member(mqtt::TimeMs, const broker::Connection&) override {}
   void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
              std::uint32_t, bool dropped) override {
     if (dropped && node.on_drop)

@@ -402,6 +402,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.node.disk.sync_spread = random.between(100, 20'000);
   options.node.disk.slow_per_mille = random.one_in(3) ? 20 : 0;
   options.node.nodes = nodes;
+  if (seed % 5 == 0) options.node.config.store.commit_interval_ms = seed % 10 == 0 ? 0 : 20;
   // Simulated loads are light, so the leaders spread only if the setting forces them to.
   if (seed < kFirstSeedOfGathering || seed >= kFirstSeedOfUpgrades)
     options.node.config.inbox_store.spread_mib_per_s = 0;

@@ -20,8 +20,8 @@ std::string miscount_of(const queue::Queue& queue) {
   std::set<queue::Offset> claimed;
   for (const auto& [id, consumer] : queue.consumers()) {
     for (const queue::Claim& claim : consumer.claims) {
-      if (claimed.insert(claim.offset).second && !backlog.returned().contains(claim.offset) &&
-          !backlog.segments().is_parked(claim.offset))
+      if (claimed.insert(claim.offset).second &&
+          !backlog.has_waiting(claim.offset, claim.offset + 1))
         continue;
       return "offset " + std::to_string(claim.offset) + " is in two places";
     }
@@ -29,7 +29,7 @@ std::string miscount_of(const queue::Queue& queue) {
   const queue::Counters& n = queue.header().counters;
   const std::uint64_t ended = n.settled + n.dead_letters + n.dropped_oldest + n.dropped_expired +
                               n.dropped_passed + n.dropped_in_doubt + n.dropped_deliveries +
-                              n.dropped_purged + n.dropped_with_end;
+                              n.dropped_purged + n.dropped_with_end + n.dropped_rejected;
   const std::uint64_t present = backlog.segments().present();
   if (n.appended == present + ended && present == backlog.waiting() + claimed.size()) return {};
   return std::to_string(n.appended) + " appended, " + std::to_string(ended) + " ended, " +

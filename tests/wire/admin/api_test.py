@@ -129,7 +129,8 @@ def fits(document, schema, value, where):
 SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
            "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
            "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
-           "rules": "allow all #", "role": "read", "kind": "user", "action": "publish"}
+           "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
+           "number": 1}
 
 
 def operations(document):

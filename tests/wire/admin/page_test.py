@@ -379,5 +379,32 @@ def test_deleting_in_bulk_counts_first():
         equal(page.complaints(), [], "errors of the page")
 
 
+@OWN
+def test_single_messages_of_a_queue():
+    def waiting(name):
+        return [one["payload"] for one in broker.ask("peek", name=name)["messages"]]
+
+    with Served() as broker, Chromium() as page:
+        broker.command("declare", name="failed")
+        broker.command("declare", name="jobs", filter="jobs", dead_letters="failed")
+        for topic, payload in (("jobs", "one"), ("jobs", "two"), ("$delayed/600/jobs", "late")):
+            broker.command("publish", topic=topic, payload=payload, qos=1)
+        log_in(page, broker, broker.token)
+        for name, word, then, left in (("jobs", "Drop", "jobs", ["two"]),
+                                       ("jobs", "Reject", "failed", ["two"]),
+                                       ("failed", "Retry", "jobs", ["two"]),
+                                       ("$delayed", "Drop", "$delayed", [])):
+            page.run(f"location.hash = '#/queues?tenant=default&name={name}'")
+            first = waiting(name)[0]
+            page.until(f"document.querySelector('h1').innerText == {name!r} && "
+                       f"document.querySelector('tbody')?.innerText.includes({first!r}) && "
+                       "document.querySelectorAll('tbody tr').length == " + str(len(waiting(name))))
+            page.run("[...document.querySelectorAll('tbody button')]"
+                     f".find((e) => e.textContent == {word!r}).click()")
+            page.run("document.querySelector('dialog [value=yes]').click()")
+            until(lambda: waiting(then) == left and first not in waiting(name), word)
+        equal(page.complaints(), [], "errors of the page")
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))

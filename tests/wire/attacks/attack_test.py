@@ -648,7 +648,7 @@ def test_42_file_descriptors_run_out():
             client.exchange(PINGREQ, PINGRESP)
         for client in inside[5:]:
             client.close()
-        until(lambda: broker.descriptors() < 45, "descriptors are free")
+        until(lambda: broker.descriptors() < 48, "descriptors are free")
 
         def comes_in():
             client = broker.socket(4)

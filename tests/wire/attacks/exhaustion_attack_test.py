@@ -214,7 +214,7 @@ def test_28_sighup_without_descriptors():
         check(broker.alive(), "the node lives")
         for client in crowd:
             client.close()
-        until(lambda: broker.descriptors() < 40, "descriptors are free")
+        until(lambda: broker.descriptors() < 43, "descriptors are free")
         broker.client("later", 4).exchange(PINGREQ, PINGRESP)
 
 

@@ -68,18 +68,23 @@ def test_a_message_that_a_client_cannot_take_is_set_aside():
 @OWN
 def test_a_client_that_has_stalled_is_told():
     """It answers pings and drops what is too large for it, without a PUBACK; a minute after its
-    window has filled the log names it, once."""
+    window has filled the log names it, once. So it does a member of a group that withholds
+    one ack."""
     with Seen(env={"mqtt.max_inflight": 20}) as broker:
         kept, passing = stays(broker, "kept"), broker.client("passing")
         for one in (kept, passing):
             one.exchange(subscribe(1, ("t/+", 1)), suback(1, 1))
+        member = broker.client("member")
+        member.exchange(subscribe(1, ("$share/g/t/1", 1)), suback(1, 1))
         sender = broker.client()
         for number in range(1, 31):
             sender.exchange(publish(f"t/{number}", LARGE, 1, number), puback(number))
-        until(lambda: broker.metric("skald_clients_stalled") == 2, "both are counted", 100)
+        until(lambda: broker.metric("skald_clients_stalled") == 3, "all are counted", 100)
+        broker.wait_for_log("Client member .* holds 1 messages of its queues")
         broker.wait_for_log("Client kept .* its window is full .topic 't/1', 20000 bytes")
         broker.wait_for_log("Client passing .* its window is full .topic 't/21', 20000 bytes")
         equal(len(broker.logged("its window is full")), 2)
+        member.send(puback(member.next().packet_id))
         for one in (kept, passing):
             for _ in range(30):
                 one.send(puback(one.next().packet_id))

@@ -300,9 +300,11 @@ def test_shared_unacked_message_goes_to_another_member(broker):
         first.expect(PINGRESP)
         second = broker.subscriber(("$share/redo/rd", 1), version=version)
         first.reset()
-        got = [second.next() for _ in range(9)]
+        got = [second.next()]  # a suspect comes alone
+        second.send(puback(got[0].packet_id))
+        got += [second.next() for _ in range(8)]
         equal([p.payload for p in got], [str(i).encode() for i in range(2, 11)], "in order")
-        second.send(*(puback(p.packet_id) for p in got), disconnect(version))
+        second.send(*(puback(p.packet_id) for p in got[1:]), disconnect(version))
         second.expect_end()
 
 

@@ -1,0 +1,250 @@
+#include "tests/sim/nodes/workers_world.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <deque>
+#include <list>
+#include <map>
+
+#include "tests/sim/nodes/shop.h"
+
+namespace skald::sim {
+namespace {
+
+class WorkersWorld {
+ public:
+  explicit WorkersWorld(const WorkersOptions& options)
+      : options_(options), random_(mix_seed(options.seed) ^ 0x70b5), shop_(draw_node(), 2) {}
+
+  Outcome run(bool loud) {
+    for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
+    shop_.declare("$share/dead/$dead-letters/dead", {});
+    shop_.declare(kGroup, settings_);
+    add_clients();
+    const Micros load_until = now() + random_.between(5, 20) * kSecond;
+    while (now() < load_until) {
+      if (has_faults_ && now() >= fault_until_ && random_.one_in(300)) begin_fault();
+      if (random_.one_in(20)) publish_job();
+      if (random_.one_in(10)) publish_delayed();
+      step();
+    }
+    for (const Micros end = now() + 20 * kSecond; now() < end;) step();
+    for (auto& [number, job] : jobs_)
+      job.is_refused = shop_.count(" m=" + std::to_string(number) + " rc=151") > 0;
+    for (const Micros end = now() + 1800 * kSecond; now() < end && !unfinished().empty();) step();
+    for (const Micros end = now() + 10 * kSecond; now() < end;) step();
+    shop_.expect(unfinished().empty(), "I9", unfinished());
+    shop_.expect(miscount_of_queues(shop_.cluster).empty(), "queues", "a queue has miscounted");
+    if (loud) std::printf("%s\n", shop_.stage.history.text().c_str());
+    stats_[Count::kSeeds] = 1;
+    stats_[Count::kEvents] = shop_.scheduler.executed();
+    stats_[Count::kMicros] = now();
+    stats_[Count::kAcked] = shop_.stage.history.acked;
+    return {shop_.violation(), stats_, hash_of(shop_.stage.history.text())};
+  }
+
+ private:
+  using Message = session::testing::Message;
+  /// What a handler does with a job. The last three are the bad jobs.
+  enum class Kind : std::uint8_t { good, fails_once, fails, hangs, crashes };
+  struct Job {
+    Kind kind = Kind::good;
+    std::uint32_t runs = 0;
+    Micros rejected_at = 0;
+    bool is_done = false;
+    bool is_dead = false;
+    bool is_refused = false;  // its publisher got an error, so nothing was promised (P1)
+  };
+  struct Delayed {
+    Micros due = 0;
+    bool has_come = false;
+  };
+  /// A client that connects again, to any node, whenever it has no connection.
+  struct Client {
+    MqttSession& session;
+    std::string filter{};
+    codec::QoS qos = codec::QoS::at_least_once;
+    MqttConnection* connection = nullptr;
+    std::optional<std::uint32_t> subscribing{};
+    Micros began = 0;
+    Micros busy_until = 0;
+    std::deque<Message> jobs{};  // a worker takes them one after the other
+
+    bool is_open() const { return connection != nullptr && connection->is_open(); }
+  };
+
+  Micros now() const { return shop_.scheduler.now(); }
+  static std::uint64_t number_of(const Message& message) { return std::stoull(message.payload); }
+
+  MqttNodeOptions draw_node() {
+    MqttNodeOptions node{.nodes = options_.nodes, .voters = std::min(options_.nodes, 3U)};
+    node.config.store.commit_interval_ms = random_.one_in(2) ? 5 : random_.one_in(2) ? 0 : 20;
+    node.message_delay = Micros{1} << random_.between(4, 11);
+    node.disk.sync_spread = random_.between(100, 10'000);
+    return node;
+  }
+
+  Client& add(std::uint32_t expiry_s, const std::string& filter = "") {
+    return clients_.emplace_back(Client{shop_.new_session(expiry_s), filter});
+  }
+
+  void add_clients() {
+    writer_ = &add(broker::kHour);
+    add(0, "$share/dead/a/#").session.takes = [this](const Message& message) {
+      Job& job = jobs_.at(number_of(message));
+      job.is_dead = true;
+      shop_.expect(job.kind >= Kind::fails, "I9", "good job " + message.payload + " is dead");
+      return false;
+    };
+    Client& reader = add(broker::kHour, "d/#");
+    reader.qos = codec::QoS::exactly_once;
+    reader.session.takes = [this, &reader](const Message& message) {
+      if (reader.session.unreleased.contains(message.packet_id)) return false;
+      Delayed& delayed = delayed_.at(number_of(message));
+      shop_.expect(!std::exchange(delayed.has_come, true), "I2", message.payload + " came twice");
+      shop_.expect(now() >= delayed.due, "delay", message.payload + " came early");
+      shop_.expect(has_faults_ || now() < delayed.due + kSecond, "latency",
+                   message.payload + " came late");
+      return false;
+    };
+    for (std::uint64_t left = random_.between(1, 3); left > 0; --left) {
+      Client& worker = add(random_.one_in(3) ? broker::kHour : 0, "$queue/g");
+      worker.session.receive_maximum = random_.one_in(2) ? 100 : 2;
+      worker.session.takes = [&worker](const Message& message) {
+        worker.jobs.push_back(message);
+        return true;
+      };
+    }
+    for (int i = 0; i < 200; ++i) step();
+  }
+
+  void step() {
+    for (Client& client : clients_) {
+      keep_connected(client);
+      if (client.is_open() && !client.jobs.empty() && now() >= client.busy_until) work(client);
+    }
+    shop_.pass(10 * kMillisecond);
+  }
+
+  void keep_connected(Client& client) {
+    if (client.is_open()) {
+      if (client.filter.empty()) return;
+      if (!client.subscribing)
+        client.subscribing = client.connection->subscribe(client.filter, {.qos = client.qos});
+      const auto answer = client.connection->answer(*client.subscribing);
+      if (answer && codec::is_error(*answer)) client.subscribing.reset();
+      return;
+    }
+    if (client.connection != nullptr) {
+      if (now() < client.began + (client.connection->is_closed() ? kSecond / 4 : 5 * kSecond))
+        return;
+      client.connection->abort();
+    }
+    client.jobs.clear();
+    client.subscribing.reset();
+    client.began = client.busy_until = now();
+    client.connection = &shop_.begin_to_connect(1 + random_.below(options_.nodes), client.session,
+                                                {}, random_.one_in(2) ? 1 : 0);
+  }
+
+  void work(Client& worker) {
+    const Message message = worker.jobs.front();
+    worker.jobs.pop_front();
+    Job& job = jobs_.at(number_of(message));
+    // A fault may lose a negative ack. So may a crash of the worker.
+    shop_.expect(
+        has_faults_ || has_crashes_ || job.rejected_at == 0 || now() >= job.rejected_at + kSecond,
+        "I9", "job " + message.payload + " came again at once");
+    worker.busy_until = now() + random_.below(50) * kMillisecond;
+    ++job.runs;
+    if (job.kind == Kind::crashes) return worker.connection->abort();
+    if (job.kind == Kind::hangs) {
+      worker.busy_until = UINT64_MAX;
+      return;
+    }
+    if (job.kind == Kind::fails || (job.kind == Kind::fails_once && job.runs == 1)) {
+      job.rejected_at = now();
+      worker.connection->puback(message.packet_id, codec::ReasonCode::unspecified_error);
+    } else {
+      job.is_done = true;
+      worker.connection->puback(message.packet_id);
+    }
+    if (random_.one_in(restarts_)) worker.connection->disconnect();
+  }
+
+  /// Returns the number of the message, or 0 if the writer cannot publish now.
+  std::uint64_t publish(const std::string& topic, codec::QoS qos) {
+    if (!writer_->is_open() || writer_->connection->room() == 0) return 0;
+    writer_->connection->publish(topic + std::to_string(random_.below(5)), qos);
+    return shop_.stage.history.last_message();
+  }
+
+  void publish_job() {
+    const std::uint64_t number = publish("a/", codec::QoS::at_least_once);
+    if (number == 0) return;
+    const Kind kind = random_.one_in(8) ? static_cast<Kind>(random_.between(1, 4)) : Kind::good;
+    jobs_[number].kind = kind == Kind::crashes && !has_crashes_ ? Kind::good : kind;
+  }
+
+  void publish_delayed() {
+    const std::uint64_t seconds = random_.between(1, 8);
+    const std::uint64_t number =
+        publish("$delayed/" + std::to_string(seconds) + "/d/", codec::QoS::exactly_once);
+    if (number != 0) delayed_[number].due = now() + seconds * kSecond;
+  }
+
+  void begin_fault() {
+    constexpr Fault kFaults[] = {Fault::kCrash, Fault::kPause, Fault::kPartition};
+    const Fault fault = kFaults[random_.below(options_.nodes == 1 ? 1 : 3)];
+    const std::uint64_t place = random_.below(options_.nodes);
+    const Micros lasts = random_.between(200, 6000) * kMillisecond;
+    fault_until_ = now() + lasts + kSecond;
+    if (options_.less.without[static_cast<std::size_t>(fault)]) return;
+    ++stats_[fault];
+    if (fault == Fault::kPause) return shop_.at(place).pause(lasts);
+    fault == Fault::kCrash ? shop_.at(place).crash() : shop_.cut_off(shop_.number(place), true);
+    shop_.scheduler.after(lasts, [this, fault, place] {
+      fault == Fault::kCrash ? shop_.at(place).start() : shop_.cut_off(shop_.number(place), false);
+    });
+  }
+
+  /// Names the first message that has not reached its end; empty if there is none.
+  std::string unfinished() const {
+    for (const auto& [number, job] : jobs_) {
+      if (!job.is_done && !job.is_dead && !job.is_refused)
+        return "job " + std::to_string(number) + " is neither done nor dead";
+    }
+    for (const auto& [number, delayed] : delayed_) {
+      if (!delayed.has_come) return "delayed message " + std::to_string(number) + " has not come";
+    }
+    return "";
+  }
+
+  const WorkersOptions options_;
+  Random random_;
+  Shop shop_;
+  const queue::Settings settings_{.ordered = random_.one_in(3),
+                                  .max_deliveries = random_.one_in(2) ? 2U : 4U,
+                                  .dead_letters = "dead",
+                                  .ack_timeout_s = 2,
+                                  .prefetch = random_.one_in(2)   ? 0U
+                                              : random_.one_in(2) ? 1U
+                                                                  : 4U};
+  const bool has_faults_ = !random_.one_in(4);
+  const bool has_crashes_ = random_.one_in(2);                 // some jobs crash their workers
+  const std::uint64_t restarts_ = random_.one_in(4) ? 1 : 30;  // after one job in so many
+  std::list<Client> clients_;
+  Client* writer_ = nullptr;
+  std::map<std::uint64_t, Job> jobs_;
+  std::map<std::uint64_t, Delayed> delayed_;
+  Micros fault_until_ = 0;
+  Stats stats_;
+};
+
+}  // namespace
+
+Outcome run_workers(const WorkersOptions& options, bool loud) {
+  return WorkersWorld(options).run(loud);
+}
+
+}  // namespace skald::sim
