@@ -1,7 +1,8 @@
 """`./dev bench cluster`: what an operation costs on one node and on three, all nodes together.
 Each node has one loop and a data directory. Publishers use the first node, subscribers the last.
 With --against, an older build takes turns with this one, and `ratio` compares their CPU. The
-limits that --gates checks are ratios to commit 8f8f8531."""
+limits that --gates checks are ratios to commit 8f8f8531. The evenly paced rows are a best case,
+and have none; `./dev bench shapes` measures what fleets do."""
 import argparse
 import collections
 import contextlib
@@ -25,16 +26,16 @@ VISITS = 6000  # for each of --seconds
 Row = collections.namedtuple("Row", "title most arguments pairs rate window filters",
                              defaults=(0, 0, 100, 0))
 ROWS = {
-    "a": Row("QoS 1 to persistent sessions, 500 a second", {3: 0.5}, STORED, 25, 500),
-    "b": Row("QoS 1 to persistent sessions, 2,000 a second", {1: 0.6, 3: 0.45}, STORED, 100, 2000),
+    "a": Row("QoS 1 to persistent sessions, 500 a second", {}, STORED, 25, 500),
+    "b": Row("QoS 1 to persistent sessions, 2,000 a second", {}, STORED, 100, 2000),
     "c": Row("QoS 1 to persistent sessions, full speed", {3: 0.75}, STORED, 100, window=50),
-    "d": Row("QoS 1 to clean sessions, 10,000 a second", {3: 0.5}, ("--qos", "1"), 50, 10_000),
+    "d": Row("QoS 1 to clean sessions, 10,000 a second", {}, ("--qos", "1"), 50, 10_000),
     "e": Row("QoS 0, full speed", {3: 0.8}, ("--qos", "0"), 50),
     "f": Row("a clean client connects, subscribes and leaves", {3: 0.5}, ("--qos", "1"), filters=1),
     "g": Row("the same with a new persistent session, three filters", {3: 0.6}, STORED, filters=3),
 }
 ORDER = "abdefgc"  # The rows of a run share their nodes. Those that leave work behind come last.
-MOST_LATER_US = {"p50_us": 1000, "p99_us": 3000}  # than the older build, in rows with a rate
+LATENCIES = ("p50_us", "p99_us")
 LEAST_ACKED = 30_000  # a second, in row c
 METRICS = {"frames": "skald_peer_sent_frames_total", "syncs": "skald_log_sync_seconds_count"}
 LINE = "  {:<14} {:>10} {:>8} {:>8} {:>9} {:>6} {:>8} {:>8} {:>8}  {}"
@@ -119,7 +120,7 @@ def measure_visits(nodes, row, seconds, admin_ports, name):
     until_idle(nodes)
     done = sum(got["connects"] for got in results)
     return {**(counters(nodes, admin_ports) - before), "done": done,
-            **{key: max(got["handshake"][key] for got in results) for key in MOST_LATER_US},
+            **{key: max(got["handshake"][key] for got in results) for key in LATENCIES},
             "rate": done / max(got["connect_s"] for got in results),
             "lost": sum(got["not_connected"] for got in results)}
 
@@ -159,7 +160,7 @@ def each(runs, key):
 
 def show(label, runs, old):
     lost = max(got["lost"] for got in runs)
-    print(LINE.format(label, *(f"{median(runs, key):,.0f}" for key in ("rate", *MOST_LATER_US)),
+    print(LINE.format(label, *(f"{median(runs, key):,.0f}" for key in ("rate", *LATENCIES)),
                       f"{each(runs, 'cpu_s') * 1e6:,.2f}",
                       f"{each(runs, 'cpu_s') / each(old, 'cpu_s'):.2f}" if old else "",
                       *(f"{each(runs, key):.3f}" for key in ("wakes", *METRICS)),
@@ -183,9 +184,6 @@ def misses(name, count, new, old):
     most = ROWS[name].most.get(count)
     if old and most and each(new, "cpu_s") > most * each(old, "cpu_s"):
         yield f"the ratio is above {most}"
-    for key, later in MOST_LATER_US.items():
-        if old and ROWS[name].rate and median(new, key) > median(old, key) + later:
-            yield f"{key} has risen by more than {later}"
 
 
 def add_programs(parser, against_help):

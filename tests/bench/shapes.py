@@ -38,7 +38,8 @@ class Traffic:
     def client(self, place, name, *filters, properties=b"", on_message=None, on_ack=None):
         """Call await_clients() before the client publishes."""
         client = self.nodes[place % len(self.nodes)].socket()
-        client.send(connect(name, properties=properties), subscribe(1, *filters) if filters else b"")
+        client.send(connect(name, properties=properties),
+                    subscribe(1, *filters) if filters else b"")
         self.connecting.append((client, 1 + bool(filters)))
         client.on_message, client.on_ack, client.ids = on_message, on_ack, itertools.count()
         self.clients[client.socket.fileno()] = client
