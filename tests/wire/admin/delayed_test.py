@@ -19,15 +19,15 @@ def test_messages_come_at_their_time_with_their_properties_and_only_then_are_ret
     with Lasting("") as broker:
         reader, writer = broker.subscriber(("a/#", 1)), broker.client()
         began = time.monotonic()
-        writer.ask(publish("$delayed/2/a/late", b"x", 1, 1, retain=True,
-                           properties=prop(0x02, 1) + prop(0x03, "text/plain")))
+        writer.ask(publish("$delayed/5/a/late", b"x", 1, 1, retain=True,
+                           properties=prop(0x02, 4) + prop(0x03, "text/plain")))
         writer.ask(publish("$delayed/3600/a/never", b"x", 1, 1, retain=True))
         writer.ask(publish("$delayed/1/a/kept", b"x", 1, 1, retain=True))
         came = {}
         for _ in range(2):
             message = reader.next()
             came[message.topic] = (time.monotonic() - began, message.properties.get(0x03))
-        check(came["a/kept"][0] > 1 and came["a/late"][0] > 2, f"none is early: {came}")
+        check(came["a/kept"][0] > 1 and came["a/late"][0] > 5, f"none is early: {came}")
         equal(came["a/late"][1], b"text/plain")
         until(lambda: "a/kept" in ctl(broker.path("data"), "retained", "#"), "it is retained")
         check("never" not in ctl(broker.path("data"), "retained", "#"), "retained too early")

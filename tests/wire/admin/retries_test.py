@@ -113,7 +113,7 @@ def test_a_negative_ack_under_share_makes_a_dead_letter_at_once():
 
 @OWN
 def test_a_withheld_ack_ends_the_connection_and_charges_only_that_job():
-    with Lasting(queues("ack_timeout_s = 1", deliveries=1)) as broker:
+    with Lasting(queues("ack_timeout_s = 4", deliveries=1)) as broker:
         publish_many(broker.client(), "jobs/a", [b"bad", b"one", b"two"])
         worker = worker_of(broker)
         equal([worker.next().payload for _ in range(3)], [b"bad", b"one", b"two"])
