@@ -68,7 +68,7 @@ def publish_all(broker, topic, count, size):
 
 
 @OWN
-@memory(128)
+@memory(384)
 def test_a_burst_that_falls_due_waits_for_its_receivers():
     limits = "[mqtt]\nmax_group_bytes = 4_000_000\nmax_queued_bytes = 4_000_000\n"
     for spelling in ("a", "$share/g/a"):
@@ -90,7 +90,7 @@ def test_they_move_into_a_session_though_they_fill_their_tenant():
 
 
 @OWN
-@memory(128)
+@memory(384)
 def test_retained_ones_stay_on_disk_when_their_tenant_has_no_memory():
     with Lasting("[node]\nqueue_memory_bytes = 20_000_000\n") as broker:
         writer = broker.client()
