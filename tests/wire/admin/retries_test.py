@@ -210,7 +210,7 @@ def test_a_group_that_nearly_matches_is_warned_of_and_the_overview_counts():
         broker.wait_for_log("a group of its own; to read the declared queue")
         check("subscribe to $share/jobs/jobs/#" in ctl(data, "queues"), "the advice")
         publish_many(broker.client(), "jobs/a/b", JOBS[:3])
-        until(lambda: ask(data, "stats")["nodes"][0]["in_queues"] == 3, "the overview")
+        until(lambda: [one["in_queues"] for one in ask(data, "stats")["nodes"]] == [3], "counted")
 
 
 @OWN
