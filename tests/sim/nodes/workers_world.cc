@@ -29,8 +29,8 @@ class WorkersWorld {
       step();
     }
     for (const Micros end = now() + 20 * kSecond; now() < end;) step();
-    for (auto& [number, job] : jobs_)
-      job.is_refused = shop_.count(" m=" + std::to_string(number) + " rc=151") > 0;
+    for (auto& [number, job] : jobs_) job.is_refused = is_refused(number);
+    for (auto& [number, delayed] : delayed_) delayed.is_refused = is_refused(number);
     for (const Micros end = now() + 1800 * kSecond; now() < end && !unfinished().empty();) step();
     for (const Micros end = now() + 10 * kSecond; now() < end;) step();
     shop_.expect(unfinished().empty(), "I9", unfinished());
@@ -45,7 +45,7 @@ class WorkersWorld {
 
  private:
   using Message = session::testing::Message;
-  /// What a handler does with a job. The last three are the bad jobs.
+  /// The behaviour of a job's handler. The last three are the bad jobs.
   enum class Kind : std::uint8_t { good, fails_once, fails, hangs, crashes };
   struct Job {
     Kind kind = Kind::good;
@@ -53,11 +53,12 @@ class WorkersWorld {
     Micros rejected_at = 0;
     bool is_done = false;
     bool is_dead = false;
-    bool is_refused = false;  // its publisher got an error, so nothing was promised (P1)
+    bool is_refused = false;
   };
   struct Delayed {
     Micros due = 0;
     bool has_come = false;
+    bool is_refused = false;
   };
   /// A client that connects again, to any node, whenever it has no connection.
   struct Client {
@@ -75,6 +76,11 @@ class WorkersWorld {
 
   Micros now() const { return shop_.scheduler.now(); }
   static std::uint64_t number_of(const Message& message) { return std::stoull(message.payload); }
+
+  /// True if the publisher got an error, so that nothing was promised (P1).
+  bool is_refused(std::uint64_t number) {
+    return shop_.count(" m=" + std::to_string(number) + " rc=151") > 0;
+  }
 
   MqttNodeOptions draw_node() {
     MqttNodeOptions node{.nodes = options_.nodes, .voters = std::min(options_.nodes, 3U)};
@@ -215,7 +221,8 @@ class WorkersWorld {
         return "job " + std::to_string(number) + " is neither done nor dead";
     }
     for (const auto& [number, delayed] : delayed_) {
-      if (!delayed.has_come) return "delayed message " + std::to_string(number) + " has not come";
+      if (!delayed.has_come && !delayed.is_refused)
+        return "delayed message " + std::to_string(number) + " has not come";
     }
     return "";
   }
