@@ -66,9 +66,9 @@ if not is_sanitized
 endif
 # Of all copies of an inline function or template, the linker keeps the first. So the optimised
 # units on the path of messages go before the cold ones.
-hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_lib, dist_lib,
-  retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib, balancers_lib,
-  gossip_lib, net_lib, actors_lib, rpc_lib, sinks_lib, bridge_lib]
+hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_lib, stream_lib,
+  dist_lib, retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib,
+  balancers_lib, gossip_lib, net_lib, actors_lib, rpc_lib, sinks_lib, bridge_lib]
 # Declared here so that it lands at build/skald.
 skald_program = executable('skald', link_whole: hot_units,
   dependencies: [allocator, commands, actors])

@@ -28,7 +28,7 @@ actors_lib = static_library('skald_actors', fail_point_sources,
         'process/logging.cc', 'store/flush_barrier.cc', 'store/log_writer.cc',
         'store/queue_queries.cc', 'store/replica_actor.cc', 'store/store_actor.cc',
         'store/store_admin.cc', 'store/store_backup.cc', 'store/store_queries.cc',
-        'store/store_setup.cc'),
+        'store/store_setup.cc', 'store/stream_queries.cc'),
   include_directories: root, implicit_include_directories: false,
   cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
   dependencies: actors_dependencies)

@@ -9,6 +9,7 @@
 #include "config/limits.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "config/streams.h"
 
 namespace skald::config {
 namespace {
@@ -45,6 +46,13 @@ template <auto kField>
 Field in_queue(Options& options, std::size_t queue) {
   if (options.queues.size() <= queue) options.queues.resize(queue + 1);
   return field_of(options.queues[queue].*kField);
+}
+
+/// Like in_bridge(), for a stream.
+template <auto kField>
+Field in_stream(Options& options, std::size_t stream) {
+  if (options.streams.size() <= stream) options.streams.resize(stream + 1);
+  return field_of(options.streams[stream].*kField);
 }
 
 /// Like in_bridge(), for a sink.
@@ -541,6 +549,26 @@ constexpr Key kKeys[] = {
    "most messages that one worker holds; set 1 for slow jobs; 0 = as many as its window takes", {},
    kReload},
 
+  {"stream", "name", in_stream<&StreamOptions::name>, 0, kMaxQueueNameBytes, "",
+   "letters, digits, `_`, `-` and `.`; readers subscribe to `$replay/NAME/START/FILTER`", {},
+   kReload},
+  {"stream", "tenant", in_stream<&StreamOptions::tenant>, 0, 64, "",
+   "tenant of its publishers and readers; empty = the default tenant", {}, kReload},
+  {"stream", "filter", in_stream<&StreamOptions::filter>, 0, kMaxQueueFilterBytes, "",
+   "topic filter of the messages that it keeps, which cannot be changed", {}, kReload},
+  {"stream", "max_bytes", in_stream<&StreamOptions::max_bytes>, kMinQueueBytes, kMaxStreamBytes,
+   "bytes", "size beyond which the oldest messages are erased; each partition has an equal part", {},
+   kReload},
+  {"stream", "max_age_s", in_stream<&StreamOptions::max_age_s>, 0, 4'294'967'295, "s",
+   "older messages are erased, up to a sixteenth of this time late; 0 = no limit", {}, kReload},
+  {"stream", "replay_rate", in_stream<&StreamOptions::replay_rate>, 0, kMaxReplayRate, "",
+   "most messages a second for each reader; 0 = no limit", {}, kReload},
+  {"stream", "partitions", in_stream<&StreamOptions::partitions>, 1, kMaxPartitions, "",
+   "number of its logs, which spread over the nodes; it cannot be changed", {}, kReload},
+  {"stream", "key_levels", in_stream<&StreamOptions::key_levels>, 0, kMaxTopicLevels, "",
+   "levels of a topic that name its device, which cannot be changed; 0 = up to the filter's last "
+   "`+`, or else one level into its `#`", {}, kReload},
+
   {"sink", "name", in_sink<&K::name>, 0, kMaxQueueNameBytes, "",
    "letters, digits, `_`, `-` and `.`; its queues are `sink:NAME` and `dead:NAME`", {}, kReload},
   {"sink", "tenant", in_sink<&K::tenant>, 0, 64, "",
@@ -648,13 +676,14 @@ bool is_section(std::string_view section) {
 
 bool is_repeated(std::string_view section) {
   return section == kListenerSection || section == kBridgeSection || section == kQueueSection ||
-         section == kSinkSection;
+         section == kStreamSection || section == kSinkSection;
 }
 
 std::size_t count_of(const Options& options, std::string_view section) {
   if (section == kListenerSection) return options.listeners.size();
   if (section == kSinkSection) return options.sinks.size();
   if (section == kQueueSection) return options.queues.size();
+  if (section == kStreamSection) return options.streams.size();
   return section == kBridgeSection ? options.bridges.size() : 1;
 }
 

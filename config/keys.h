@@ -52,6 +52,7 @@ struct Key {
 inline constexpr std::string_view kListenerSection = "listener";
 inline constexpr std::string_view kBridgeSection = "bridge";
 inline constexpr std::string_view kQueueSection = "queue";
+inline constexpr std::string_view kStreamSection = "stream";
 inline constexpr std::string_view kSinkSection = "sink";
 /// The parent of the sections "store.dist", "store.inbox" and "store.retain".
 inline constexpr std::string_view kStoreSection = "store";
@@ -68,8 +69,8 @@ std::span<const Key> keys();
 /// Returns null if there is no such key.
 const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
-/// True for the key table's repeatable sections: `[[listener]]`, `[[bridge]]`, `[[queue]]` and
-/// `[[sink]]`.
+/// True for the key table's repeatable sections: `[[listener]]`, `[[bridge]]`, `[[queue]]`,
+/// `[[stream]]` and `[[sink]]`.
 bool is_repeated(std::string_view section);
 /// The number of tables in a repeated section such as `[[listener]]`; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);

@@ -22,6 +22,8 @@ inline constexpr std::size_t kMaxTenants = 1'000;
 /// Maximum number of levels in a topic or filter. It is limited because matching recurses once per
 /// level.
 inline constexpr std::uint32_t kMaxTopicLevels = 200;
+/// Maximum number of partitions of a stream.
+inline constexpr std::uint32_t kMaxPartitions = 64;
 /// Maximum topic filters in one list of a user, and maximum bytes of a name or password hash.
 inline constexpr std::size_t kMaxRules = 10'000;
 inline constexpr std::size_t kMaxNameBytes = 1024;

@@ -19,6 +19,7 @@
 #include "config/queues.h"
 #include "config/setting.h"
 #include "config/sinks.h"
+#include "config/streams.h"
 
 namespace skald::config {
 namespace {
@@ -159,6 +160,9 @@ class Loader {
     }
     for (const std::string& place : settings.queues) {
       loaded_.options.queues.emplace_back().place.text = place;
+    }
+    for (const std::string& place : settings.streams) {
+      loaded_.options.streams.emplace_back().place.text = place;
     }
     for (const std::string& place : settings.sinks) {
       loaded_.options.sinks.emplace_back().place.text = place;
@@ -382,6 +386,11 @@ class Loader {
     for (std::size_t i = 0; i < options.queues.size(); ++i) {
       if (const auto fault = fault_in_file(options, i)) {
         add_fault(kQueueSection, i, options.queues[i].place, fault->key, fault->what);
+      }
+    }
+    for (std::size_t i = 0; i < options.streams.size(); ++i) {
+      if (const auto fault = fault_of_stream(options, i)) {
+        add_fault(kStreamSection, i, options.streams[i].place, fault->key, fault->what);
       }
     }
     for (std::size_t i = 0; i < options.sinks.size(); ++i) {

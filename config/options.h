@@ -247,6 +247,21 @@ struct QueueOptions {
   bool operator==(const QueueOptions&) const = default;
 };
 
+/// A stream, from a `[[stream]]` table or from `skald ctl stream add`.
+struct StreamOptions {
+  Place place{};
+  std::string name{};
+  std::string tenant{};  // empty: the default tenant
+  std::string filter{};
+  std::uint64_t max_bytes = 1 << 30;
+  std::uint32_t max_age_s = 7 * 24 * 3600;
+  std::uint32_t replay_rate = 0;
+  std::uint32_t partitions = 8;
+  std::uint32_t key_levels = 0;  // 0: by the filter
+
+  bool operator==(const StreamOptions&) const = default;
+};
+
 enum class SinkType : std::uint8_t { http, postgresql, kafka };
 /// The format of an HTTP sink's request body: a JSON array, one JSON object per line, or the
 /// payload of one message.
@@ -387,6 +402,7 @@ struct Options {
   LogOptions log;
   std::vector<BridgeOptions> bridges;
   std::vector<QueueOptions> queues;
+  std::vector<StreamOptions> streams;
   std::vector<SinkOptions> sinks;
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // sorted by name

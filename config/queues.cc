@@ -1,6 +1,7 @@
 #include "config/queues.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "config/accounts.h"
 #include "config/base/utf8.h"
@@ -46,15 +47,13 @@ bool leads_back(const Options& options, const QueueOptions& queue) {
   return false;
 }
 
-bool is_above_total(const Options& options, const QueueOptions& queue) {
-  const auto tenant = std::ranges::find(options.tenants, tenant_of(queue), &TenantOptions::name);
-  if (tenant == options.tenants.end() || !tenant->settings.is_set(TenantKey::total_queues))
-    return false;
-  return std::ranges::count(options.queues.data(), &queue, tenant_of(queue), tenant_of) >=
-         tenant->settings.get(TenantKey::total_queues);
-}
-
 }  // namespace
+
+bool is_at_total_queues(const Options& options, std::string_view name, std::uint64_t count) {
+  const auto tenant = std::ranges::find(options.tenants, name, &TenantOptions::name);
+  return tenant != options.tenants.end() && tenant->settings.is_set(TenantKey::total_queues) &&
+         std::cmp_greater_equal(count, tenant->settings.get(TenantKey::total_queues));
+}
 
 std::string_view tenant_of(const QueueOptions& queue) {
   return queue.tenant.empty() ? "default" : std::string_view(queue.tenant);
@@ -89,7 +88,10 @@ std::optional<QueueFault> fault_in_file(const Options& options, std::size_t inde
   if (find_queue(options, queue, queue.name) != &queue) {
     return QueueFault{"name", "another queue of the tenant has this name"};
   }
-  if (is_above_total(options, queue)) {
+  const auto earlier = std::count_if(options.queues.data(), &queue, [&](const QueueOptions& one) {
+    return tenant_of(one) == tenant_of(queue);
+  });
+  if (is_at_total_queues(options, tenant_of(queue), earlier)) {
     return QueueFault{"tenant", "has more queues than its TotalQueues allows"};
   }
   if (queue.filter.empty() &&

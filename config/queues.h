@@ -31,6 +31,9 @@ inline constexpr std::string_view kDeadLetters = "$dead-letters/";
 std::string_view tenant_of(const QueueOptions& queue);
 std::string filter_of(const QueueOptions& queue);
 
+/// True if a tenant that has `count` queues and streams may have no more.
+bool is_at_total_queues(const Options& options, std::string_view tenant, std::uint64_t count);
+
 struct QueueFault {
   std::string_view key;
   std::string what;

@@ -39,6 +39,7 @@ struct Settings {
   std::size_t listeners = 0;
   std::vector<std::string> bridges;  // file and line of each `[[bridge]]`
   std::vector<std::string> queues;   // file and line of each `[[queue]]`
+  std::vector<std::string> streams;  // file and line of each `[[stream]]`
   std::vector<std::string> sinks;    // file and line of each `[[sink]]`
   std::vector<std::string> users;    // file and line of each `[[user]]`
   std::vector<std::string> tenants;  // the name of each `[tenant.<name>]`

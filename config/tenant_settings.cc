@@ -135,9 +135,9 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"TotalRetainMatchBytesPerSecond", false, 0, kMost, {}, kYes,
    "bytes of retained messages per second for new subscriptions; further ones arrive later"},
   {"TotalQueues", false, 0, kMost, {}, kYes,
-   "shared groups and declared queues; a subscription that would make one more gets 0x97"},
+   "shared groups, declared queues and streams; a subscription that would make one more gets 0x97"},
   {"TotalQueueBytes", false, 0, kMost, {}, kYes,
-   "bytes in shared groups and declared queues; further publishes are refused"},
+   "bytes in shared groups, declared queues and streams; further publishes are refused"},
 };
 // clang-format on
 

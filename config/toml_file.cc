@@ -75,6 +75,8 @@ class Collector {
         settings_.bridges = repeated(section, node, "other broker", kMaxBridges);
       } else if (section == kQueueSection) {
         settings_.queues = repeated(section, node, "queue", kMaxQueueTables);
+      } else if (section == kStreamSection) {
+        settings_.streams = repeated(section, node, "stream", kMaxQueueTables);
       } else if (section == kSinkSection) {
         settings_.sinks = repeated(section, node, "target", kMaxSinks);
       } else if (section == kUserSection) {
@@ -88,8 +90,8 @@ class Collector {
       } else if (node.is_array_of_tables()) {
         fail(node,
              "[[" + section +
-                 "]]: only [[listener]], [[bridge]], [[queue]], [[sink]] and [[user]] may appear "
-                 "more than once");
+                 "]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]] and [[user]] "
+                 "may appear more than once");
       } else if (find_bifromq_name("", section) != nullptr) {
         add(name.source(), "", section, 0, value_of(node));
       } else {

@@ -115,6 +115,10 @@ inline constexpr std::uint64_t kEvictAgainUs = 1'000'000;
 /// requests them again. The delay doubles with each retry, up to the maximum.
 inline constexpr std::uint64_t kFetchClaimsAgainMs = 200;
 inline constexpr std::uint64_t kFetchClaimsAgainMaxMs = 1600;
+/// A read at the end of a stream waits up to this long for more. Waiting reads are checked for
+/// their age, and for a change of leader, every kReviewReadsMs.
+inline constexpr std::uint64_t kStreamWaitMs = 5000;
+inline constexpr std::uint64_t kReviewReadsMs = 200;
 /// At shutdown, a store waits up to kHandOverMs for other stores to take over its leaderships, and
 /// the node waits up to kAwaitHandOverUs for its stores.
 inline constexpr std::uint64_t kHandOverMs = 2000;
@@ -299,6 +303,7 @@ static_assert(kLivenessUs < kHeardUs + kDeadUs && kDeadUs < kToLearnerUs &&
               "the costlier a reaction to a silent node, the later it comes");
 static_assert(kIntroduceUs < kFoundingAnswerUs && kCallAgainMaxUs < kWaitForCallUs,
               "a node that is up is heard before another one founds a cluster");
+static_assert(kStreamWaitMs + 2 * kReviewReadsMs < kPassedOnMs, "a read that waits is not lost");
 static_assert(kRestoreAheadUs >= 2 * kMaxClockDifferenceMs * 1000, "clocks differ both ways");
 
 }  // namespace skald::timing

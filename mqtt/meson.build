@@ -11,6 +11,7 @@ publication_lib = static_library('skald_publication',
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec, budget])
 
 subdir('queue')
+subdir('stream')
 subdir('dist')
 subdir('inbox')
 subdir('retain')

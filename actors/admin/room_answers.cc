@@ -36,11 +36,12 @@ void add_holder_shares(admin::RoomUsage& usage, NodeState& node) {
   const auto limits_of = session_limits(node);
   for (admin::HolderInfo& one : usage.holders) {
     const tenant::Amount room = node.budgets.room(one.tenant, tenant::Place::inboxes).share;
-    const tenant::Amount each =
-        one.kind == "queue" ? tenant::kQueueMessage : tenant::kSessionMessage;
+    const tenant::Amount each = one.kind == "session" ? tenant::kSessionMessage
+                                : one.kind == "queue" ? tenant::kQueueMessage
+                                                      : tenant::Amount{};
     one.used_percent = std::max({one.used_percent, used(one.bytes, room.disk),
                                  used(one.messages * each.memory, room.memory)});
-    if (one.kind == "queue" || !limits_of) continue;
+    if (one.kind != "session" || !limits_of) continue;
     const session::Limits limits = limits_of(one.tenant);
     one.used_percent =
         std::max({one.used_percent, admin::percent_of(one.bytes, limits.max_queued_bytes),

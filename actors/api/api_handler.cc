@@ -11,6 +11,7 @@
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
 #include "actors/operations/json.h"
+#include "actors/operations/streams.h"
 #include "actors/operations/topics.h"
 #include "config/base/text.h"
 #include "mqtt/records/state.h"
@@ -105,6 +106,13 @@ void drop_payloads(const admin::FieldRef& value) {
 Response response_of(admin::Answer answer) {
   if (const auto* refused = answer.get_if<admin::Refused>()) {
     return error_response(409, "refused", refused->reason);
+  }
+  if (const auto* page = answer.get_if<admin::History>();
+      page != nullptr && page->format != "table") {
+    Response response = json_response(200, admin::lines_of(*page, true));
+    response.type = page->format == "csv" ? "text/csv; charset=utf-8" : "application/jsonl";
+    if (page->more) response.headers = "Skald-Next: " + page->next + "\r\n";
+    return response;
   }
   std::string text = admin::json_of(std::move(answer));
   if (text.size() > kAnswerMax) {
@@ -232,7 +240,7 @@ std::optional<Response> ApiHandler::refusal_of_metrics(const Request& request) c
 Response response_to(admin::Answer answer, const config::ApiToken& token) {
   if (!config::includes(token.role, config::Role::watch)) drop_payloads(answer.record());
   Response response = response_of(std::move(answer));
-  response.headers = token_headers(token);
+  response.headers += token_headers(token);
   return response;
 }
 

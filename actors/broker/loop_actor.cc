@@ -230,6 +230,8 @@ void LoopActor::ask_stores(broker::Ready& ready) {
       send(inboxes, std::move(*state));
     } else if (auto* fetch = std::get_if<FetchMessages>(&inbox_request)) {
       send(inboxes, std::move(*fetch));
+    } else if (auto* read = std::get_if<StreamQuestion>(&inbox_request)) {
+      send(inboxes, std::move(*read));
     } else if (auto* pass = std::get_if<PassOn>(&inbox_request)) {
       send(inboxes, std::move(*pass));
     } else {

@@ -363,11 +363,37 @@ admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
                            auth::login_words(users, **who)};
 }
 
+void LoopQueries::read_history(const admin::ShowHistory& question,
+                               std::function<void(admin::Answer)> done) {
+  broker_.histories().read(
+      {question.tenant, question.filter, question.stream, question.since, question.until,
+       question.after, question.newest_first, admin::rows_of(question.limit)},
+      [done, format = question.format](const Result<broker::Histories::Page>& page) {
+        if (!page) return done(admin::Refused{page.error().message});
+        admin::History found{page->stream, {}, page->more, page->next(), format};
+        for (const broker::Histories::Row& row : page->rows)
+          found.messages.push_back(admin::past_message(*row.message, row.partition, row.offset));
+        done(std::move(found));
+      });
+}
+
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
   if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
+  if (const auto* past = command.get_if<admin::ShowHistory>()) return read_history(*past, done);
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };
+  broker::DeclaredStreams& streams = broker_.declared_streams();
+  if (const auto* add = command.get_if<admin::AddStream>()) {
+    const Status known = check_tenant_may_exist(add->tenant, node_);
+    return known ? streams.add(add->options(), told) : told(known.error());
+  }
+  if (const auto* set = command.get_if<admin::SetStream>())
+    return streams.command(set->tenant, set->name, *set->change(), told);
+  if (const auto* purge = command.get_if<admin::PurgeStream>())
+    return streams.command(purge->tenant, purge->name, stream::Purge{}, told);
+  if (const auto* gone = command.get_if<admin::DeleteStream>())
+    return streams.command(gone->tenant, gone->name, stream::Delete{}, told);
   broker::DeclaredQueues& queues = broker_.declared_queues();
   if (const auto* purge = command.get_if<admin::PurgeQueue>()) {
     return queues.command(purge->tenant, purge->name, queue::Purge{}, told);

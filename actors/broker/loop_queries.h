@@ -12,6 +12,7 @@
 #include "actors/operations/clients.h"
 #include "actors/operations/gathering.h"
 #include "actors/operations/permissions.h"
+#include "actors/operations/streams.h"
 #include "actors/process/clock.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
@@ -34,8 +35,8 @@ class LoopQueries {
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
   void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
-  /// Carries out an operator's `may`, or a command on a queue. The first loop handles
-  /// these commands (admin::Handler::first_loop). `done` may be called before execute() returns.
+  /// Carries out an operator's `may`, a command on a queue or stream, or `history`. The first
+  /// loop handles these (admin::Handler::first_loop). `done` may be called before execute() returns.
   void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
 
  private:
@@ -43,6 +44,7 @@ class LoopQueries {
   template <class Visit>
   std::string each(const std::string& resume, Visit visit);
   admin::Answer explain(const admin::ExplainPermission& question);
+  void read_history(const admin::ShowHistory& question, std::function<void(admin::Answer)> done);
   admin::ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (admin::Handler::loops).

@@ -137,6 +137,9 @@ constexpr TenantMetric kTenantMetrics[] = {
    [](const T& t) { return t.queues.messages; }},
   {"skald_queues_bytes", "bytes in the queues and groups with a replica on this node", false,
    [](const T& t) { return t.queues.bytes; }},
+  {"skald_stream_overtaken_total",
+   "times that a reader of a stream has missed messages, because they were erased", true,
+   [](const T& t) { return t.stats.overtaken; }},
   {"skald_wills_published_total", "wills published", true,
    [](const T& t) { return t.inboxes.wills; }},
   {"skald_presence_waiting_bytes",
@@ -173,6 +176,28 @@ void add_fields(auto record, Labels labels, const char* label, Families& out) {
     labels.back().value = field.name;
     out.value(labels, field.number());
   }
+}
+
+void add_streams(const std::vector<admin::StreamInfo>& streams, Families& out) {
+  using admin::StreamInfo;
+  const auto add = [&](const char* name, const char* help, bool counts,
+                       std::uint64_t StreamInfo::*field) {
+    out.begin(name, help, counts);
+    for (const StreamInfo& one : streams)
+      out.value({{"tenant", one.tenant}, {"stream", one.name}}, one.*field);
+  };
+  add("skald_stream_messages", "messages in the partitions of a stream that this node leads", false,
+      &StreamInfo::messages);
+  add("skald_stream_bytes", "bytes in those partitions", false, &StreamInfo::bytes);
+  add("skald_stream_limit_bytes", "max_bytes of the whole stream", false, &StreamInfo::max_bytes);
+  add("skald_stream_oldest_age_seconds", "age of the oldest message in those partitions", false,
+      &StreamInfo::oldest_age_s);
+  add("skald_stream_appended_total", "messages that those partitions have taken", true,
+      &StreamInfo::appended);
+  add("skald_stream_refused_total", "publishes that they have refused for lack of room", true,
+      &StreamInfo::refused);
+  add("skald_stream_dropped_total", "messages of QoS 0 that they have dropped for lack of room",
+      true, &StreamInfo::dropped);
 }
 
 void add_queues(const QueuesReport& queues, Families& out) {
@@ -306,6 +331,12 @@ constexpr LoadMetric kLoads[] = {
      false, &LoopLoad::clients_held},
     {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
      &LoopLoad::wills_held},
+    {"skald_stream_readers", "subscriptions of connected clients to streams", false,
+     &LoopLoad::stream_readers},
+    {"skald_stream_fetches", "open reads of streams; most wait at the end of a partition", false,
+     &LoopLoad::stream_fetches},
+    {"skald_stream_buffer_bytes", "bytes that are read from streams, and not yet sent", false,
+     &LoopLoad::stream_buffer_bytes},
 };
 
 struct StoreMetric {
@@ -749,6 +780,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_process(facts, out);
   add_tenants(summary, out);
   add_queues(summary.queues, out);
+  add_streams(summary.queues.streams, out);
   add_sinks(facts, summary.queues, out);
   add_limited(summary, facts, out);
   add_budgets(facts, out);

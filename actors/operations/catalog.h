@@ -8,6 +8,7 @@
 #include "actors/operations/overview.h"
 #include "actors/operations/queues.h"
 #include "actors/operations/ranges.h"
+#include "actors/operations/streams.h"
 #include "actors/operations/tenants.h"
 #include "actors/operations/topics.h"
 #include "actors/operations/users.h"
@@ -20,6 +21,7 @@ void each_task(auto visit) {
   visit(kClientsTask);
   visit(kTopicsTask);
   visit(kQueuesTask);
+  visit(kStreamsTask);
   visit(kUsersTask);
   visit(kTenantsTask);
   visit(kIntegrationsTask);

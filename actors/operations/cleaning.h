@@ -9,6 +9,7 @@
 #include "actors/operations/operation.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
+#include "config/base/duration.h"
 #include "config/filters.h"
 #include "config/keys.h"
 #include "mqtt/auth/confinement.h"

@@ -13,6 +13,7 @@
 
 #include "actors/operations/events.h"
 #include "actors/operations/queues.h"
+#include "actors/operations/streams.h"
 #include "mqtt/broker/monitoring/stats.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/session.h"
@@ -48,7 +49,7 @@ struct StoreLoad {
   std::uint64_t deletions = 0;      // bulk deletions under way
   std::uint64_t tick_delay_us = 0;  // the longest delay of a tick
 };
-/// Stats of the declared queues and shared groups in the inbox store.
+/// Stats of the declared queues, shared groups and streams in the inbox store.
 struct QueuesReport {
   static constexpr std::size_t kListedMax = 500;
 
@@ -63,6 +64,8 @@ struct QueuesReport {
   // requests (queue::RecentNumbers).
   std::uint64_t remembered = 0;
   std::uint64_t forgotten = 0;
+  /// Up to kListedMax streams, each with the partitions that this node leads.
+  std::vector<admin::StreamInfo> streams;
 };
 /// Store -> monitor: the store's stats, in reply to ReportWanted.
 struct StoreReport {

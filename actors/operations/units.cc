@@ -1,7 +1,6 @@
 #include "actors/operations/units.h"
 
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <ctime>
 
@@ -32,18 +31,6 @@ std::string duration_text(std::uint64_t seconds) {
   if (hours > 0) return std::to_string(hours) + " h " + std::to_string(minutes % 60) + " min";
   if (minutes > 0) return std::to_string(minutes) + " min " + std::to_string(seconds % 60) + " s";
   return std::to_string(seconds) + " s";
-}
-
-std::optional<std::uint32_t> seconds_in(std::string_view text) {
-  constexpr std::array<std::uint32_t, 4> kSeconds = {1, 60, 3600, 86'400};
-  if (text.empty()) return std::nullopt;
-  const std::size_t unit = std::string_view("smhd").find(text.back());
-  std::uint32_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), &text.back(), count);
-  if (unit == text.npos || error != std::errc() || end != &text.back() ||
-      count > UINT32_MAX / kSeconds[unit])
-    return std::nullopt;
-  return count * kSeconds[unit];
 }
 
 std::string time_text(std::uint64_t ms) {

@@ -37,9 +37,9 @@ struct ShareInfo {
   SKALD_RECORD(budget, tenant, node, unit, held, share, full, full_in_s, counts)
 };
 
-/// A persistent session or a queue that has messages.
+/// A persistent session, a queue or the partition of a stream that has messages.
 struct HolderInfo {
-  std::string kind;  ///< "session" or "queue"
+  std::string kind;  ///< "session", "queue" or "stream"
   std::string tenant;
   std::string name;
   std::uint64_t messages = 0;

@@ -103,6 +103,7 @@ using broker::SessionStateFound;
 using broker::SessionStateWanted;
 using broker::SysUpdate;
 using broker::TokenCheck;
+using inbox::StreamQuestion;
 
 /// Loop actor -> itself: call Broker::feed() once the messages already in the mailbox have been
 /// handled.
@@ -403,6 +404,7 @@ SKALD_MESSAGE(skald, skald::actors::Evicted)
 SKALD_MESSAGE(skald, skald::actors::SessionStateWanted)
 SKALD_MESSAGE(skald, skald::actors::SessionStateFound)
 SKALD_MESSAGE(skald, skald::actors::FetchMessages)
+SKALD_MESSAGE(skald, skald::actors::StreamQuestion)
 SKALD_MESSAGE(skald, skald::actors::MessagesFetched)
 SKALD_MESSAGE(skald, skald::actors::NodeServes)
 SKALD_MESSAGE(skald, skald::actors::EpochsLapsed)

@@ -9,6 +9,7 @@
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/records.h"
+#include "mqtt/stream/records.h"
 
 namespace skald::actors {
 
@@ -21,6 +22,9 @@ bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
   if (!parsed.ok() || parsed->is_ended_epoch) return false;
   if (queue::Header header; static_cast<queue::Tag>(parsed->tag) == queue::Tag::header) {
     return !queue::decode(value, header) || header.route.declared;
+  }
+  if (stream::Header header; static_cast<stream::Tag>(parsed->tag) == stream::Tag::header) {
+    return !stream::kFormat.read(value, header) || header.declaration.is_alive();
   }
   if (parsed->tag != inbox::Tag::session) return false;
   const auto session = inbox::read_session(value);

@@ -6,6 +6,8 @@
 #include <tuple>
 
 #include "actors/broker/loop_queries.h"
+#include "actors/store/each_led.h"
+#include "actors/store/stream_queries.h"
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
 #include "config/queues.h"
@@ -21,7 +23,6 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::size_t kQueuesAtOnce = 200;
 constexpr std::size_t kPeekBytes = 4 << 20;
 /// The text that operators see for each state of a consumer, indexed by queue::Stage.
 constexpr const char* kStageWords[] = {"connected",
@@ -45,28 +46,13 @@ struct LedQueue {
   }
 };
 
-/// Visits up to `left` queues of the ranges that this node leads, starting after `resume`. Returns
-/// where to resume (a range id and the key prefix of the last queue visited), or empty at the end.
 std::string each_queue(host::Store& store, const std::string& resume,
                        absl::FunctionRef<void(const LedQueue&)> visit,
-                       std::size_t left = kQueuesAtOnce) {
-  for (const auto& entry : store.replicas()) {
-    host::Replica& replica = *entry.second;
-    const std::string number = hex_id(entry.first.value);
-    const bool goes_on = resume.starts_with(number);
-    if (!goes_on && number < resume) continue;
-    if (!replica.has_machine() || !replica.range().leads_up_to_date()) continue;
-    std::string_view last = goes_on ? std::string_view(resume).substr(number.size()) : "";
-    stores::inbox_of(replica.range())
-        .queues()
-        .visit(last, [&](const std::string& tenant, const queue::Queue& one) {
-          visit({&replica, &tenant, &one});
-          last = one.prefix();
-          return --left > 0;
-        });
-    if (left == 0) return number + std::string(last);
-  }
-  return {};
+                       std::size_t left = kLedAtOnce) {
+  return each_led(store, &inbox::StateMachine::queues, resume, left,
+                  [&](host::Replica& replica, const std::string& tenant, const queue::Queue& one) {
+                    visit({&replica, &tenant, &one});
+                  });
 }
 
 admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
@@ -298,7 +284,11 @@ QueuesReport report_queues(host::Store& store) {
     for (const auto& [tenant, usage] : machine.usages()) add(report.tenants[tenant], usage);
     report.remembered += machine.recent().size();
     report.forgotten += machine.recent().forgotten();
+    const queue::RecentNumbers& of_streams = stores::inbox_of(replica->range()).streams().recent();
+    report.remembered += of_streams.size();
+    report.forgotten += of_streams.forgotten();
   }
+  report.streams = report_streams(store, QueuesReport::kListedMax);
   std::vector<LedQueue> led;
   each_queue(
       store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);

@@ -1,5 +1,5 @@
 // Answers queries from operators and the monitor about the queues in the inbox ranges that this
-// node leads. Runs on the store's thread. A listing scans up to kQueuesAtOnce queues per call, and
+// node leads. Runs on the store's thread. A listing scans up to kLedAtOnce queues per call, and
 // returns the position at which to resume.
 #pragma once
 

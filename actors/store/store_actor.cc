@@ -76,6 +76,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const ManageRange& wanted) { manage(wanted); },
           [this](const SessionStateWanted& wanted) { service_.sessions()->ask(wanted); },
           [this](const FetchMessages& wanted) { service_.sessions()->ask(wanted); },
+          [this](StreamQuestion& question) { service_.sessions()->ask(std::move(question)); },
           [this](const PassOn& pass) { service_.sessions()->pass_on(pass); },
           [this](const IntentsDone& done) { service_.sessions()->intents_done(done); },
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },

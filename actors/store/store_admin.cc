@@ -86,13 +86,13 @@ std::optional<stores::CleanupOrder> cleanup_order_of(const admin::Question& comm
     return Order{.selection = {.tenant = end->tenant,
                                .prefix = end->prefix,
                                .user = end->user,
-                               .offline_s = admin::seconds_in(end->offline)},
+                               .offline_s = seconds_in(end->offline)},
                  .dry_run = end->dry_run};
   }
   if (const auto* clear = command.get_if<admin::ClearRetained>()) {
     return Order{.selection = {.tenant = clear->tenant},
                  .filter = clear->filter,
-                 .older_s = admin::seconds_in(clear->older).value_or(0),
+                 .older_s = seconds_in(clear->older).value_or(0),
                  .dry_run = clear->dry_run};
   }
   const auto* purge = command.get_if<admin::PurgeTenant>();

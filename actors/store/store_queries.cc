@@ -10,6 +10,7 @@
 #include "actors/process/clock.h"
 #include "actors/store/queue_queries.h"
 #include "actors/store/store_admin.h"
+#include "actors/store/stream_queries.h"
 #include "config/base/hex.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
@@ -86,12 +87,18 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
   return {std::move(found), std::move(next)};
 }
 
-/// Scans the queues, and then the sessions. A position among the sessions begins with kAtSessions.
+/// Scans the queues, the streams, and then the sessions. A position in the last two begins with its
+/// mark.
 admin::Part part(host::Store& store, const admin::ShowUsage& question, const std::string& resume) {
-  constexpr char kAtSessions = '/';
+  constexpr char kAtStreams = '$', kAtSessions = '/';
+  if (resume.starts_with(kAtStreams)) {
+    admin::Part streams = holding_streams(store, question, resume.substr(1));
+    streams.resume.insert(0, 1, streams.resume.empty() ? kAtSessions : kAtStreams);
+    return streams;
+  }
   if (!resume.starts_with(kAtSessions)) {
     admin::Part queues = holding_queues(store, question, resume);
-    if (queues.resume.empty()) queues.resume.push_back(kAtSessions);
+    if (queues.resume.empty()) queues.resume.push_back(kAtStreams);
     return queues;
   }
   const std::uint64_t most = admin::rows_of(question.limit);

@@ -35,6 +35,9 @@ class Replica {
   /// True if the range is initialised and its state machine has been rebuilt from the stored
   /// records.
   bool has_machine() const { return range_->initialised() && !range_->needs_rebuild(); }
+  /// True until a replica that was reopened has replayed all that it had applied before. Its state
+  /// is then older than the one that the node has shown, so applied() is not called.
+  bool is_replaying() const { return range_->applier().applied().index < replays_to_; }
   /// True if a tick at this node time would change nothing. Only for a node without a cluster.
   bool is_idle(std::uint64_t wall_ms);
 
@@ -44,6 +47,9 @@ class Replica {
   /// the range's needs_rebuild() returns false. The last call puts the old state into `ready` to be
   /// freed. Fails if the records cannot be read.
   Status rebuild(store::DataStore& data, std::size_t records, Ready& ready);
+  /// See is_replaying().
+  void replay_to(raft::Index index) { replays_to_ = index; }
+  raft::Index replays_to() const { return replays_to_; }
   /// Abandons any rebuild, and calls gone(). Called when the store no longer has the range, or has
   /// failed.
   void end();
@@ -89,6 +95,7 @@ class Replica {
   const std::shared_ptr<range::Range> range_;
   std::shared_ptr<Rebuild> rebuild_;
   raft::Index ticked_at_ = 0;  // the applied index at the last tick()
+  raft::Index replays_to_ = 0;
 };
 
 }  // namespace skald::host

@@ -31,6 +31,11 @@ void Replicas::match() {
         host_->ranges().at(id).get() == &replica->range()) {
       return false;
     }
+    if (!host_) {
+      const raft::Index applied =
+          replica->has_machine() ? replica->range().applier().applied().index : 0;
+      shown_[id] = std::max(applied, replica->replays_to());
+    }
     replica->end();
     mail_.replicas.emplace_back(id, nullptr);
     return true;
@@ -39,6 +44,9 @@ void Replicas::match() {
   for (const auto& [id, range] : host_->ranges()) {
     if (all_.contains(id)) continue;
     mail_.replicas.emplace_back(id, all_[id] = application_.make_replica(range));
+    // An entry that the log lacks was promised to nobody, or comes with the next serve lease.
+    if (const auto shown = shown_.extract(id))
+      all_[id]->replay_to(std::min(shown.mapped(), range->raft().last_index()));
   }
 }
 
@@ -106,6 +114,7 @@ Result<bool> Replicas::apply(store::DataStore& data) {
 /// are answered, so that a match after a reply sees the change.
 void Replicas::publish(Replica& replica) {
   placement_.learn(replica.range().descriptor());
+  if (replica.is_replaying()) return;
   replica.applied();
   if (!options_.alone) host_->published(replica.id(), replica.range().applier().applied().index);
 }

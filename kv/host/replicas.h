@@ -61,7 +61,8 @@ class Replicas {
   Maintenance& maintenance_;
   Ready& ready_;
   std::map<RangeId, std::shared_ptr<Replica>> all_;
-  std::uint64_t matched_ = 0;  // StoreHost::version() at the last match()
+  std::map<RangeId, raft::Index> shown_;  // what the replicas had applied when the store failed
+  std::uint64_t matched_ = 0;             // StoreHost::version() at the last match()
   Mail mail_;
 };
 

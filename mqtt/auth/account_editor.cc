@@ -303,9 +303,10 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   const auto names_it = [&name](const auto& tables) {
     return std::ranges::any_of(tables, [&name](const auto& one) { return one.tenant == name; });
   };
-  if (names_it(files_.queues) || names_it(files_.sinks) || names_it(files_.bridges))
+  if (names_it(files_.queues) || names_it(files_.streams) || names_it(files_.sinks) ||
+      names_it(files_.bridges))
     return about("tenant", name,
-                 "still has a [[queue]], [[sink]] or [[bridge]] in the configuration");
+                 "still has a [[queue]], [[stream]], [[sink]] or [[bridge]] in the configuration");
   bool has_users = false;
   table_.scan(stored_user_key(name, ""), {}, [&](auto, std::string_view value) {
     has_users = !StoredUser::decode(value).is_deleted();

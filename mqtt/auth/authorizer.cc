@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/streams.h"
 
 namespace skald::auth {
 
@@ -76,7 +76,7 @@ Decision Authorizer::decide_slowly(Access& access, Action action, std::string_vi
   if (action != Action::subscribe) return access.service->decide(action, topic, now_ms, by_rules);
   // The service is not told the group, so the group rules hold beside its answer.
   if (!may_consume(access, client_id, topic)) return Decision::denied;
-  return access.service->decide(action, topic::parse_filter(topic).filter, now_ms, by_rules);
+  return access.service->decide(action, topic::topics_of(topic), now_ms, by_rules);
 }
 
 Decision Authorizer::decide(const Identity& identity, Action action, std::string_view client_id,
@@ -106,7 +106,8 @@ bool Authorizer::may_consume(Access& access, std::string_view client_id,
   // A member that may read nothing stays, and passes each message. Otherwise the group would keep
   // messages for it, as for an absent member.
   return rights.allows(Action::subscribe, subscription) ||
-         !rights.receives_any(topic::parse_filter(subscription).filter).allowed;
+         (topic::is_shared(subscription) &&
+          !rights.receives_any(topic::parse_filter(subscription).filter).allowed);
 }
 
 bool Authorizer::knows_absent_clients() const {

@@ -66,8 +66,8 @@ class Authorizer {
   bool receives_all(Access& access, std::string_view client_id, std::string_view filter) {
     return access.service || rights_of(access, client_id).receives_all(filter);
   }
-  /// True if the rules let the client stay in the group of a shared subscription that it has. An
-  /// HTTP service is asked at each delivery instead.
+  /// True if the rules let the client stay in the group of a shared subscription that it has, or go
+  /// on reading a stream. An HTTP service is asked at each delivery instead.
   bool may_consume(Access& access, std::string_view client_id, std::string_view subscription);
   /// Changes when the client's rules do. If an HTTP service decides, it also changes at a reload.
   std::uint64_t digest(Access& access, std::string_view client_id) {

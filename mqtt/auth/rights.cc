@@ -3,11 +3,10 @@
 #include <absl/hash/hash.h>
 
 #include <algorithm>
-#include <tuple>
 
 #include "config/filters.h"
 #include "mqtt/auth/filters.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/streams.h"
 
 namespace skald::auth {
 
@@ -99,8 +98,13 @@ bool may_allow(std::string_view rule, std::string_view topic) {
   return !config::names_presence(topic) || config::names_presence(rule);
 }
 
-/// The group and the filter of a shared subscription or a group rule. A missing filter is `#`.
+/// The group and the filter of a subscription or a rule. A missing filter is `#`.
 std::pair<std::string_view, std::string_view> group_and_filter(std::string_view shared) {
+  if (topic::is_stream(shared)) {
+    const topic::StreamFilter parsed = topic::parse_stream(shared);
+    return {parsed.name, parsed.filter.empty() ? "#"sv : parsed.filter};
+  }
+  if (!topic::is_shared(shared)) return {{}, shared};
   bool more = true;
   topic::next_level(shared, more);
   const std::string_view group = topic::next_level(shared, more);
@@ -109,16 +113,22 @@ std::pair<std::string_view, std::string_view> group_and_filter(std::string_view 
 
 }  // namespace
 
+bool names_group(std::string_view filter) {
+  return topic::is_shared(filter) || topic::is_stream(filter);
+}
+
 bool has_unknown_placeholder(std::string_view text) {
   text.remove_prefix(std::min(text.find("${"), text.size()));
   return has_placeholder(text, Placeholder::unknown, Dialect::emqx);
 }
 
 std::string_view rule_problem(std::string_view filter, bool subscribes) {
-  if (topic::is_shared(filter)) {
+  if (names_group(filter)) {
     if (!subscribes)
-      return "only a rule about subscribing can name a group or queue; name its topics";
+      return "only a rule about subscribing can name a group, queue or stream; name its topics";
     const auto [group, rest] = group_and_filter(filter);
+    if (filter.starts_with(topic::kReplay) || (group.empty() && topic::is_stream(filter)))
+      return "write $stream/NAME, or $stream/NAME/FILTER; that covers $replay/, too";
     if (group.empty() || rest.empty()) return "write $queue/NAME, or $share/NAME/FILTER";
   }
   const topic::Refusal refusal = topic::check_plain_filter(filter);
@@ -182,7 +192,7 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
     const bool patterns = set->dialect == Dialect::pattern_lines;
     if (patterns && (holds_wildcard(user) || holds_wildcard(client_id))) {
       for (const Rule& rule : set->subscribe) {
-        if (rule.deny && topic::is_shared(rule.filter))
+        if (rule.deny && names_group(rule.filter))
           add(Action::subscribe, rule, set->dialect, user, client_id);
       }
       break;
@@ -212,7 +222,7 @@ void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_v
               .deny = rule.deny,
               .exact = rule.literal && holds_wildcard(rule.filter),
               .by_overlap = dialect == Dialect::pattern_lines || dialect == Dialect::topic_lines,
-              .names_group = topic::is_shared(rule.filter)};
+              .names_group = names_group(rule.filter)};
   if (entry.names_group ? action != Action::subscribe : allows_rest_) return;
   // A literal rule is about one exact subscription. If it allows that, it also allows receiving.
   if (entry.exact && (action == Action::publish || (action == Action::receive && rule.deny)))
@@ -243,8 +253,10 @@ Rights::Verdict Rights::first(Action action, Matches matches) const {
 /// A rule about topics matches a filter that it covers completely, or, if it allows in a Mosquitto
 /// ACL file, merely overlaps. Forbidden topics of a granted filter are withheld at delivery. A
 /// group rule is not asked at delivery, so it denies every filter that it overlaps.
-bool Rights::Entry::matches_subscription(std::string_view group, std::string_view wanted) const {
+bool Rights::Entry::matches_subscription(std::string_view subscription) const {
+  const auto [group, wanted] = group_and_filter(subscription);
   if (names_group) {
+    if (topic::is_stream(filter) != topic::is_stream(subscription)) return false;
     const auto [groups, topics] = group_and_filter(filter);
     if (exact) return groups == group && topics == wanted;
     if (group.empty() || (groups != group && !holds_wildcard(groups))) return false;
@@ -257,28 +269,25 @@ bool Rights::Entry::matches_subscription(std::string_view group, std::string_vie
 }
 
 const Rule* Rights::denies_group(std::string_view subscription) const {
-  if (!topic::is_shared(subscription)) return nullptr;
-  const auto wanted = group_and_filter(subscription);
+  if (!names_group(subscription)) return nullptr;
   const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
-    return one.names_group && one.matches_subscription(wanted.first, wanted.second);
+    return one.names_group && one.matches_subscription(subscription);
   });
   return verdict.allowed ? nullptr : verdict.rule;
 }
 
 Rights::Verdict Rights::check_subscription(std::string_view subscription) const {
   if (const Rule* rule = denies_group(subscription)) return {false, rule, Action::subscribe};
-  std::string_view group, filter = subscription;
-  if (topic::is_shared(subscription)) std::tie(group, filter) = group_and_filter(subscription);
   bool by_group = false;
   const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
-    const bool matches = one.matches_subscription(group, filter);
+    const bool matches = one.matches_subscription(subscription);
     by_group = matches && one.names_group;
     return matches;
   });
   if (!verdict.allowed || !by_group) return verdict;
   // A group rule allows no topic, because the client chooses a group's filter. Refuse a member that
   // could receive nothing, so that the mistake shows.
-  const Verdict receives = receives_any(filter);
+  const Verdict receives = receives_any(group_and_filter(subscription).second);
   return receives.allowed ? verdict : receives;
 }
 

@@ -12,6 +12,7 @@
 // A *group rule* names shared groups and queues: `$share/NAME/FILTER`, where NAME may be `+` or `#`
 // and FILTER is optional. `$queue/` and `$oshare/` mean the same. It is about subscribing only. If
 // the first matching group rule denies, no rule about topics overrides that.
+// `$stream/NAME/FILTER` is such a rule for the readers of streams, in both of their spellings.
 #pragma once
 
 #include <array>
@@ -73,6 +74,8 @@ struct GivenRules {
 };
 using GivenRulesRef = std::shared_ptr<const GivenRules>;
 
+/// True for a subscription or rule that names a shared group, a queue or a stream.
+bool names_group(std::string_view filter);
 /// True if `text` has a `${` that begins neither `${clientid}` nor `${username}`.
 bool has_unknown_placeholder(std::string_view text);
 /// Returns the reason why `filter` is not valid in a rule, or an empty string if it is valid. Only
@@ -129,7 +132,7 @@ class Rights {
     bool by_overlap = false;  // it allows every subscription that overlaps its filter
     bool names_group = false;
 
-    bool matches_subscription(std::string_view group, std::string_view wanted) const;
+    bool matches_subscription(std::string_view subscription) const;
   };
 
   void add(Action action, const Rule& rule, Dialect dialect, std::string_view user,

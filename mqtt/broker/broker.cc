@@ -82,13 +82,14 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
                              .feeds = feeds_,
                              .sys = sys_,
                              .queues = queues_,
-                             .consumers = consumers_}),
+                             .consumers = consumers_,
+                             .readers = readers_}),
       drain_(node.loops),
       read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]),
       last_tick_ms_(loop_.now_ms) {
   set_users(node.users);
   take_options(node.options);
-  lease_.set_lacks_routes(declared_.holds_clients());
+  lease_.set_lacks_routes(lacks_routes());
 }
 
 void Broker::take_options(const config::Options& options) {
@@ -96,6 +97,7 @@ void Broker::take_options(const config::Options& options) {
   stored_limits_.set(options);
   appends_.set(options);
   declared_.set(options);
+  streams_.set(options);
   loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
 }
@@ -126,6 +128,8 @@ void Broker::tick(std::uint64_t now_us) {
   due_.tick();
   appends_.tick();
   consumers_.tick();
+  histories_.tick();
+  readers_.tick();
   attachments_.tick();
   stalled_.tick();
   overdue_.tick();
@@ -139,12 +143,14 @@ void Broker::tick(std::uint64_t now_us) {
 
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
-  return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() || loop_.is_traced();
+  return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() ||
+         !histories_.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
   declared_.tick();
-  lease_.set_lacks_routes(declared_.holds_clients());
+  streams_.tick();
+  lease_.set_lacks_routes(lacks_routes());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
   presence_.tick();
@@ -253,6 +259,7 @@ void Broker::review_clients() {
     }
     connection->session().set_restricted(loop_.rights.restricts(*connection));
     consumers_.review(*connection);
+    readers_.review(*connection);
   }
 }
 
@@ -275,6 +282,10 @@ auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Actio
     if (users.has_rights_service()) access.service = std::make_shared<auth::ServiceRights>(nullptr);
     if (const char* why = loop_.rights.check_queue(access, client_id, topic).why)
       return denied(why);
+  }
+  if (action == auth::Action::subscribe && topic::is_stream(topic)) {
+    if (std::string why = readers_.fault_of(identity->tenant, topic, {}); !why.empty())
+      return {auth::Decision::denied, std::move(why)};
   }
   return loop_.rights.explain(*identity, action, client_id, topic);
 }
@@ -313,6 +324,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
     connection.persistent->stuck = stuck;
     connection.persistent->subscriptions.insert(state->subscriptions.begin(),
                                                 state->subscriptions.end());
+    connection.persistent->positions.insert(state->positions.begin(), state->positions.end());
   }
   // Apply the current limits. The configuration may have been reloaded while this client was
   // connecting, and a reload updates only connected clients.
@@ -324,6 +336,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
   consumers_.resume(connection);
+  readers_.resume(connection);
   sys_.resume(connection);
   feeds_.resume(connection);
   sessions_.collect(connection);
@@ -350,6 +363,7 @@ void Broker::session_over(Connection& connection) {
     if (connection.visits) --stats.in_memory_sessions;
     sys_.leave(connection);
     consumers_.drop(connection);
+    readers_.drop(connection);
     subscriptions_.drop_all(session);
     loop_.dispatch.remove(session);
     feeds_.drop(connection.session_id);
@@ -469,6 +483,7 @@ void Broker::progressed(Connection& session) {
     loop_.dispatch.back_pressure().progressed(session.session());
   }
   if (session.consumes) consumers_.progressed(session.session());
+  if (session.reads) readers_.progressed(session.session());
   if (feeds_.size() > 0) feeds_.ready(session.session_id);
   if (session.session().persistent()) sessions_.collect(session);
 }
@@ -501,6 +516,8 @@ void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const queue::Transfer& one : inbox_batch.transfers) intents_.transfer(one);
   for (const auto& [range, one] : inbox_batch.reroutes) intents_.reroute(range, one);
   for (const auto& [range, one] : inbox_batch.resignations) intents_.resign(range, one);
+  for (const auto& [range, one] : inbox_batch.streams) streams_.spread(range, one);
+  for (const inbox::StreamAnswer& one : inbox_batch.fetched) fetches_.hear(one);
   for (const inbox::Name& name : inbox_batch.swept)
     loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
                       "queued messages have expired");
@@ -665,7 +682,10 @@ LoopLoad Broker::load() {
           .delivery_channel_dropped_total = nodes_.dropped(),
           .frames_held = lease_.frames(),
           .clients_held = connections_.unleased(),
-          .wills_held = lease_.wills()};
+          .wills_held = lease_.wills(),
+          .stream_readers = readers_.size(),
+          .stream_fetches = fetches_.size(),
+          .stream_buffer_bytes = fetches_.buffer_bytes()};
 }
 
 void Broker::stop() {

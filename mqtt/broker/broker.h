@@ -37,6 +37,8 @@
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/sessions/persistent_sessions.h"
+#include "mqtt/broker/streams/declared_streams.h"
+#include "mqtt/broker/streams/stream_readers.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
@@ -192,6 +194,8 @@ class Broker {
   StorageAccounts& accounts() { return loop_.accounts; }
   QueueCalls& queues() { return queues_; }
   DeclaredQueues& declared_queues() { return declared_; }
+  DeclaredStreams& declared_streams() { return streams_; }
+  Histories& histories() { return histories_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
     return loop_.read_trace(subject, after);
   }
@@ -203,6 +207,7 @@ class Broker {
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
+  bool lacks_routes() const { return declared_.holds_clients() || streams_.holds_clients(); }
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -247,6 +252,10 @@ class Broker {
   QueueAppends appends_{loop_, queues_, open_, stored_limits_};
   DeclaredQueues declared_{loop_, queues_};
   Consumers consumers_{loop_, queues_, departures_};
+  DeclaredStreams streams_{loop_, inbox_, queues_};
+  StreamFetches fetches_{loop_};
+  Histories histories_{loop_, fetches_};
+  StreamReaders readers_{loop_, inbox_, fetches_, histories_};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
   PublishAdmission admission_{loop_, {stored_limits_, inbox_, open_, inserts_, appends_, held_}};

@@ -21,6 +21,7 @@
 #include "mqtt/auth/token.h"
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
+#include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
@@ -82,11 +83,14 @@ struct InboxBatch {
   std::vector<std::pair<RangeId, queue::Reroute>> reroutes;
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> resignations;
   std::vector<inbox::Name> swept{};  // for traces: sessions whose expired messages were dropped
+  std::vector<std::pair<RangeId, stream::Changed>> streams{};
+  std::vector<inbox::StreamAnswer> fetched{};  // one for each inbox::StreamQuestion
 
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
            wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
-           reroutes.empty() && resignations.empty() && events.empty() && swept.empty();
+           reroutes.empty() && resignations.empty() && events.empty() && swept.empty() &&
+           streams.empty() && fetched.empty();
   }
 };
 /// Broker or route keeper -> inbox store: reports finished intents, so that they are not repeated.
@@ -135,7 +139,8 @@ using Requests = std::vector<route::Router::Request>;
 using Replies = std::vector<std::pair<std::uint64_t, range::Reply>>;
 /// Any request from a broker to the inbox store. Each request sees a state at least as new as the
 /// previous request saw.
-using InboxRequest = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone>;
+using InboxRequest = std::variant<Requests, SessionStateWanted, FetchMessages, PassOn, IntentsDone,
+                                  inbox::StreamQuestion>;
 
 /// Inbox store -> broker: describes a disconnected persistent session, so that an operator can
 /// change its subscription to one filter.

@@ -245,13 +245,15 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
 /// can push them out with groups of its own.
 void Dispatch::limit_groups(MatchEntry& entry) const {
   if (last_tenant_.fan_out.max_groups == 0) return;
-  // Sinks are exempt from the limit: they must get every acknowledged message.
-  const auto is_sink = [](const SharedTarget& one) { return sink::is_sink_queue(one.id); };
+  // Sinks and streams must get every acknowledged message.
+  const auto is_exempt = [](const SharedTarget& one) {
+    return sink::is_sink_queue(one.id) || stream::is_id(one.id);
+  };
   const std::size_t most =
-      last_tenant_.fan_out.max_groups + std::ranges::count_if(entry.groups, is_sink);
+      last_tenant_.fan_out.max_groups + std::ranges::count_if(entry.groups, is_exempt);
   if (entry.groups.size() <= most) return;
-  std::ranges::sort(entry.groups, {}, [&is_sink](const SharedTarget& one) {
-    return std::tuple(!is_sink(one), !(one.group->queue && one.group->queue->declared), one.id);
+  std::ranges::sort(entry.groups, {}, [&is_exempt](const SharedTarget& one) {
+    return std::tuple(!is_exempt(one), !(one.group->queue && one.group->queue->declared), one.id);
   });
   entry.groups_left_out = static_cast<std::uint32_t>(entry.groups.size() - most);
   entry.groups.resize(most);

@@ -137,6 +137,9 @@ class Dispatch {
   /// Returns the declared queue with this name, or null if there is none. The result is valid until
   /// the next match or lookup.
   const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);
+  /// The same for a stream, and all streams of a tenant.
+  const dist::QueueReceiver* stream(std::string_view tenant, std::string_view name);
+  std::vector<const dist::QueueReceiver*> streams(std::string_view tenant);
   /// The filters of the queues whose dead letters reach the queue `name`, also by way of others.
   /// Valid until the next call of this object.
   std::vector<std::string_view> dead_letter_sources(std::string_view tenant, std::string_view name);

@@ -21,7 +21,34 @@ bool goes_through_queue(const SharedTarget& target, codec::QoS qos) {
          !target.id.starts_with(topic::kShare);
 }
 
+/// The routes of a deleted stream may outlast the creation of the next one, so the newest counts.
+const dist::QueueReceiver* newest_stream(const dist::RouteSet* routes) {
+  const dist::QueueReceiver* newest = nullptr;
+  if (routes == nullptr) return newest;
+  routes->groups().for_each([&newest](const topic::MapEntry<dist::Group>& entry) {
+    const auto& one = entry.value.queue;
+    if (entry.value.is_alias && (newest == nullptr || one->incarnation > newest->incarnation))
+      newest = &*one;
+  });
+  return newest;
+}
+
 }  // namespace
+
+const dist::QueueReceiver* Dispatch::stream(std::string_view tenant, std::string_view name) {
+  refresh();
+  if (!stream::is_valid_name(name)) return nullptr;
+  return newest_stream(tries_.routes.find(tenant, stream::alias_of(name)));
+}
+
+std::vector<const dist::QueueReceiver*> Dispatch::streams(std::string_view tenant) {
+  refresh();
+  std::vector<const dist::QueueReceiver*> all;
+  for (const dist::RouteSet* routes : tries_.routes.find_all(tenant, stream::alias_of("+"))) {
+    if (const dist::QueueReceiver* one = newest_stream(routes)) all.push_back(one);
+  }
+  return all;
+}
 
 /// If two nodes have declared the same name concurrently with different filters, returns the
 /// earlier queue.

@@ -27,7 +27,7 @@ namespace skald::dist {
 struct Group {
   std::vector<SessionMember> members;  // sorted by liveness epoch and session
   std::optional<QueueReceiver> queue;
-  // True if this entry only serves to look up a declared queue by its name.
+  // True if this entry only serves to look up a declared queue or a stream by its name.
   bool is_alias = false;
 
   bool empty() const { return members.empty() && !queue; }

@@ -27,7 +27,9 @@ bool is_valid(const GroupReceiver& group) {
   return is_valid(group.member.epoch);
 }
 
-bool is_valid(const QueueReceiver& queue) { return queue::is_valid_id(queue.queue); }
+bool is_valid(const QueueReceiver& queue) {
+  return queue::is_valid_id(queue.queue) || stream::is_valid_id(queue.queue);
+}
 
 bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 

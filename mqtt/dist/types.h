@@ -5,7 +5,8 @@
 //   sessions want the filter (mqtt/dispatch/node_routes.h).
 // * InboxReceiver: a persistent session, connected or not.
 // * GroupReceiver: a connected member of `$share/<group>/<filter>`, for messages of QoS 0.
-// * QueueReceiver: the queue of a shared group (mqtt/queue/types.h), for all other messages.
+// * QueueReceiver: the queue of a shared group (mqtt/queue/types.h), for all other messages; or
+//   a stream (mqtt/stream/types.h).
 // A route of the last three kinds carries an incarnation. Neither an add nor a removal affects a
 // newer route, so late retries do no harm.
 //
@@ -22,6 +23,8 @@
 
 #include "config/base/ids.h"
 #include "mqtt/codec/types.h"
+#include "mqtt/stream/layout.h"
+#include "mqtt/stream/names.h"
 
 namespace skald::dist {
 
@@ -82,18 +85,22 @@ struct GroupReceiver {
 };
 
 /// The route to a queue, stored under the queue's filter. A declared queue has a second route under
-/// queue::alias_of(name), which only serves to find the queue by name.
+/// queue::alias_of(name), which only serves to find the queue by name. A stream has the routes of a
+/// declared queue.
 struct QueueReceiver {
-  std::string queue;  // its id (mqtt/queue/names.h)
+  std::string queue;  // its id (mqtt/queue/names.h, mqtt/stream/names.h)
   std::uint64_t incarnation = 0;
   bool declared = false;
   /// Only in the route by which loops find a declared queue's name: the name of its queue of dead
   /// letters. So loops know which topics arrive there.
   std::string dead_letters{};
+  stream::Layout layout{};  ///< only of a stream
 
+  bool is_stream() const { return stream::is_id(queue); }
   auto operator<=>(const QueueReceiver&) const = default;
   void fields(auto& f) {
     f(incarnation, declared);
+    if (is_stream()) return f(layout);
     if (f.since(2)) f(dead_letters);
   }
 };

@@ -48,9 +48,11 @@ bool may_delete(const Clean& clean, Incarnation birth) {
 void StateMachine::run(Work& work, const Clean& clean) {
   if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
   Cleaned done{.stamp_us = work.context.stamp_us, .after = clean.after};
-  if (outbox_.size() < kMaxOutbox)
-    done.at_end =
-        clean.of_queues ? clean_queues(work, clean, done) : clean_sessions(work, clean, done);
+  if (outbox_.size() < kMaxOutbox) {
+    done.at_end = clean.of_queues
+                      ? clean_queues(work, clean, done) && clean_streams(work, clean, done)
+                      : clean_sessions(work, clean, done);
+  }
   done.is_busy = outbox_.size() + events_.size() > kCleanBacklog;
   done.is_unsettled = done.at_end && has_intents(clean.selection.tenant);
   work.list(Result::done).answer = encode_cleaned(done, work.context.level);
@@ -97,6 +99,7 @@ void StateMachine::discard(Work& work, Session& session) {
 
 /// Returns true at the end of the range.
 bool StateMachine::clean_queues(Work& work, const Clean& clean, Cleaned& done) {
+  if (clean.after.hash != 0) return true;
   std::vector<const queue::Queue*> chosen;
   std::size_t left = kCleanVisits;
   const auto goes_on = [&] { return left > 0 && chosen.size() < kCleanQueues; };
@@ -120,6 +123,30 @@ bool StateMachine::clean_queues(Work& work, const Clean& clean, Cleaned& done) {
         queues_.apply(step, address, queue::Undeclare{});
     }
   });
+  return goes_on();
+}
+
+/// Returns true at the end of the range. The other partitions follow their partition 0.
+bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) {
+  if (done.after.hash == 0) done.after = {.hash = 1};
+  std::vector<std::string> chosen;
+  std::size_t left = kCleanVisits;
+  const auto goes_on = [&] { return left > 0 && chosen.size() < kCleanQueues; };
+  streams_.visit(done.after.key, [&](const std::string& tenant, const stream::Partition& one) {
+    --left;
+    done.after.key = one.prefix();
+    if (tenant != clean.selection.tenant) return goes_on();
+    done.messages += one.messages();
+    if (one.index() != 0) return goes_on();
+    ++done.found;
+    if (may_delete(clean, one.declaration().birth)) chosen.push_back(one.prefix());
+    return goes_on();
+  });
+  const bool deletes = clean.selection.cause == Selection::Cause::tenant_deleted;
+  for (const std::string& prefix : chosen) {
+    call_stream(work, {prefix, clean.selection.tenant, name_of(prefix).client_id},
+                deletes ? stream::Operation(stream::Delete{}) : stream::Purge{});
+  }
   return goes_on();
 }
 

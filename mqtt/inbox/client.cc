@@ -37,6 +37,13 @@ std::size_t weight_of(const queue::Operation& operation) {
       operation);
 }
 
+std::size_t weight_of(const stream::Operation& operation) {
+  if (const auto* declare = std::get_if<stream::Declare>(&operation))
+    return declare->settings.filter.size();
+  const auto* follow = std::get_if<stream::Follow>(&operation);
+  return follow == nullptr ? 0 : follow->declaration.settings.filter.size();
+}
+
 std::size_t weight_of(const Operation& operation) {
   return std::visit(
       [](const auto& one) {
@@ -44,6 +51,8 @@ std::size_t weight_of(const Operation& operation) {
         if constexpr (requires { one.name; }) bytes += weight_of(one.name);
         if constexpr (requires { one.filter; }) bytes += one.filter.size();
         if constexpr (requires { one.seqs; }) bytes += kNumberBytes * one.seqs.size();
+        if constexpr (requires { one.position; })
+          bytes += kNumberBytes * one.position.offsets.size();
         if constexpr (requires { one.operation; }) bytes += weight_of(one.operation);
         if constexpr (requires { one.message; }) bytes += one.message->size_bytes();
         if constexpr (requires { one.details; }) bytes += one.details.size();

@@ -97,8 +97,13 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
   for (const auto& [id, seen] : inbox.traffic().publishers) {
     work.erase(publisher_key(prefix, {.epoch = id.epoch, .session = id.session}));
   }
+  std::size_t positions = 0;
+  if (const auto& all = inbox.traffic().positions) {
+    positions = all->by_filter.size();
+    for (const auto& [filter, position] : all->by_filter) work.erase(position_key(prefix, filter));
+  }
   work.erase(queue_key(prefix));
-  const std::size_t cost = routes.size() + inbox.traffic().messages.size() +
+  const std::size_t cost = routes.size() + positions + inbox.traffic().messages.size() +
                            inbox.traffic().received.size() + inbox.traffic().accepted.size() +
                            inbox.traffic().publishers.size();
   if (!routes.empty()) {
@@ -136,9 +141,10 @@ void StateMachine::run(Work& work, const Tick& tick) {
   left -= std::min(left, sweep_ended_epochs(work, left));
   while (left > 0 && has_numbers(work) && outbox_.size() < kMaxOutbox) {
     Session* session = table_.first_due(work.context.stamp_us);
-    if (session == nullptr) return;
+    if (session == nullptr) break;
     left -= std::min(left, settle(work, *session));
   }
+  step_queues(work, [this](queue::Step& step) { streams_.tick(step); });
 }
 
 void StateMachine::run(Work& work, const EndEpoch& end) {

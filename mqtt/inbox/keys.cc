@@ -3,6 +3,8 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/queue/records.h"
+#include "mqtt/stream/names.h"
+#include "mqtt/stream/records.h"
 
 namespace skald::inbox {
 namespace {
@@ -27,9 +29,7 @@ void put_key_epoch(std::string& key, LivenessEpoch epoch) {
   put_be64(key, epoch.number.value);
 }
 
-}  // namespace
-
-std::uint64_t name_hash(std::string_view tenant, std::string_view client_id) {
+std::uint64_t mixed_hash(std::string_view tenant, std::string_view client_id) {
   std::uint64_t hash = fnv1a(0xcbf29ce484222325ULL, tenant);
   // The multiplication acts like hashing a NUL between tenant and client id.
   hash = fnv1a(hash * 0x100000001b3ULL, client_id);
@@ -37,6 +37,19 @@ std::uint64_t name_hash(std::string_view tenant, std::string_view client_id) {
   hash = (hash ^ (hash >> 30)) * 0xbf58476d1ce4e5b9ULL;
   hash = (hash ^ (hash >> 27)) * 0x94d049bb133111ebULL;
   return hash ^ (hash >> 31);
+}
+
+}  // namespace
+
+std::uint64_t name_hash(std::string_view tenant, std::string_view client_id) {
+  const std::optional<stream::PartitionName> partition = stream::partition_named(client_id);
+  if (!partition) [[likely]]
+    return mixed_hash(tenant, client_id);
+  // With its bits reversed, each index falls into the middle of the largest gap.
+  std::uint64_t reversed = 0;
+  for (unsigned bit = 0; bit < 8; ++bit)
+    reversed |= std::uint64_t{partition->index >> bit & 1} << (63 - bit);
+  return mixed_hash(tenant, partition->stream) + reversed;
 }
 
 std::string inbox_prefix(const Name& name, std::uint64_t hash) {
@@ -64,6 +77,10 @@ std::string queue_key(std::string_view prefix) { return with_tag(prefix, Tag::qu
 
 std::string subscription_key(std::string_view prefix, std::string_view filter) {
   return with_tag(prefix, Tag::subscription, filter.size()).append(filter);
+}
+
+std::string position_key(std::string_view prefix, std::string_view filter) {
+  return with_tag(prefix, Tag::position, filter.size()).append(filter);
 }
 
 std::string message_key(std::string_view prefix, Seq seq) {
@@ -120,6 +137,10 @@ std::string_view payload_prefix(std::string_view key) {
 
 std::string message_key(const Name& name, Seq seq) { return message_key(inbox_prefix(name), seq); }
 
+bool ParsedKey::is_of_stream() const {
+  return static_cast<stream::Tag>(tag) >= stream::Tag::header;
+}
+
 skald::Result<ParsedKey> parse_key(std::string_view key) {
   const auto damaged = [] { return Error{"inbox: a stored key cannot be read"}; };
   Reader reader(key);
@@ -145,8 +166,9 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
   const auto is_within = [tag](auto first, auto last) {
     return tag >= static_cast<std::uint8_t>(first) && tag <= static_cast<std::uint8_t>(last);
   };
-  const bool known =
-      is_within(Tag::session, Tag::intent) || is_within(queue::Tag::header, queue::Tag::block);
+  const bool known = is_within(Tag::session, Tag::position) ||
+                     is_within(queue::Tag::header, queue::Tag::block) ||
+                     is_within(stream::Tag::header, stream::Tag::block);
   if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged();
   parsed.tag = static_cast<Tag>(tag);
   return parsed;

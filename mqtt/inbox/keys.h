@@ -11,7 +11,9 @@
 //   tag 7  publisher    be64 node | be64 epoch | be64 session
 //   tag 8  intent       be64 id             a pending intent, which may outlive its session
 //                       be64 number | 'p'   a presence event, which may outlive it, too
+//   tag 9  position     the filter as subscribed, raw
 //   tags from 16 on     records of a shared or declared queue; see mqtt/queue/records.h
+//   tags from 24 on     records of a stream's partition; see mqtt/stream/records.h
 // Two kinds of keys belong to no session. They cannot clash with the keys above, because no ordered
 // string begins with 00 00 or 00 02:
 //   u8 hash | 00 00 | be64 node | be64 epoch   an ended epoch with sessions under this hash byte;
@@ -46,10 +48,11 @@ enum class Tag : std::uint8_t {
   received,
   publisher,
   intent,
+  position,
 };
 
 /// This hash must never change, because its top byte is the first byte of the session's stored
-/// keys.
+/// keys. The partitions of one stream are spread evenly over the values of that byte.
 std::uint64_t name_hash(std::string_view tenant, std::string_view client_id);
 inline std::uint64_t name_hash(const Name& name) { return name_hash(name.tenant, name.client_id); }
 constexpr std::uint8_t hash_byte(std::uint64_t hash) {
@@ -66,6 +69,7 @@ Name name_of(std::string_view prefix);
 std::string session_key(std::string_view prefix);
 std::string queue_key(std::string_view prefix);
 std::string subscription_key(std::string_view prefix, std::string_view filter);
+std::string position_key(std::string_view prefix, std::string_view filter);
 std::string message_key(std::string_view prefix, Seq seq);
 std::string accepted_key(std::string_view prefix, std::uint16_t packet_id);
 std::string received_key(std::string_view prefix, Seq seq);
@@ -99,7 +103,8 @@ struct ParsedKey {
   Tag tag = Tag::session;
   std::string_view rest;
 
-  bool is_of_queue() const { return tag > Tag::intent; }
+  bool is_of_stream() const;
+  bool is_of_queue() const { return tag > Tag::position && !is_of_stream(); }
 };
 
 /// Splits a stored key into its parts. The views in the result point into `key`.

@@ -113,9 +113,26 @@ struct ClaimsQuestion {
   }
 };
 
+/// Asks the leader of a stream's partition for messages. `asker` has the liveness epoch of the
+/// loop, and its number for the question, whose low 8 bits are the index of the loop.
+struct StreamQuestion {
+  Owner asker;
+  Name name;
+  stream::Fetch fetch;
+
+  void fields(auto& f) { f(asker, name, fetch); }
+};
+struct StreamAnswer {
+  Owner asker;
+  stream::Fetched fetched;
+
+  void fields(auto& f) { f(asker, fetched); }
+};
+
 /// The variant index is sent, so add new messages only at the end.
-using PeerMessage = std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0,
-                                 CarriedOut, PeerBatch, PreviousGone, ClaimsQuestion>;
+using PeerMessage =
+    std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0, CarriedOut,
+                 PeerBatch, PreviousGone, ClaimsQuestion, StreamQuestion, StreamAnswer>;
 
 /// Requires: no publication is null.
 std::string encode_peer_message(const PeerMessage& message, std::uint32_t level);

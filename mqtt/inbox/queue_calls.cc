@@ -1,5 +1,5 @@
-// Forwards operations to the queues of shared groups. These queues use the same incarnation counter
-// and outbox as the range's sessions.
+// Forwards operations to queues and streams. These use the same incarnation counter and outbox as
+// the range's sessions.
 
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/queue/codec.h"
@@ -22,11 +22,35 @@ void StateMachine::run(Work& work, const QueueCall& call) {
   const Found found = find(call.name);
   if (found.result != Result::done) return refuse(work, found.result);
   step_queues(work, [&](queue::Step& step) {
-    const queue::Answer answer =
-        queues_.apply(step, {found.key, call.name.tenant, call.name.client_id}, call.operation);
+    const queue::Machine::Address address{found.key, call.name.tenant, call.name.client_id};
+    const auto* append = std::get_if<queue::Append>(&call.operation);
+    const queue::Answer answer = append != nullptr && stream::partition_named(address.inbox)
+                                     ? streams_.append(step, address, *append)
+                                     : queues_.apply(step, address, call.operation);
     if (answer.result == queue::Answer::Result::invalid) ++invalid_;
     work.list(Result::done).answer = queue::encoded(answer, work.context.level);
   });
+}
+
+void StateMachine::run(Work& work, const StreamCall& call) {
+  const Found found = find(call.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  const stream::Answer answer =
+      call_stream(work, {found.key, call.name.tenant, call.name.client_id}, call.operation);
+  if (answer.result == stream::Answer::Result::invalid) ++invalid_;
+  work.list(Result::done).answer = stream::kFormat.encode(kNoLevel, answer);
+}
+
+stream::Answer StateMachine::call_stream(Work& work, const stream::Machine::Address& address,
+                                         const stream::Operation& operation) {
+  stream::Answer answer;
+  step_queues(work, [&](queue::Step& step) { answer = streams_.apply(step, address, operation); });
+  if (answer.result == stream::Answer::Result::changed) {
+    const std::uint64_t id = answer.declaration.version;
+    add_intent(work, address.prefix, id,
+               stream::Changed{id, std::string(address.prefix), answer.declaration});
+  }
+  return answer;
 }
 
 }  // namespace skald::inbox

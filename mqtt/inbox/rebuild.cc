@@ -18,6 +18,7 @@ void StateMachine::rebuild_start() {
   table_.clear();
   payloads_.clear();
   queues_.clear();
+  streams_.clear();
   usages_.clear();
   touched_.clear();
   ended_.clear();
@@ -39,6 +40,7 @@ void StateMachine::rebuild_finish() {
   SKALD_ASSERT(rebuilding_);
   rebuilding_ = false;
   queues_.loaded();
+  streams_.loaded();
 }
 
 Status StateMachine::rebuild_record(const range::Record& record) {
@@ -47,7 +49,7 @@ Status StateMachine::rebuild_record(const range::Record& record) {
   };
   if (rebuilt_ != nullptr && record.key.starts_with(rebuilt_->key())) {
     Reader reader(record.key.substr(rebuilt_->key_size));
-    if (const auto tag = static_cast<Tag>(reader.u8()); tag < Tag::intent)
+    if (const auto tag = static_cast<Tag>(reader.u8()); tag < Tag::intent || tag == Tag::position)
       return rebuild_part(tag, reader.rest(), record.value) ? Status() : damaged();
   }
   const skald::Result<ParsedKey> key = parse_key(record.key);
@@ -64,9 +66,10 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     return {};
   }
   bool is_good = false;
-  if (key->is_of_queue()) {
+  if (key->is_of_queue() || key->is_of_stream()) {
     const Name name = name_of(key->prefix);
-    is_good = queues_.load({key->prefix, name.tenant, name.client_id}, record);
+    const queue::Machine::Address address{key->prefix, name.tenant, name.client_id};
+    is_good = key->is_of_queue() ? queues_.load(address, record) : streams_.load(address, record);
   } else if (key->tag == Tag::session) {
     is_good = rebuild_session(*key, record.value);
   } else if (key->tag == Tag::intent) {
@@ -166,6 +169,11 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
       if (!seen || !reader.done()) return false;
       return inbox.edit_traffic().publishers.emplace(id, std::move(*seen)).second;
     }
+    case Tag::position: {
+      std::optional<stream::Position> position = read_position(value);
+      if (position) keep_position(inbox, rest, std::move(*position));
+      return position.has_value();
+    }
     case Tag::payload:
     case Tag::session:
     case Tag::intent:
@@ -178,6 +186,7 @@ void StateMachine::uncount_inbox(const Session& session) {
   Inbox& inbox = *session.inbox;
   touch(session);
   --inbox.usage.persistent;
+  uncount_positions(inbox);
   inbox.usage.key_bytes -= inbox.subscriptions.size() * tenant::key_bytes(session.key());
   inbox.subscriptions.for_each([&inbox](std::string_view filter, const Subscription&) {
     --inbox.usage.subscriptions;
@@ -199,6 +208,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   boundary_ = boundary;
   rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
+  streams_.boundary_changed(boundary);
   // Checking the first key byte (the hash byte) is enough, because ranges split only on that byte.
   const auto leaves = [&boundary](std::uint64_t hash) {
     const auto byte = static_cast<char>(hash_byte(hash));

@@ -44,7 +44,8 @@ Status read_message(std::string_view value, Message& message, Queued& queued) {
 /// An intent's id and session are in its key. Add new kinds only at the end.
 auto intent_fields(auto& intent) {
   return [&intent](auto& f) {
-    f.template one_of<PublishWill, RemoveRoutes, Evict, queue::Reroute, PresenceEvent>(intent, 1);
+    f.template one_of<PublishWill, RemoveRoutes, Evict, queue::Reroute, PresenceEvent,
+                      stream::Changed>(intent, 1);
   };
 }
 
@@ -77,6 +78,13 @@ std::string subscription_value(const Subscription& subscription, std::uint32_t l
 }
 std::optional<Subscription> read_subscription(std::string_view value) {
   return read_record<Subscription>(value, kSubscription);
+}
+
+std::string position_value(const stream::Position& position) {
+  return kRecord.encode(kNoLevel, position);
+}
+std::optional<stream::Position> read_position(std::string_view value) {
+  return read_record<stream::Position>(value);
 }
 
 std::string message_value(const Insert::Target& target, Queued queued, std::string_view encoded,

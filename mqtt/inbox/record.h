@@ -25,6 +25,9 @@ std::optional<std::pair<Seq, Seq>> read_queue(std::string_view value);
 std::string subscription_value(const Subscription& subscription, std::uint32_t level);
 std::optional<Subscription> read_subscription(std::string_view value);
 
+std::string position_value(const stream::Position& position);
+std::optional<stream::Position> read_position(std::string_view value);
+
 /// Encodes the record of a queued message. `encoded` is the output of put_publication(). It is
 /// omitted from the record if the message refers to a shared payload.
 std::string message_value(const Insert::Target& target, Queued queued, std::string_view encoded,

@@ -26,7 +26,7 @@ struct Usage {
   std::uint64_t sessions = 0;
   std::uint64_t persistent = 0;  // how many of `sessions` are persistent
   std::uint64_t online = 0;
-  std::uint64_t subscriptions = 0;
+  std::uint64_t subscriptions = 0;   // with Positions::unsubscribed
   std::uint64_t shared = 0;          // shared subscriptions
   std::uint64_t messages = 0;        // messages in the queues of all sessions
   std::uint64_t bytes = 0;           // size of the queued messages
@@ -109,6 +109,12 @@ struct Expiring {
   std::uint64_t sweep_us = 0;  // maintained by SessionTable; 0: no sweep is planned
 };
 
+/// How far a session has read streams; see Advance.
+struct Positions {
+  absl::btree_map<std::string, stream::Position, std::less<>> by_filter;
+  std::size_t unsubscribed = 0;  // those that have no subscription
+};
+
 /// The unfinished messages from and to a persistent session.
 struct Traffic {
   absl::btree_map<Seq, Queued> messages;
@@ -117,7 +123,8 @@ struct Traffic {
   absl::btree_map<PublisherId, Seen> publishers;
   std::uint64_t counted_messages = 0;
   std::uint64_t counted_bytes = 0;
-  std::unique_ptr<Expiring> expiring;  // null if there are none
+  std::unique_ptr<Expiring> expiring;    // null if there are none
+  std::unique_ptr<Positions> positions;  // likewise
 };
 
 /// The part of a session that outlives its connection. Most sessions are offline and have no

@@ -14,7 +14,7 @@ const Traffic Inbox::kNoTraffic{};
 void Inbox::shrink() {
   const Traffic& now = traffic();
   if (now.messages.empty() && now.received.empty() && now.accepted.empty() &&
-      now.publishers.empty())
+      now.publishers.empty() && !now.positions)
     traffic_.reset();
 }
 

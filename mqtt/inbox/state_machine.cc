@@ -159,9 +159,11 @@ void StateMachine::put_session(Work& work, Session& session, bool is_new) {
 std::optional<std::uint64_t> StateMachine::next_due_us() const {
   if (outbox_.size() >= kMaxOutbox) return std::nullopt;
   if (!ended_.empty()) return 0;
-  const std::optional<std::uint64_t> queues_ms = queues_.next_due_ms();
-  if (!queues_ms) return table_.next_due_us();
-  return std::min(*queues_ms * 1000, table_.next_due_us().value_or(UINT64_MAX));
+  std::optional<std::uint64_t> due_us = table_.next_due_us();
+  for (const auto& due_ms : {queues_.next_due_ms(), streams_.next_due_ms()}) {
+    if (due_ms) due_us = std::min(*due_ms * 1000, due_us.value_or(UINT64_MAX));
+  }
+  return due_us;
 }
 
 std::optional<Owner> StateMachine::owner(const Name& name, Incarnation route) const {
@@ -187,6 +189,8 @@ std::optional<SessionState> StateMachine::session_state(const Name& name) const 
       inbox.traffic().messages.empty() ? inbox.last + 1 : inbox.traffic().messages.begin()->first;
   state.last = inbox.last;
   state.sent_up_to = inbox.sent_up_to;
+  if (const auto& all = inbox.traffic().positions)
+    state.positions.assign(all->by_filter.begin(), all->by_filter.end());
   return state;
 }
 

@@ -11,7 +11,8 @@
 // * outbox.cc: work to be carried out in other ranges
 // * presence.cc: events about connections
 // * rebuild.cc: restoring all of that from the records
-// * queue_calls.cc: calls to the queues of shared groups (mqtt/queue/machine.h)
+// * queue_calls.cc: calls to queues (mqtt/queue/machine.h) and streams (mqtt/stream/machine.h)
+// * positions.cc: how far a session has read streams
 //
 // Only the size and expiry of a queued message are in memory. To deliver messages, list them with
 // page(), and read each at its message_key(). A queue's last sequence number is derived from its
@@ -45,6 +46,7 @@
 #include "mqtt/inbox/session_table.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/queue/machine.h"
+#include "mqtt/stream/machine.h"
 
 namespace skald::inbox {
 
@@ -113,13 +115,21 @@ class StateMachine {
   }
 
   const queue::Machine& queues() const { return queues_; }
+  const stream::Machine& streams() const { return streams_; }
+  /// See stream::Machine::take_grown().
+  std::set<std::string> take_grown() { return streams_.take_grown(); }
 
   /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
   /// The tenants whose usage (persistent sessions, subscriptions, queued bytes) has changed since
   /// the last call, without duplicates.
   std::vector<std::string> take_touched();
-  std::set<std::string> take_queue_tenants() { return queues_.take_changed(); }
+  /// The same for queues and streams.
+  std::set<std::string> take_queue_tenants() {
+    std::set<std::string> tenants = queues_.take_changed();
+    tenants.merge(streams_.take_changed());
+    return tenants;
+  }
   /// Sessions that have expired or were replaced since the last call, kToldLost at most.
   std::vector<LostSession> take_lost() { return std::exchange(lost_, {}); }
   static constexpr std::size_t kToldLost = 1000;
@@ -134,6 +144,11 @@ class StateMachine {
   /// call. A client is forgotten once its session has ended and all its intents are done. Call this
   /// after each apply().
   std::vector<std::string> take_forgotten() { return std::exchange(forgotten_, {}); }
+  /// True if the client with this inbox_prefix() has a session or an intent.
+  bool knows(std::string_view prefix) const {
+    return table_.find(name_hash(name_of(prefix)), prefix) != nullptr ||
+           unsettled_.contains(prefix);
+  }
   /// Frees up to 1000 of the sessions that a split has moved to another range. Until they are
   /// freed, such sessions take memory and count in Usage, but no command sees them.
   void free_split_off();
@@ -224,6 +239,8 @@ class StateMachine {
   void run(Work& work, const HandOver& hand_over);
   void run(Work& work, const Clean& clean);
   void run(Work& work, const LimitExpiry& limit);
+  void run(Work& work, const StreamCall& call);
+  void run(Work& work, const Advance& advance);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -293,6 +310,7 @@ class StateMachine {
   // cleanup.cc
   bool clean_sessions(Work& work, const Clean& clean, Cleaned& done);
   bool clean_queues(Work& work, const Clean& clean, Cleaned& done);
+  bool clean_streams(Work& work, const Clean& clean, Cleaned& done);
   void discard(Work& work, Session& session);
   bool has_intents(const std::string& tenant) const;
 
@@ -335,6 +353,13 @@ class StateMachine {
 
   // queue_calls.cc
   void step_queues(Work& work, absl::FunctionRef<void(queue::Step&)> take);
+  stream::Answer call_stream(Work& work, const stream::Machine::Address& address,
+                             const stream::Operation& operation);
+
+  // positions.cc
+  static bool has_position(const Inbox& inbox, std::string_view filter);
+  static void keep_position(Inbox& inbox, std::string_view filter, stream::Position position);
+  static void uncount_positions(const Inbox& inbox);
 
   // rebuild.cc
   Status rebuild_record(const range::Record& record);
@@ -344,6 +369,7 @@ class StateMachine {
 
   SessionTable table_;
   queue::Machine queues_;
+  stream::Machine streams_;
   struct Payload {
     std::uint32_t references = 0;
     std::uint32_t bytes = 0;

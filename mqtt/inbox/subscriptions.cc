@@ -4,7 +4,7 @@
 
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/tenant/cost.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/streams.h"
 
 namespace skald::inbox {
 
@@ -13,7 +13,7 @@ namespace {
 /// True if retained messages must be sent for this subscription, [MQTT-3.3.1-9] to [MQTT-3.3.1-11].
 /// Also true if it replaces a subscription that was still waiting for its retained messages.
 bool owes_feed(const Subscribe& subscribe, const Subscription* replaced) {
-  if (topic::is_shared(subscribe.filter)) return false;
+  if (topic::is_shared(subscribe.filter) || topic::is_stream(subscribe.filter)) return false;
   if (replaced != nullptr && replaced->feed_owed) return true;
   const auto handling = subscribe.options.retain_handling;
   return handling == codec::RetainHandling::send ||
@@ -31,10 +31,12 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   Inbox& inbox = *found.session->inbox;
   const auto present = inbox.subscriptions.find(subscribe.filter);
   const bool is_new = !present;
-  if (is_new && inbox.subscriptions.size() >= inbox.quota->max_subscriptions) {
-    return refuse(work, Result::full);
-  }
-  if (is_new && !subscribe.may_add) return refuse(work, Result::over_total);
+  // A position has kept the place of its subscription.
+  Positions* const positions = inbox.traffic().positions.get();
+  const bool needs_place = is_new && !has_position(inbox, subscribe.filter);
+  const std::size_t places = inbox.subscriptions.size() + (positions ? positions->unsubscribed : 0);
+  if (needs_place && places >= inbox.quota->max_subscriptions) return refuse(work, Result::full);
+  if (needs_place && !subscribe.may_add) return refuse(work, Result::over_total);
   const Subscription subscription{.options = subscribe.options,
                                   .id = subscribe.id,
                                   .incarnation = next_number(work),
@@ -43,7 +45,7 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
            subscription_value(subscription, work.context.level));
   inbox.subscriptions.put(subscribe.filter, subscription);
   if (is_new) {
-    ++inbox.usage.subscriptions;
+    needs_place ? ++inbox.usage.subscriptions : --positions->unsubscribed;
     inbox.usage.record_bytes += subscribe.filter.size();
     inbox.usage.key_bytes += tenant::key_bytes(found.key);
     if (topic::is_shared(subscribe.filter)) ++inbox.usage.shared;
@@ -71,7 +73,8 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
     work.list(Result::done).incarnation = incarnation;
   }
   inbox.subscriptions.erase(unsubscribe.filter);
-  --inbox.usage.subscriptions;
+  has_position(inbox, unsubscribe.filter) ? ++inbox.traffic().positions->unsubscribed
+                                          : --inbox.usage.subscriptions;
   inbox.usage.record_bytes -= unsubscribe.filter.size();
   inbox.usage.key_bytes -= tenant::key_bytes(found.key);
   if (topic::is_shared(unsubscribe.filter)) --inbox.usage.shared;

@@ -25,6 +25,7 @@
 #include "mqtt/inbox/end_reason.h"
 #include "mqtt/publication.h"
 #include "mqtt/queue/types.h"
+#include "mqtt/stream/types.h"
 
 namespace skald::inbox {
 
@@ -344,7 +345,8 @@ struct Fed {
   void fields(auto& f) { f(name, incarnation, filter, route); }
 };
 
-/// An operation on the queue that has this name (mqtt/queue/names.h). Always has a result.
+/// An operation on the queue that has this name (mqtt/queue/names.h), or an Append to a partition
+/// of a stream. Always has a result.
 struct QueueCall {
   Name name;
   queue::Operation operation;
@@ -429,14 +431,14 @@ struct Selection {
 struct Clean {
   /// The last session or queue that a step has visited; empty at the start of a range.
   struct Cursor {
-    std::uint64_t hash = 0;
+    std::uint64_t hash = 0;  // with `of_queues`, 1 once the streams have begun
     std::string key{};
 
     void fields(auto& f) { f(hash, key); }
   };
 
   Selection selection;
-  bool of_queues = false;  // it purges the tenant's queues instead of ending sessions
+  bool of_queues = false;  // it purges the tenant's queues and streams instead of ending sessions
   // Sessions and queues that began at this stamp or later are only counted. So 0 is a dry run.
   std::uint64_t born_before_us = 0;
   Cursor after{};
@@ -447,7 +449,7 @@ struct Clean {
 struct Cleaned {
   std::uint64_t stamp_us = 0;  // of the command
   Clean::Cursor after{};
-  std::uint64_t found = 0;     // sessions or queues
+  std::uint64_t found = 0;     // sessions, or queues and streams
   std::uint64_t messages = 0;  // in those
   bool at_end = false;
   bool is_busy = false;       // the outbox is long, so the next step should wait
@@ -464,10 +466,30 @@ struct LimitExpiry {
   void fields(auto& f) { f(name, expiry_s); }
 };
 
+/// An operation on the partition that has this name (mqtt/stream/names.h). Always has a result.
+struct StreamCall {
+  Name name;
+  stream::Operation operation;
+
+  void fields(auto& f) { f(name, operation); }
+};
+
+/// Stores how far the session has read a stream. The first one for a filter needs a subscription to
+/// it. The position then lasts as long as the session, and counts as a subscription even without
+/// one. It needs stream::kStreamLevel.
+struct Advance {
+  Name name;
+  Incarnation incarnation = 0;
+  std::string filter;  // the full filter, with `$stream/` or `$replay/`
+  stream::Position position;
+
+  void fields(auto& f) { f(name, incarnation, filter, position); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
                                Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall,
-                               HandOver, SetQuota, Clean, LimitExpiry, Probe>;
+                               HandOver, SetQuota, Clean, LimitExpiry, Probe, StreamCall, Advance>;
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {
@@ -531,7 +553,8 @@ struct OperationResult {
   /// Set by Attach if wills or route removals of earlier connections are still pending. A Settled
   /// effect follows.
   bool unsettled = false;
-  std::string answer{};  // QueueCall: an encoded queue::Answer; Clean: an encoded Cleaned
+  /// An encoded queue::Answer, stream::Answer or Cleaned, for QueueCall, StreamCall and Clean.
+  std::string answer{};
 
   bool operator==(const OperationResult&) const = default;
   void fields(auto& f) {
@@ -677,7 +700,7 @@ struct PresenceEvent {
 };
 
 using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled, queue::Claimed,
-                            queue::Reroute, PresenceEvent>;
+                            queue::Reroute, PresenceEvent, stream::Changed>;
 
 // -- the state from which a session resumes
 
@@ -709,11 +732,13 @@ struct SessionState {
   Seq head = 0;               // the oldest unfinished message, or last + 1 if there is none
   Seq last = 0;               // the newest message; 0: never had one
   Seq sent_up_to = 0;         // messages up to here may have been sent, and so need DUP
+  std::vector<std::pair<std::string, stream::Position>> positions{};  // by filter; see Advance
 
   void fields(auto& f) {
     f(incarnation, birth, subscriptions);
     f.list(accepted, [&f](Accepted& one) { f(one.packet_id, one); });
     f(received, head, last, sent_up_to);
+    if (f.since(stream::kStreamLevel)) f(positions);
   }
 };
 

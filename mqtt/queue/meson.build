@@ -1,4 +1,4 @@
-queue_sources = files('assignment.cc', 'backlog.cc', 'block.cc', 'machine.cc',
+queue_sources = files('assignment.cc', 'backlog.cc', 'block.cc', 'intake.cc', 'machine.cc',
   'passes.cc', 'queue.cc', 'recent_numbers.cc', 'segments.cc')
 queue_dependencies = [publication, topic, absl_btree]
 queue_lib = static_library('skald_queue', queue_sources, include_directories: root,

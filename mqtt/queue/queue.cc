@@ -5,6 +5,7 @@
 
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/queue/intake.h"
 #include "mqtt/queue/retries.h"
 #include "mqtt/sink/envelope.h"
 #include "mqtt/tenant/budget_guards.h"
@@ -16,12 +17,6 @@ using codec::QoS;
 
 constexpr std::uint64_t kAll = ~std::uint64_t{0};
 constexpr std::uint64_t kDelayedBytes = std::uint64_t{8} << 30;
-
-bool is_valid(const Append& append) {
-  std::uint64_t bytes = 0;
-  for (const Append::Head& head : append.heads) bytes += head.bytes;
-  return append.heads.size() <= kMaxBlockMessages && bytes == append.block.size();
-}
 
 std::uint64_t above(std::uint64_t high, std::uint64_t low) { return high - std::min(high, low); }
 
@@ -73,30 +68,15 @@ Answer Queue::run(Step& step, const Append& append) {
     header_.admission.progress_ms = step.now_ms;
   }
   Answer answer{.refuses = settings.when_full == WhenFull::refuse};
-  std::uint64_t room = room_for(append);
-  std::vector<bool> taken(append.heads.size());
-  auto next_once = append.once.begin();
-  for (std::uint32_t i = 0; i < append.heads.size(); ++i) {
-    const bool is_named = next_once != append.once.end() && next_once->message == i;
-    const Append::Once* once = is_named ? &*next_once++ : nullptr;
-    std::string key;
-    if (is_named) {
-      key = key_of(prefix_, Tag::recent,
-                   '\1' + rest_of(once->publisher.epoch, once->publisher.session));
-    }
-    if (is_named && recent_.has(key, once->sequence) && SKALD_GUARD(Guard::kAppendOnce)) {
-      ++header_.counters.repeated;
-    } else if (append.heads[i].bytes > std::min(room, settings.max_bytes)) {
-      const bool is_told = answer.refuses && append.heads[i].qos != QoS::at_most_once;
-      ++(is_told ? header_.counters.refused : header_.counters.dropped_full);
-      answer.left_out.push_back(i);
-    } else {
-      taken[i] = true;
-      room -= append.heads[i].bytes;
-      if (is_named) recent_.add(key, once->sequence, once->done_below, step.now_ms);
-    }
+  Intake intake = take_in(append, {room_for(append), settings.max_bytes}, recent_,
+                          key_of(prefix_, Tag::recent, "\1"), step.now_ms);
+  header_.counters.repeated += intake.repeated;
+  answer.left_out = std::move(intake.left_out);
+  for (const std::uint32_t i : answer.left_out) {
+    const bool is_told = answer.refuses && append.heads[i].qos != QoS::at_most_once;
+    ++(is_told ? header_.counters.refused : header_.counters.dropped_full);
   }
-  store(step, append, taken);
+  if (!intake.heads.empty()) store(step, intake.heads, std::move(intake.block));
   answer.amount = admit(step, append.timeout_ms);
   const Segments& segments = backlog_.segments();
   answer.fill = {segments.bytes(), segments.present(), settings.max_bytes, has_active()};
@@ -117,20 +97,10 @@ std::uint64_t Queue::room_for(const Append& append) const {
   return above(std::min(settings.max_bytes, kPassingBytes), bytes);
 }
 
-void Queue::store(Step& step, const Append& append, const std::vector<bool>& taken) {
-  std::vector<Append::Head> heads;
-  std::string block;
-  heads.reserve(append.heads.size());
-  block.reserve(append.block.size());
-  for (std::size_t i = 0, at = 0; i < taken.size(); at += append.heads[i++].bytes) {
-    if (!taken[i]) continue;
-    block.append(append.block, at, append.heads[i].bytes);
-    if (delays())
-      put(step.writes, key_of(prefix_, Tag::block, header_.next + heads.size()),
-          std::exchange(block, {}));
-    heads.push_back(append.heads[i]);
-  }
-  if (heads.empty()) return;
+void Queue::store(Step& step, const std::vector<Append::Head>& heads, std::string block) {
+  for (std::size_t i = 0, at = 0; delays() && i < heads.size(); at += heads[i++].bytes)
+    put(step.writes, key_of(prefix_, Tag::block, header_.next + i),
+        block.substr(at, heads[i].bytes));
   if (!delays()) put(step.writes, key_of(prefix_, Tag::block, header_.next), std::move(block));
   backlog_.segments().append(heads, step.now_ms);
   header_.counters.appended += heads.size();

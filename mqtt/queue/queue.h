@@ -90,7 +90,7 @@ class Queue {
   std::size_t count_members() const;
   std::string tombstone_of(const Member& member) const;
   std::uint64_t room_for(const Append& append) const;
-  void store(Step& step, const Append& append, const std::vector<bool>& taken);
+  void store(Step& step, const std::vector<Append::Head>& heads, std::string block);
   std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
   void settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
                   Outcome outcome);

@@ -123,7 +123,7 @@ struct Segment {
 /// The delivery history of a message that a consumer has given back. It is kept until the message
 /// leaves the queue, even if the message is claimed again.
 struct Returned {
-  /// What a message that is set aside waits for (backlog.h).
+  /// The event that ends the wait of a message that is set aside (backlog.h).
   enum class Awaits : std::uint8_t {
     nothing,
     time,          ///< `until_ms`

@@ -236,7 +236,7 @@ struct Leave {
   /// them after UNSUBSCRIBE [MQTT-3.10.4-3]. If false, sent QoS 1 messages are requeued. Sent
   /// messages of any other QoS never go to another member [MQTT-4.8.2-5].
   bool keeps_sent = false;
-  /// What the end of the connection says about the sent messages.
+  /// Tells how far the sent messages are to blame for the end of the connection.
   enum class Blame : std::uint8_t {
     first,     ///< they are suspects; one that was sent alone, as the first, is charged a try
     suspects,  ///< the same without a charge, because the connection has had earlier messages

@@ -1,4 +1,5 @@
-// Messages that the queue of a shared group has given to this client [MQTT-4.8.2].
+// Messages that the queue of a shared group has given to this client [MQTT-4.8.2], and those that
+// it reads from a stream.
 
 #include "config/base/assert.h"
 #include "config/base/random.h"
@@ -33,6 +34,24 @@ Session::Offer Session::judge_claim(const mqtt::PublicationView& publication,
          .reason = std::string("back to its group: ") + (fits ? kNotAuthorized : kTooLarge).words});
   }
   return Offer::unwanted;
+}
+
+Session::Offer Session::judge_read(const mqtt::PublicationView& publication,
+                                   std::size_t prefix_bytes, mqtt::TimeMs now_ms) {
+  // This is no loss: the message was meant to end, and each reader would count it again.
+  if (publication.info.expiry_ms != 0 && publication.info.expiry_ms <= now_ms)
+    return Offer::expired;
+  const auth::Decision right = right_to(publication.topic);
+  if (right == auth::Decision::unknown) return Offer::later;
+  const bool fits = prefix_bytes + publication.topic.size() <= UINT16_MAX;
+  if (right == auth::Decision::allowed && fits) return Offer::taken;
+  lose(fits ? kNotAuthorized : kTooLarge, publication);
+  return Offer::unwanted;
+}
+
+bool Session::has_claim_room(codec::QoS qos) const {
+  return has_stored_room() && (qos == codec::QoS::at_most_once ||
+                               (persistent_ ? persistent_->out.free() > 0 : !window_.is_shut()));
 }
 
 Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, Claim claim) {

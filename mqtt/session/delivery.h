@@ -16,8 +16,11 @@
 
 namespace skald::session {
 
-/// Names a message that a queue has given to this client (mqtt/queue/types.h).
+/// Names a message that a queue has given to this client (mqtt/queue/types.h), or one that it
+/// reads from a stream.
 struct Claim {
+  static constexpr std::uint64_t kReader = std::uint64_t{1} << 63;  // set in a reader's number
+
   std::uint64_t consumer = 0;  // the consumer's number; 0: none
   std::uint64_t number = 0;
 };

@@ -10,7 +10,7 @@
 #include "mqtt/session/session.h"
 #include "mqtt/session/session_write.h"
 #include "mqtt/topic/delayed.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/streams.h"
 #include "mqtt/trace/event.h"
 
 namespace skald::session {
@@ -30,7 +30,8 @@ constexpr std::uint64_t kRateHeldUs = 10'000'000;
 bool reserved_topic(std::string_view topic) {
   return topic.front() == '$' && !topic.starts_with(topic::kBridgeStates) &&
          (topic.starts_with("$SYS") || topic.starts_with("$share") ||
-          topic.starts_with("$CONTROL") || topic.starts_with(config::kDeadLetters));
+          topic.starts_with("$CONTROL") || topic.starts_with(config::kDeadLetters) ||
+          topic::is_stream(topic));
 }
 
 }  // namespace

@@ -403,9 +403,11 @@ std::optional<inbox::Will> Session::will(std::string_view tenant) const {
       will.delay_s};
 }
 
-void Session::subscribed(std::uint16_t packet_id, std::vector<ReasonCode> reasons) {
+void Session::subscribed(std::uint16_t packet_id, std::vector<ReasonCode> reasons,
+                         std::string why) {
   if (state_ != State::connected) return;
   codec::Suback suback;
+  if (!why.empty() && request_problem_information_) suback.reason_string = std::move(why);
   suback.packet_id = packet_id;
   suback.reasons = std::move(reasons);
   write_control(suback);

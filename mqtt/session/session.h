@@ -174,7 +174,9 @@ class Session {
   /// The ticket of the oldest deferred ack, for which all later acks wait. Absent if none is
   /// deferred.
   std::optional<std::uint32_t> first_deferred() const;
-  void subscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
+  /// `why` tells a v5 client the reason for a refusal, unless it is empty.
+  void subscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons,
+                  std::string why = {});
   void unsubscribed(std::uint16_t packet_id, std::vector<codec::ReasonCode> reasons);
   /// Closes the session from the server's side. A v5 client first gets a DISCONNECT, with `server`
   /// as its Server Reference unless that is empty.
@@ -249,7 +251,7 @@ class Session {
   /// Frees the tables that an idle session does not need.
   void shrink();
 
-  // -- messages of shared groups ------------------------------------------------------------------
+  // -- messages of shared groups and streams ------------------------------------------------------
 
   enum class Offer : std::uint8_t {
     taken,
@@ -261,6 +263,12 @@ class Session {
   /// whether there is room to send it.
   Offer judge_claim(const mqtt::PublicationView& publication, const Delivery& delivery,
                     mqtt::TimeMs now_ms);
+  /// Like judge_claim(), for a message of a stream, which goes to nobody else instead. It is sent
+  /// with `prefix_bytes` before its topic.
+  Offer judge_read(const mqtt::PublicationView& publication, std::size_t prefix_bytes,
+                   mqtt::TimeMs now_ms);
+  /// False if send_claim() would have to wait for the client.
+  bool has_claim_room(codec::QoS qos) const;
   /// Sends a shared group's message at once with the QoS `delivery.granted`, or returns why it
   /// cannot. The session never queues such a message. The client's ack appears in
   /// Workspace::acknowledged. Requires: the QoS is not 2 if the session is persistent.
@@ -538,7 +546,12 @@ class Session {
   void give_back(const Queued& queued);
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
   bool acknowledge_claim(Claim claim, codec::ReasonCode reason) {
-    if (claim.consumer != 0) workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));
+    if (claim.consumer >= Claim::kReader) {
+      workspace_->read.push_back(claim);
+      if (codec::is_error(reason)) ++counters_->dropped_by_client;
+    } else if (claim.consumer != 0) {
+      workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));
+    }
     return claim.consumer != 0;
   }
   void pump(mqtt::TimeMs now_ms);

@@ -91,7 +91,8 @@ struct Workspace {
   /// Claims that clients have acknowledged and that the broker has yet to collect. The bool is true
   /// for a negative ack.
   std::vector<std::pair<Claim, bool>> acknowledged;
-  WireForms queue_forms;  // for messages sent from a session's queue
+  std::vector<Claim> read;  ///< the same for the readers of streams
+  WireForms queue_forms;    // for messages sent from a session's queue
   std::string properties_scratch;
   std::string encode_scratch;
   mqtt::TimeMs now_ms = 0;  // the loop's time, for Session::blocked_ms()

@@ -16,9 +16,9 @@ static range::Range* if_owned_at(NodeId node, const inbox::Name& name, range::Ra
   return owner && owner->epoch.node == node ? range : nullptr;
 }
 
-void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
+void InboxPeers::send(NodeId to, const inbox::PeerMessage& message, std::uint32_t least_level) {
   store_.tell(to, host::Frame::Channel::bulk,
-              inbox::encode_peer_message(message, service_.node().level()));
+              inbox::encode_peer_message(message, std::max(least_level, service_.node().level())));
 }
 
 // -- questions of this node's loops
@@ -67,6 +67,7 @@ std::optional<InboxPeers::Question> InboxPeers::take(std::uint64_t id, NodeId fr
 
 void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
   if (!SKALD_GUARD(broker::Guard::kLostAsked)) return;
+  streams_.lose(node, before_ms);
   for (auto one = questions_.begin(); one != questions_.end();) {
     const Question& question = one->second;
     if ((node && question.at != node) || question.since_ms > before_ms) {
@@ -148,7 +149,10 @@ void InboxPeers::hear_one(NodeId from, const inbox::StateQuestion& question) {
   broker::SessionStateFound found =
       find_state({question.name, 0, question.incarnation},
                  placement_.led_here(inbox::inbox_prefix(question.name)));
-  send(from, inbox::StateAnswer{question.id, std::move(found.state)});
+  // The node learns the level of its ranges a little later than they have it.
+  const bool reads_streams = found.state && !found.state->positions.empty();
+  send(from, inbox::StateAnswer{question.id, std::move(found.state)},
+       reads_streams ? stream::kStreamLevel : 1);
 }
 
 void InboxPeers::hear_one(NodeId from, inbox::StateAnswer& answer) {

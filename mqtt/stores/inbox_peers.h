@@ -19,6 +19,7 @@
 #include "mqtt/broker/messages.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stores/stream_reads.h"
 
 namespace skald::stores {
 
@@ -32,12 +33,14 @@ class InboxPeers {
         placement_(store_.placement()),
         ready_(service.ready()),
         out_(out),
+        streams_(service, out, [this](NodeId to, const auto& message) { send(to, message); }),
         last_question_(first_question) {}
 
   // -- from the loops of this node
 
   void ask(const broker::SessionStateWanted& wanted);
   void ask(const broker::FetchMessages& wanted);
+  void ask(inbox::StreamQuestion question) { streams_.ask(std::move(question)); }
   /// Forwards QoS 0 messages to the connections of their sessions, bypassing the Raft log.
   void pass_on(const broker::PassOn& pass);
   void intents_done(const broker::IntentsDone& done);
@@ -48,6 +51,8 @@ class InboxPeers {
   void hear(NodeId from, inbox::PeerMessage& message);
   /// Fails the unanswered queries that were sent to `node` (0: any node) before `before_ms`.
   void lose(NodeId node, std::uint64_t before_ms);
+
+  void end_round() { streams_.end_round(); }
 
  private:
   /// A question that was forwarded to node `at` and is not answered yet.
@@ -60,7 +65,7 @@ class InboxPeers {
 
   void put(const Question& question, const inbox::PeerMessage& message);
   std::optional<Question> take(std::uint64_t id, NodeId from);
-  void send(NodeId to, const inbox::PeerMessage& message);
+  void send(NodeId to, const inbox::PeerMessage& message, std::uint32_t least_level = 1);
   void done_here(RangeId range, const std::vector<std::uint64_t>& intents);
   void pass_on_here(const inbox::Unlogged& item);
 
@@ -73,12 +78,15 @@ class InboxPeers {
   void hear_one(NodeId from, inbox::PeerBatch& batch);
   void hear_one(NodeId from, inbox::PreviousGone& gone);
   void hear_one(NodeId from, const inbox::ClaimsQuestion& question);
+  void hear_one(NodeId, inbox::StreamQuestion& question) { streams_.hear(std::move(question)); }
+  void hear_one(NodeId, inbox::StreamAnswer& answer) { streams_.hear(std::move(answer)); }
 
   Service& service_;
   host::Store& store_;
   const host::Placement& placement_;
   Ready& ready_;
   InboxReplica::Out& out_;
+  StreamReads streams_;
   std::map<std::uint64_t, Question> questions_;
   std::uint64_t last_question_;
 };

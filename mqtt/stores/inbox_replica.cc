@@ -15,9 +15,6 @@
 
 namespace skald::stores {
 
-namespace {
-
-/// Returns nullopt if the record is missing or unreadable.
 std::optional<std::string> value_of(const std::string& key, const range::Range& range,
                                     store::DataStore& data) {
   const auto space = store::find_space(range.applier().record().extents, key);
@@ -25,6 +22,8 @@ std::optional<std::string> value_of(const std::string& key, const range::Range& 
   auto value = data.get(*space, key);
   return value ? std::move(*value) : std::nullopt;
 }
+
+namespace {
 
 inbox::Deliver::Leader as_leader(const range::Range& range) {
   return {range.descriptor().id.value, range.raft().term(), range.epoch().boundary_ver};
@@ -35,9 +34,11 @@ inbox::Deliver::Leader as_leader(const range::Range& range) {
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
   machine.free_split_off();
+  // A replay forgets clients that have come back since.
   for (const std::string& prefix : machine.take_forgotten()) {
-    service_.node().in_memory_sessions().forgotten(prefix);
+    if (!machine.knows(prefix)) service_.node().in_memory_sessions().forgotten(prefix);
   }
+  out_.grown.merge(machine.take_grown());
   inbox::StateMachine::Swept swept = machine.take_swept();
   service_.store().expired(swept.bytes);
   if (!swept.sessions.empty() && range().leads_up_to_date() && service_.epoch().number) {
@@ -46,16 +47,16 @@ void InboxReplica::applied() {
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
-/// If `key` stores message data (a shared payload or a queue block), returns the common prefix of
+/// If `key` stores message data (a shared payload, a block, or a stream's index), returns the common prefix of
 /// that group of records. Otherwise returns an empty string. For speed, it checks the tag byte
 /// before parsing the key.
 std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
   if (const auto payloads = inbox::payload_prefix(key); !payloads.empty()) return payloads;
   const std::string_view prefix = key.substr(0, key.size() - sizeof(queue::Offset));
-  if (!prefix.ends_with(static_cast<char>(queue::Tag::block))) return {};
+  const auto is = [prefix](auto tag) { return prefix.ends_with(static_cast<char>(tag)); };
+  if (!is(queue::Tag::block) && !is(stream::Tag::index) && !is(stream::Tag::block)) return {};
   const auto parsed = inbox::parse_key(key);
-  return parsed && static_cast<queue::Tag>(parsed->tag) == queue::Tag::block ? prefix
-                                                                             : std::string_view();
+  return parsed && is(parsed->tag) ? prefix : std::string_view();
 }
 
 void InboxReplica::requested(std::string_view command) {
@@ -87,7 +88,7 @@ std::uint64_t InboxReplica::next_sweep_us() {
 }
 
 void InboxReplica::tick() {
-  applied();  // the leader may have changed without a command
+  if (!is_replaying()) applied();  // the leader may have changed without a command
   usage_.tell_all(inbox_of(range()));
   if (const std::uint64_t operations = inbox_of(range()).take_operations()) {
     load_.on_applied(operations, service_.node().now_us());
@@ -289,6 +290,8 @@ void InboxReplica::effect(std::string_view ticket) {
       tell(*claimed, reader);
     } else if (auto* reroute = std::get_if<queue::Reroute>(&effect)) {
       out_.batches[0].reroutes.emplace_back(id(), std::move(*reroute));
+    } else if (auto* changed = std::get_if<stream::Changed>(&effect)) {
+      out_.batches[0].streams.emplace_back(id(), std::move(*changed));
     } else {
       remove_routes(std::move(std::get<inbox::RemoveRoutes>(effect)));
     }

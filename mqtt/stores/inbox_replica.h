@@ -34,6 +34,10 @@ inline inbox::StateMachine& inbox_of(range::Range& range) {
   return static_cast<inbox::Machine&>(range.machine()).machine();
 }
 
+/// Returns nullopt if the record is missing or unreadable.
+std::optional<std::string> value_of(const std::string& key, const range::Range& range,
+                                    store::DataStore& data);
+
 class InboxReplica final : public host::Replica {
  public:
   /// Outgoing messages produced by applying commands. All replicas of a store share one instance.
@@ -41,7 +45,8 @@ class InboxReplica final : public host::Replica {
     std::vector<broker::InboxBatch> batches;       // for this node's connections; indexed by loop
     std::map<NodeId, inbox::PeerBatch> elsewhere;  // for connections of other nodes
     std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;  // for the route keeper
-    std::uint64_t operations = 0;                                   // see Service::operations()
+    std::set<std::string> grown;   // prefixes of the partitions of streams that have got messages
+    std::uint64_t operations = 0;  // see Service::operations()
 
     /// Tells all loops that a range has been split or has changed its members.
     void tell(const range::Descriptor& range) {

@@ -43,6 +43,13 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     held.cost += kQueue * usage.queues + kQueueMessage * usage.messages +
                  kReturnedMessage * usage.histories + kDiskByte * usage.bytes;
   }
+  const auto& of_streams = machine.streams().usages();
+  if (const auto found = of_streams.find(name); found != of_streams.end()) {
+    const stream::Usage& usage = found->second;
+    held.queues += usage.streams;
+    held.queue_bytes += usage.bytes;
+    held.cost += kQueue * usage.partitions + kDiskByte * usage.bytes + kResidentByte * usage.memory;
+  }
   if (SKALD_GUARD(budget::Guard::kNamesCharged)) held.cost += kDiskByte * keys;
   return held;
 }

@@ -38,7 +38,7 @@ sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broke
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
-  queue_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources, raft_script_sources,
+  queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources, raft_script_sources,
   budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
   include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)

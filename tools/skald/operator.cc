@@ -339,8 +339,9 @@ int perform(const Command& command, admin::DeclareQueue& declare, const Invocati
 }
 
 template <class Question>
-concept DropsMessages =
-    std::is_same_v<Question, admin::PurgeQueue> || std::is_same_v<Question, admin::UndeclareQueue>;
+concept DropsMessages = std::is_same_v<Question, admin::PurgeQueue> ||
+    std::is_same_v<Question, admin::UndeclareQueue> ||
+    std::is_same_v<Question, admin::PurgeStream> || std::is_same_v<Question, admin::DeleteStream>;
 
 template <DropsMessages Question>
 void add_words(Command& command, Question&) {
@@ -350,9 +351,40 @@ void add_words(Command& command, Question&) {
 template <DropsMessages Question>
 int perform(const Command& command, Question& question, const Invocation& call) {
   if (command.yes) return call.show(question);
-  const Status sure = confirm(
-      command, "The messages that wait in " + config::escaped(question.name) + " will be lost.\n");
+  const Status sure =
+      confirm(command, "The messages in " + config::escaped(question.name) + " will be lost.\n");
   return sure ? call.show(question) : call.fail(sure.error().message);
+}
+
+void add_words(Command& command, admin::ShowHistory&) {
+  command.line.get_option("--limit")->description(
+      "rows to show, up to 1000; jsonl and csv have all unless it is given");
+}
+
+/// Asks for pages until it has the rows of `--limit`. An export without that has all rows.
+int perform(const Command& command, admin::ShowHistory& history, const Invocation& call) {
+  const bool exports = !history.format.empty() && history.format != "table";
+  if (exports && call.json) return call.fail("use either --json or --format");
+  std::uint64_t left = exports && command.line.count("--limit") == 0 ? UINT64_MAX : history.limit;
+  std::vector<admin::PastMessage> all;
+  bool is_first = true;
+  for (admin::ShowHistory question = history;;) {
+    question.limit = admin::rows_of(left);
+    auto page = admin::expect<admin::History>(call.ask(question));
+    if (!page) return call.fail(page.error().message);
+    left -= page->messages.size();
+    exports ? void(print(admin::lines_of(*page, std::exchange(is_first, false))))
+            : void(all.insert(all.end(), page->messages.begin(), page->messages.end()));
+    if (std::ferror(stdout) != 0) return call.fail("the output cannot be written");
+    question.after = page->next;
+    if (page->more && left > 0) continue;
+    if (exports && page->more)
+      std::fprintf(stderr, "There are more: --after %s\n", page->next.c_str());
+    if (exports) return 0;
+    page->messages = std::move(all);
+    return print(call.json ? admin::json_of(admin::Answer(*page))
+                           : admin::ShowHistory::view(*page, call.status));
+  }
 }
 
 /// Repeats a bulk deletion until it is complete. Its progress goes to standard error.
@@ -544,7 +576,8 @@ CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
   const std::string name = descriptor.name;
   const std::string help(descriptor.help);
   const std::string noun = name.substr(0, name.find('-'));
-  if (noun == name || (descriptor.handler.way != admin::Handler::records && noun != "tenant"))
+  if (noun == name ||
+      (descriptor.handler.way != admin::Handler::records && noun != "tenant" && noun != "stream"))
     return *to.add_subcommand(name, help)->group(descriptor.task);
   const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
   CLI::App* group =

@@ -13,7 +13,7 @@
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/topic/sorted_filters.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/topic/streams.h"
 #include "mqtt/trace/event.h"
 
 namespace skald::broker {
@@ -32,12 +32,13 @@ void visit_subscriptions(const Connection& client, std::string_view name, Filter
     const auto visit_under = [&](std::string_view first) {
       for (auto at = sorted.lower_bound(std::string(first));
            at != sorted.end() && at->first.starts_with(first); ++at) {
-        const std::string_view filter = topic::parse_filter(at->first, {}).filter;
-        if (name.empty() || topic::matches(filter, name)) visit(filter);
+        const std::string_view filter = topic::topics_of(at->first);
+        if (!filter.empty() && (name.empty() || topic::matches(filter, name))) visit(filter);
       }
     };
     if (name.empty()) return visit_under("");
     for (const std::string_view prefix : topic::kSharedPrefixes) visit_under(prefix);
+    for (const std::string_view prefix : {topic::kStream, topic::kReplay}) visit_under(prefix);
     topic::for_each_matching(sorted, name, [&](const auto& one) { visit(one.first); });
   };
   if (client.persistent) visit_all(client.persistent->subscriptions);
@@ -157,6 +158,12 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
 }
 
 std::string LoopRights::filter_to_judge(std::string_view tenant, const std::string& filter) {
+  if (topic::is_stream(filter)) {
+    const topic::StreamFilter read = topic::parse_stream(filter);
+    const auto* stream = read.filter.empty() ? loop_.dispatch.stream(tenant, read.name) : nullptr;
+    const std::string_view topics = topic::topics_of(stream != nullptr ? stream->queue : filter);
+    return topics.empty() ? filter : std::string(topics);
+  }
   if (!topic::is_shared(filter)) return filter;
   const topic::Filter parsed = topic::parse_filter(filter);
   const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;

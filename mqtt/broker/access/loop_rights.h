@@ -70,7 +70,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// filter to `$queue/NAME`.
   QueueVerdict check_queue(auth::Access& access, std::string_view client_id, std::string& filter);
   /// The filter whose rights decide about a SUBSCRIBE to `filter`: that of the queue, if
-  /// check_queue() would put it in.
+  /// check_queue() would put it in. For a stream, it is the part that is matched against topics.
   std::string filter_to_judge(std::string_view tenant, const std::string& filter);
   /// See auth::Authorizer::may_consume().
   bool may_consume(Connection& client, std::string_view subscription);

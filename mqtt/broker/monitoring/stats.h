@@ -34,6 +34,7 @@ struct TenantStats {
   // would take too much memory.
   std::uint64_t refused_by_limits = 0;
   std::uint64_t retained_refused = 0;
+  std::uint64_t overtaken = 0;  // times that a reader of a stream has missed erased messages
 };
 
 /// Gauges of one loop's pending work and memory use. The node's values are the sums over its loops.
@@ -62,6 +63,9 @@ struct LoopLoad {
   std::uint64_t frames_held = 0;   // frames from other nodes that wait for the serve lease
   std::uint64_t clients_held = 0;  // connections whose input waits; see Connections::unleased()
   std::uint64_t wills_held = 0;    // wills that wait for the serve lease
+  std::uint64_t stream_readers = 0;
+  std::uint64_t stream_fetches = 0;       // unanswered, mostly waiting at the end of a partition
+  std::uint64_t stream_buffer_bytes = 0;  // fetched, and not yet sent
 };
 
 /// Broker -> monitor: all stats of one loop. The loop actor fills in `round` and `events`.

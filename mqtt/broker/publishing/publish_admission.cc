@@ -210,8 +210,7 @@ void PublishAdmission::ask(std::uint64_t id, const Connection* from) {
   for (const dispatch::SharedTarget& target : to.groups) {
     if (!target.group->queue) continue;
     ++waiting.answers;
-    parts_.appends.ask(publication.tenant, *target.group->queue,
-                       [this, id] { answered(id, true); });
+    parts_.appends.ask(publication, *target.group->queue, [this, id] { answered(id, true); });
   }
   if (waiting.step != Verdict::ask_all || to.inboxes == nullptr) return;
   for (const auto& one : to.inboxes->inboxes) {

@@ -22,7 +22,7 @@ namespace skald::broker {
 
 class Consumer : public std::enable_shared_from_this<Consumer> {
  public:
-  /// What the consumers of one connection share.
+  /// The state that the consumers of one connection share.
   struct Siblings {
     std::size_t buffered_bytes = 0;
     /// The consumer that has a suspect to send alone (mqtt/queue/retries.h), or awaits its ack. The

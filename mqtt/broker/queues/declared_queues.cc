@@ -5,7 +5,6 @@
 #include "config/keys.h"
 #include "config/queues.h"
 #include "config/sinks.h"
-#include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
@@ -41,8 +40,11 @@ queue::Settings settings_of(const QueueOptions& wanted) {
           .prefetch = wanted.prefetch};
 }
 
-constexpr const char* kRaiseLevel =
-    " level 2; when all nodes are upgraded, run `skald ctl level 2`";
+std::string place_of(const QueueOptions& queue) {
+  return Declarations::place_of(queue.place, table_of(queue));
+}
+
+constexpr const char* kRaiseLevel = Declarations::kRaiseLevel;
 constexpr const char* kOfLevel2 = "retry_delay_s, ack_timeout_s and prefetch need";
 
 Error no_such_queue(const std::string& name) {
@@ -137,7 +139,12 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
 
 void DeclaredQueues::set(const config::Options& options) {
   file_ = config::all_queues(options);
-  is_due_ = true;
+  std::vector<Declarations::Table> tables;
+  for (const QueueOptions& one : file_) {
+    tables.push_back({place_of(one), [this, &one] { return find(one) != nullptr; },
+                      [this, &one](const Told& told) { declare_of_file(one, told); }});
+  }
+  declarations_.set(std::move(tables));
   sinks_ = sink::list_of(options);
   follow_sinks();
 }
@@ -147,70 +154,22 @@ void DeclaredQueues::follow_sinks() {
     loop_.dispatch.set_sinks(sinks_ + loop_.node.shared.sinks_elsewhere());
 }
 
-bool DeclaredQueues::holds_clients() const {
-  if (!is_starting_) return missing_ > 0 && held_ms_ < kHoldClientsMs;
-  return std::ranges::any_of(file_,
-                             [this](const QueueOptions& one) { return find(one) == nullptr; });
-}
-
 void DeclaredQueues::tick() {
   follow_sinks();
-  if (missing_ > 0 && (held_ms_ += TimingWheel::kTickMs) == kHoldClientsMs) {
-    loop_.ready.notices.push_back(
-        {Notice::Level::error,
-         "[[queue]]: ranges do not answer, so new queues are not declared yet; clients are served, "
-         "and their messages miss these queues"});
-  }
-  // Wait for the serve lease. Without it, this node's routes may be stale, so an existing queue
-  // could seem to be missing.
-  if (!is_due_ || of_file_ > 0 || !loop_.node.shared.leases().may_act()) return;
-  for (const QueueOptions& wanted : file_) declare_of_file(wanted);
-  is_due_ = is_starting_ = false;
+  declarations_.tick();
 }
 
 /// Declares a queue from the configuration file. This bypasses the tenant's TotalQueues limit, so
 /// it succeeds even if clients' shared groups have used up the quota. The file was checked against
 /// that limit when it was loaded.
-void DeclaredQueues::declare_of_file(const QueueOptions& wanted) {
-  const bool is_new = find(wanted) == nullptr;
-  const bool is_awaited = is_new && is_starting_;
-  if (loop_.index != 0 && !is_awaited) return;
-  ++of_file_;
-  if (is_awaited) ++missing_;
-  const std::string place =
-      (wanted.place.text.empty() ? "environment" : wanted.place.text) + ": " + table_of(wanted);
+void DeclaredQueues::declare_of_file(const QueueOptions& wanted, const Told& told) {
   if (loop_.index == 0 && lacks_level(wanted))
     loop_.ready.notices.push_back(
-        {Notice::Level::error, place + ": " + kOfLevel2 + kRaiseLevel + ", and reload"});
-  submit(wanted, true, [this, is_new, is_awaited, place](const Result<std::string>& result) {
-    --of_file_;
-    if (is_awaited) --missing_;
-    if (loop_.index != 0 || (result && !is_new)) return;
-    loop_.ready.notices.push_back({result ? Notice::Level::info : Notice::Level::error,
-                                   place + ": " + (result ? *result : result.error().message)});
-  });
+        {Notice::Level::error, place_of(wanted) + ": " + kOfLevel2 + kRaiseLevel + ", and reload"});
+  submit(wanted, true, told);
 }
 
 // -- commands
-
-/// Returns false if the command is refused. Otherwise it counts against kCommandsMax until `told`
-/// is called.
-bool DeclaredQueues::admit(Told& told) {
-  if (!loop_.node.shared.leases().may_act()) {
-    told(Error{"this node does not reach its cluster; `status` tells why"});
-    return false;
-  }
-  if (commands_ == kCommandsMax) {
-    told(Error{"too many commands wait for their queues; `status` names ranges without a leader"});
-    return false;
-  }
-  ++commands_;
-  told = [this, requester = std::move(told)](Result<std::string> result) {
-    --commands_;
-    requester(std::move(result));
-  };
-  return true;
-}
 
 /// Refuses a command for a queue of the configuration file, because the next reload would undo it.
 Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::string& id) const {
@@ -223,7 +182,7 @@ Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::str
 }
 
 void DeclaredQueues::declare(QueueOptions wanted, Told told) {
-  if (!admit(told)) return;
+  if (!declarations_.admit(told)) return;
   if (const auto fault = config::fault_of(wanted)) {
     return told(Error{std::string(fault->key) + " " + fault->what});
   }
@@ -243,7 +202,7 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
 
 void DeclaredQueues::command(const std::string& tenant, const std::string& name,
                              queue::Operation operation, Told told) {
-  if (!admit(told)) return;
+  if (!declarations_.admit(told)) return;
   const std::string bare = name.substr(name.starts_with(topic::kQueue) ? topic::kQueue.size() : 0);
   const bool is_name = !bare.empty() && bare.find_first_of("/+#") == std::string::npos;
   const auto* declared = is_name ? loop_.dispatch.declared(tenant, bare) : nullptr;

@@ -50,19 +50,24 @@ std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
   return room == 0 ? 0 : (room - 1) / loop_.all_loops() + 1;
 }
 
-QueueAppends::Pipeline& QueueAppends::pipeline_of(std::string_view tenant,
+QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& publication,
                                                   const dist::QueueReceiver& queue) {
-  if (last_ != nullptr && last_->route == queue.incarnation && last_->id == queue.queue &&
-      last_->tenant == tenant)
+  const std::string_view tenant = publication.tenant;
+  const stream::Layout& layout = queue.layout;
+  const std::uint32_t partition =
+      layout.partitions == 1 ? 0 : layout.partition_of(layout.key_of(publication.topic));
+  if (last_ != nullptr && last_->route == queue.incarnation && last_->partition == partition &&
+      last_->id == queue.queue && last_->tenant == tenant)
     return *last_;
-  auto at = pipelines_.find({tenant, queue.queue});
+  auto at = pipelines_.find({partition, tenant, queue.queue});
   if (at == pipelines_.end()) {
     auto made = std::make_unique<Pipeline>();
     made->tenant = tenant;
     made->id = queue.queue;
+    made->partition = partition;
     made->memory = &memory_.of(tenant);
     made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
-    at = pipelines_.try_emplace({made->tenant, made->id}, std::move(made)).first;
+    at = pipelines_.try_emplace({partition, made->tenant, made->id}, std::move(made)).first;
   }
   Pipeline& pipeline = *(last_ = at->second.get());
   if (pipeline.route == queue.incarnation) return pipeline;
@@ -90,7 +95,7 @@ std::optional<bool> QueueAppends::has_room(const mqtt::PublicationView& publicat
                                            const dist::QueueReceiver& queue, tenant::Amount room,
                                            bool has_asked) {
   if (!SKALD_GUARD(budget::Guard::kRefusedFirst)) return true;
-  Pipeline& pipeline = pipeline_of(publication.tenant, queue);
+  Pipeline& pipeline = pipeline_of(publication, queue);
   const bool has_share = room != tenant::Amount{};
   const bool is_fresh =
       pipeline.heard_ms != 0 && (has_asked || loop_.now_ms < pipeline.heard_ms + kStaysFullMs);
@@ -104,9 +109,9 @@ std::optional<bool> QueueAppends::has_room(const mqtt::PublicationView& publicat
   return false;
 }
 
-void QueueAppends::ask(std::string_view tenant, const dist::QueueReceiver& queue,
+void QueueAppends::ask(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue,
                        QueueCalls::Done done) {
-  submit(pipeline_of(tenant, queue), std::move(done));
+  submit(pipeline_of(publication, queue), std::move(done));
 }
 
 bool QueueAppends::spend_fan_out(const mqtt::PublicationView& publication,
@@ -114,7 +119,7 @@ bool QueueAppends::spend_fan_out(const mqtt::PublicationView& publication,
   std::size_t earlier = 0;
   return std::ranges::all_of(groups, [&](const dispatch::SharedTarget& target) {
     const auto& queue = target.group->queue;
-    return !queue || !pipeline_of(publication.tenant, *queue).refuses ||
+    return !queue || !pipeline_of(publication, *queue).refuses ||
            limits_.spend_fan_out(publication.tenant, publication.size_bytes(), earlier++);
   });
 }
@@ -142,9 +147,11 @@ queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgo
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
   if (loop_.now_ms < pipeline.warn_ms) return;
   pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
+  const std::string what = pipeline.is_stream()
+                               ? "stream " + std::string(topic::parse_stream(pipeline.id).name)
+                               : "queue " + std::string(topic::parse_filter(pipeline.id).group);
   loop_.ready.notices.push_back(
-      {Notice::Level::warning, "the queue " + std::string(topic::parse_filter(pipeline.id).group) +
-                                   " of the tenant " + pipeline.tenant +
+      {Notice::Level::warning, "the " + what + " of the tenant " + pipeline.tenant +
                                    " has no room, and refuses publishes"});
 }
 
@@ -175,7 +182,7 @@ void QueueAppends::send(const Outgoing& outgoing) {
     if (publication.info.qos != codec::QoS::at_most_once ||
         (!loop_.cannot_commit && memory_.of(publication.tenant).room() > 0 &&
          (outgoing.is_will || keeps_pace(loop_, publication)))) {
-      add(pipeline_of(publication.tenant, *queue), outgoing, added++);
+      add(pipeline_of(publication, *queue), outgoing, added++);
       continue;
     }
     ++loop_.stats.of(publication.tenant).traffic.dropped_qos0_slow;
@@ -214,7 +221,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
     pipeline.append.room = room;
-    if (pipeline.marks != queue::kUnmarked)
+    if (pipeline.marks != queue::kUnmarked && !pipeline.is_stream())
       pipeline.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked);
     gathering_.push_back(&pipeline);
   }
@@ -242,6 +249,18 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
 }
 
 void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
+  if (pipeline.is_stream()) {  // see stream::Block
+    const mqtt::PublicationView& all = outgoing.publication;
+    mqtt::PublicationView kept;
+    kept.info.stamp_ms = loop_.node.shared.wall_time().of(all.info.stamp_ms);
+    kept.info.expiry_ms = all.info.expiry_ms;
+    kept.info.qos = all.info.qos;
+    kept.info.retain = all.info.retain;
+    kept.topic = all.topic;
+    kept.properties = all.properties;
+    kept.payload = all.payload;
+    return queue::add_message(pipeline.append, kept);
+  }
   const bool is_delayed = pipeline.id == queue::kDelayedId;
   if (!is_delayed && !sink::is_sink_queue(pipeline.id)) {
     outgoing.publication.info.marks = pipeline.marks;
@@ -336,7 +355,7 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
                          Connection::of(publisher).identity()->user};
     }
     expected.bytes = ClientPublish::credit_for(publication.size_bytes());
-    expected.pipelines.push_back(&pipeline_of(publication.tenant, *queue));
+    expected.pipelines.push_back(&pipeline_of(publication, *queue));
     count_on_way(*expected.pipelines.back(), expected.bytes, &publisher);
   }
 }
@@ -363,7 +382,11 @@ void QueueAppends::submit(Pipeline& pipeline, QueueCalls::Done done) {
   ++pipeline.calls;
   blocks_[++last_block_] = {&pipeline, pipeline.route, pipeline.append.block.size(),
                             loop_.now_ms + kTimeoutMs, std::exchange(pipeline.messages, {})};
-  calls_.call(pipeline.tenant, pipeline.id, std::exchange(pipeline.append, {}),
+  const std::string id =
+      pipeline.is_stream()
+          ? stream::partition_id(topic::parse_stream(pipeline.id).name, pipeline.partition)
+          : pipeline.id;
+  calls_.call(pipeline.tenant, id, std::exchange(pipeline.append, {}),
               [this, block = last_block_, done = std::move(done)](const Answer& answer) {
                 answered(blocks_.extract(block).mapped(), answer);
                 if (done) done();
@@ -382,7 +405,7 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   pipeline.fill = answer.result == Answer::Result::no_queue ? queue::Fill{} : answer.fill;
   pipeline.heard_ms = loop_.now_ms;
   release(pipeline);
-  if (answer.result == Answer::Result::no_queue) {
+  if (answer.result == Answer::Result::no_queue && !pipeline.is_stream()) {
     ++loop_.stats.totals().stale_routes;
     calls_.change_route(RouteRequest::Kind::remove, pipeline.tenant, pipeline.id, {block.route});
   }
@@ -462,8 +485,9 @@ void QueueAppends::tick() {
 void QueueAppends::tell_tracer(const Pipeline& pipeline, const Message& message, trace::What what,
                                const char* words) {
   if (!message.traced) return;
-  loop_.tell_tracer(what, pipeline.tenant, *message.traced, {},
-                    "for the queue " + pipeline.id + words);
+  loop_.tell_tracer(
+      what, pipeline.tenant, *message.traced, {},
+      (pipeline.is_stream() ? "for the stream " : "for the queue ") + pipeline.id + words);
 }
 
 }  // namespace skald::broker

@@ -1,5 +1,6 @@
 // Delivers publishes to queues. The messages of a round are batched into one block per queue, and
-// their publishes wait until the queue has committed it.
+// their publishes wait until the queue has committed it. Each partition of a stream counts as a
+// queue here.
 //
 // Each answer from a queue reports how many more bytes it takes before publishers must wait
 // (queue::Admission). This loop may use a share of that room. While more than that share is in
@@ -14,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "mqtt/broker/access/stored_limits.h"
@@ -73,7 +75,8 @@ class QueueAppends final : public ReceiverKind {
     return memory.held() + memory.room();
   }
   /// Calls `done` when the queue has told how full it is.
-  void ask(std::string_view tenant, const dist::QueueReceiver& queue, QueueCalls::Done done);
+  void ask(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue,
+           QueueCalls::Done done);
   /// Charges the copies for queues that refuse to the tenant's limits of fan-out. False: the
   /// publish must be refused.
   bool spend_fan_out(const mqtt::PublicationView& publication,
@@ -104,6 +107,7 @@ class QueueAppends final : public ReceiverKind {
   struct Pipeline {
     std::string tenant;
     std::string id;
+    std::uint32_t partition = 0;  // of a stream
     std::uint64_t route = 0;
     queue::Append append;  // The next Append to send. `messages[i]` belongs to `append.heads[i]`.
     std::vector<Message> messages;
@@ -121,6 +125,7 @@ class QueueAppends final : public ReceiverKind {
     std::optional<queue::Fill> fill;
     std::uint64_t refused = 0;  // publishes that the queue has not counted yet
 
+    bool is_stream() const { return stream::is_id(id); }
     /// True if the queue takes `bytes` when it has grown by `more`. Requires: `fill`.
     bool takes(std::uint64_t bytes, std::uint64_t more, tenant::Amount tenant_room) const;
   };
@@ -137,7 +142,7 @@ class QueueAppends final : public ReceiverKind {
     std::vector<Message> messages;
   };
 
-  Pipeline& pipeline_of(std::string_view tenant, const dist::QueueReceiver& queue);
+  Pipeline& pipeline_of(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue);
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   void add_copy(Pipeline& pipeline, const Outgoing& outgoing);
@@ -158,8 +163,9 @@ class QueueAppends final : public ReceiverKind {
   OpenPublishes& open_;
   StoredLimits& limits_;
   std::uint64_t group_bytes_ = 0;
-  // The state for each queue, by tenant and queue id. Each key points into its Pipeline.
-  std::map<std::pair<std::string_view, std::string_view>, std::unique_ptr<Pipeline>> pipelines_;
+  // The state for each queue, by partition, tenant and id. Each key points into its Pipeline.
+  std::map<std::tuple<std::uint32_t, std::string_view, std::string_view>, std::unique_ptr<Pipeline>>
+      pipelines_;
   Pipeline* last_ = nullptr;  // saves a search, because admission and append need the same one
   std::map<std::uint64_t, Expected> expected_;
   std::vector<Pipeline*> gathering_;

@@ -70,6 +70,7 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
     receiver.dead_letters = one.header().route.dead_letters;
     if (receiver.declared) route_from(queue::alias_of(parsed.group));
   }
+  streams.finish(stamp_us / 1000, level, out);
   return out;
 }
 

@@ -14,21 +14,18 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "mqtt/broker/streams/restored_streams.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/queue/records.h"
 
 namespace skald::broker {
 
-/// Records of the new cluster.
-struct RestoredRecords {
-  std::vector<range::Write> inbox;
-  std::vector<range::Write> dist;
-};
-
 class RestoredQueues {
  public:
   /// The level at which restored records are written: the highest of the backup's ranges.
   std::uint32_t level = 1;
+  /// finish() includes their records.
+  RestoredStreams streams;
 
   /// Restores one record of a queue. Fails if the record cannot be decoded.
   /// Requires: `key` is the parsed key of `record`, and belongs to a queue.

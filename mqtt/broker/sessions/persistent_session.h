@@ -50,6 +50,8 @@ struct PersistentSession {
 
   // The session's subscriptions, keyed by the full filter, including any `$share` prefix.
   absl::btree_map<std::string, inbox::Subscription> subscriptions;
+  // How far it has read streams, by full filter, as the inbox has been told.
+  absl::btree_map<std::string, stream::Position> positions;
   // Messages that the client is done with, not yet reported to the inbox.
   std::vector<inbox::Seq> finished;
   // The client's QoS 2 publishes (packet id, sequence) that have reached all receivers, not yet

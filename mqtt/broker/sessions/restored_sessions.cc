@@ -27,6 +27,8 @@ Status RestoredSessions::take(const range::Record& record, Out& out) {
   const auto key = inbox::parse_key(record.key);
   if (!key) return key.error();
   if (key->is_of_queue()) return queues_.take(*key, record, out);
+  if (key->is_of_stream() || key->tag == inbox::Tag::position)
+    return queues_.streams.take(*key, record, out);
   if (!key->is_ended_epoch) {
     switch (key->tag) {
       case inbox::Tag::session:
@@ -44,8 +46,10 @@ Status RestoredSessions::take(const range::Record& record, Out& out) {
         // connections are gone.
         if (std::holds_alternative<inbox::Evict>(*intent)) return {};
         // A Reroute intent asks to update a queue's routes. Drop it, because the restore rebuilds
-        // those routes from the queue's header.
-        if (std::holds_alternative<queue::Reroute>(*intent)) return {};
+        // those routes from the queue's header. The same holds for streams.
+        if (std::holds_alternative<queue::Reroute>(*intent) ||
+            std::holds_alternative<stream::Changed>(*intent))
+          return {};
         break;
       }
       default:
@@ -84,7 +88,7 @@ Status RestoredSessions::take_subscription(std::string_view filter, std::string_
                  ". Restore the backup with 1.0.0, unsubscribe that filter, and make a new backup"};
   }
   if (parsed.shared()) queues_.subscribed(name_, filter, subscription->incarnation);
-  if (is_sys(filter) || parsed.shared()) return {};
+  if (is_sys(filter) || parsed.shared() || topic::is_stream(filter)) return {};
   dist::InboxReceiver receiver{.inbox = name_.client_id,
                                .incarnation = subscription->incarnation,
                                .qos = subscription->options.qos,

@@ -33,7 +33,8 @@ void Subscriptions::change(const AwaySession& session, OperatorChange wanted) {
   if (!wanted.qos && !session.subscription) return wanted.done(ReasonCode::no_subscription_existed);
   if (wanted.qos && topic::is_shared(wanted.filter))
     return wanted.done(ReasonCode::shared_subscriptions_not_supported);
-  if (wanted.qos && !parsed.ok()) return wanted.done(ReasonCode::topic_filter_invalid);
+  if (wanted.qos && (!parsed.ok() || topic::is_stream(wanted.filter)))
+    return wanted.done(ReasonCode::topic_filter_invalid);
   const codec::QoS qos = std::min(wanted.qos.value_or(codec::QoS::at_most_once),
                                   static_cast<codec::QoS>(limits.maximum_qos));
   PendingAck& pending = pending_[++last_pending_];

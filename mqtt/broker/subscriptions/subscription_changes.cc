@@ -159,6 +159,15 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
         pending.session, pending.name, {wait.filter, wait.subscription, result.incarnation},
         pending.max_group_members, [this, token](auto outcome) { routed(token, outcome); });
   }
+  if (topic::is_stream(wait.filter)) {
+    return start_reader({pending.session,
+                         pending.name,
+                         {wait.filter, wait.subscription},
+                         pending.stream_start,
+                         pending.persistent,
+                         pending.incarnation},
+                        token);
+  }
   want_retained(parsed, wait.subscription, result.replaced, wait.ack.entry, pending);
   if (is_sys(wait.filter)) {
     Session* session = loop_.dispatch.find(pending.session);
@@ -199,6 +208,7 @@ bool Subscriptions::begin_removal(const PendingAck& pending, const std::string& 
   const inbox::Subscription subscription = found->second;
   pending.persistent->subscriptions.erase(found);
   parts_.feeds.cancel(pending.session, filter);
+  parts_.readers.stop(pending.session, filter);
   if (topic::is_shared(filter)) {
     const auto left = [this, token = Token{.ack = ack, .filter = filter, .inbox = true}] {
       routed(token, dispatch::SubscribeOutcome::done);

@@ -84,6 +84,9 @@ void Subscriptions::subscribe(Connection& from) {
   }
   const std::uint64_t key = ++last_pending_;
   PendingAck pending = pending_ack(from, packet.packet_id, false);
+  for (const auto& [name, value] : packet.user_properties) {
+    if (name == StreamReaders::kStartProperty) pending.stream_start = value;
+  }
   const auto highest = static_cast<codec::QoS>(session.limits().maximum_qos);
   for (std::size_t i = 0; i < packet.entries.size(); ++i) {
     if (i >= most) {
@@ -143,6 +146,15 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
   // If the connection closes, keep the session attached until these changes are done.
   if (pending.persistent) parts_.departures.hold(pending.session);
   pending_.emplace(key, std::move(pending));
+  for (const auto& [wanted, token] : std::exchange(starting_, {})) start_reader(wanted, token);
+}
+
+void Subscriptions::start_reader(const StreamReaders::Wanted& wanted, const Token& token) {
+  parts_.readers.start(wanted, [this, token](dispatch::SubscribeOutcome outcome) {
+    if (outcome != dispatch::SubscribeOutcome::done)
+      pending_.at(token.ack.pending).why = "the stream cannot be read now";
+    routed(token, outcome);
+  });
 }
 
 /// Postpones the SUBACK to the next tick and returns true if this node lacks the retain lease. The
@@ -184,7 +196,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   if (pending.to_operator) {
     pending.to_operator(pending.reasons.front());
   } else {
-    session.subscribed(pending.packet_id, std::move(pending.reasons));
+    session.subscribed(pending.packet_id, std::move(pending.reasons), std::move(pending.why));
   }
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) continue;
@@ -227,6 +239,20 @@ ReasonCode Subscriptions::judge(Connection& from, std::string_view filter,
   return ReasonCode::success;
 }
 
+ReasonCode Subscriptions::check_stream(Connection& from, std::string& filter, PendingAck& pending) {
+  ReasonCode reason = ReasonCode::topic_filter_invalid;
+  std::string why = parts_.readers.fault_of(from.session().tenant(), filter, pending.stream_start);
+  if (why.empty()) {
+    const char* const lack = parts_.readers.lack_of(from, filter);
+    if (lack == nullptr) return ReasonCode::success;
+    reason = ReasonCode::quota_exceeded;
+    why = lack;
+  }
+  loop_.rights.report_denial(from, auth::Action::subscribe, filter, why.c_str());
+  pending.why = std::move(why);
+  return reason;
+}
+
 void Subscriptions::hint_at_presence(const Session& session, std::string_view filter) {
   constexpr mqtt::TimeMs kHintEveryMs = 10'000;
   const bool wants_state =
@@ -257,7 +283,15 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, why);
     if (codec::is_error(reason)) return reason;
   }
-  const topic::Filter parsed = topic::parse_filter(entry.filter, topic_limits(session.limits()));
+  const bool reads = topic::is_stream(entry.filter);
+  if (reads) {
+    if (const ReasonCode reason = check_stream(from, entry.filter, pending);
+        codec::is_error(reason))
+      return reason;
+    entry.options.qos = std::min(entry.options.qos, codec::QoS::at_least_once);
+  }
+  const topic::Filter parsed = topic::parse_filter(
+      reads ? topic::topics_of(entry.filter) : entry.filter, topic_limits(session.limits()));
   const ReasonCode judged =
       judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
@@ -308,6 +342,15 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
         session.number, {std::string(session.tenant()), session.client_id()},
         {filter, change.subscription}, session.limits().max_group_members,
         [this, token = Token{change.ack, filter}](auto outcome) { routed(token, outcome); });
+    return ReasonCode::success;
+  }
+  if (topic::is_stream(filter)) {
+    ++pending.waiting;
+    starting_.push_back({{session.number,
+                          {std::string(session.tenant()), session.client_id()},
+                          {filter, change.subscription},
+                          pending.stream_start},
+                         {change.ack, filter}});
     return ReasonCode::success;
   }
   want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
@@ -361,6 +404,10 @@ ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter,
     if (session.subscriptions() != nullptr) add_queue_filter(filter, *session.subscriptions());
     if (filter.size() == size) return ReasonCode::no_subscription_existed;
   }
+  if (topic::is_stream(filter) && filter == stream::alias_of(topic::parse_stream(filter).name)) {
+    const auto* stream = loop_.dispatch.stream(session.tenant(), topic::parse_stream(filter).name);
+    if (stream != nullptr) filter = stream->queue;
+  }
   // Parse without the tenant's limits, which may have changed since the SUBSCRIBE.
   const topic::Filter parsed = topic::parse_filter(filter);
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
@@ -387,6 +434,8 @@ void Subscriptions::drop(Session& session, const std::string& filter) {
   const topic::Filter parsed = topic::parse_filter(filter);
   if (parsed.shared()) {
     parts_.consumers.leave(session.number, filter, [] {});
+  } else if (topic::is_stream(filter)) {
+    parts_.readers.stop(session.number, filter);
   } else {
     const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
     if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
@@ -450,7 +499,10 @@ void Subscriptions::answer(const Token& done, dispatch::SubscribeOutcome outcome
     const bool there = session != nullptr && session->subscriptions() != nullptr &&
                        session->subscriptions()->contains(done.filter);
     if (there && !pending.unsubscribe) drop(*session, done.filter);
-    if (persistent && !pending.unsubscribe) persistent->subscriptions.erase(done.filter);
+    if (persistent && !pending.unsubscribe) {
+      persistent->subscriptions.erase(done.filter);
+      parts_.readers.stop(pending.session, done.filter);
+    }
   }
   settle(done.ack.pending);
   if (persistent) next_change(*persistent, done.filter);

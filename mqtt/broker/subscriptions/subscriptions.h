@@ -24,6 +24,7 @@
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/sessions/persistent_session.h"
+#include "mqtt/broker/streams/stream_readers.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
 #include "mqtt/topic/topic.h"
@@ -43,6 +44,7 @@ class Subscriptions {
     SysFeed& sys;
     QueueCalls& queues;
     Consumers& consumers;
+    StreamReaders& readers;
   };
   Subscriptions(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
 
@@ -100,6 +102,8 @@ class Subscriptions {
     // Set if an operator made the change. It gets the result, and the client gets no ack.
     std::function<void(codec::ReasonCode)> to_operator{};
     StorageAccounts::Reservation routes{};
+    std::string stream_start{};  // see StreamReaders::kStartProperty
+    std::string why{};           // the Reason String for a refused subscription to a stream
   };
   /// The context of a pending change of a route or a queue membership. It identifies one filter of
   /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.
@@ -114,9 +118,11 @@ class Subscriptions {
   void unsubscribe(Connection& from);
   PendingAck pending_ack(const Connection& from, std::uint16_t packet_id, bool unsubscribe);
   void finish_packet(session::Session& session, std::uint64_t key, PendingAck pending);
+  void start_reader(const StreamReaders::Wanted& wanted, const Token& token);
   void acknowledge(session::Session& session, PendingAck pending);
   codec::ReasonCode judge(Connection& from, std::string_view filter, const topic::Filter& parsed,
                           std::uint32_t subscription_id, bool by_operator);
+  codec::ReasonCode check_stream(Connection& from, std::string& filter, PendingAck& pending);
   void hint_at_presence(const session::Session& session, std::string_view filter);
   codec::ReasonCode subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                   std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
@@ -160,6 +166,8 @@ class Subscriptions {
   absl::flat_hash_map<std::string, std::uint32_t> adding_;
   // Keys in pending_ of the SUBACKs that wait for the retain lease; see awaits_lease().
   std::vector<std::uint64_t> unleased_;
+  // The readers that the present packet asks for. They start once its ack is in pending_.
+  std::vector<std::pair<StreamReaders::Wanted, Token>> starting_;
   std::uint64_t last_pending_ = 0;
   std::uint64_t last_token_ = 0;
   mqtt::TimeMs next_hint_ms_ = 0;

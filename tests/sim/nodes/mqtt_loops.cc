@@ -183,6 +183,8 @@ void MqttNode::ask_inboxes(Actor requester, broker::InboxRequest inbox_request) 
           service.sessions()->ask(*state);
         } else if (const auto* fetch = std::get_if<broker::FetchMessages>(&inbox_request)) {
           service.sessions()->ask(*fetch);
+        } else if (const auto* read = std::get_if<inbox::StreamQuestion>(&inbox_request)) {
+          service.sessions()->ask(*read);
         } else if (const auto* pass = std::get_if<broker::PassOn>(&inbox_request)) {
           service.sessions()->pass_on(*pass);
         } else {

@@ -1,0 +1,75 @@
+#include "actors/store/stream_queries.h"
+
+#include <algorithm>
+
+#include "actors/store/each_led.h"
+
+namespace skald::actors {
+
+namespace {
+
+std::string each_partition(
+    host::Store& store, const std::string& resume, std::size_t left,
+    absl::FunctionRef<void(const std::string&, const stream::Partition&)> visit) {
+  return each_led(store, &inbox::StateMachine::streams, resume, left,
+                  [&](host::Replica&, const std::string& tenant, const stream::Partition& one) {
+                    visit(tenant, one);
+                  });
+}
+
+/// Returns the stream with only this partition.
+admin::StreamInfo describe_partition(host::Store& store, const std::string& tenant,
+                                     const stream::Partition& one) {
+  const stream::Settings& settings = one.declaration().settings;
+  const std::uint64_t now_ms = store.wall_ms();
+  const std::uint64_t oldest_ms =
+      one.messages() == 0 ? now_ms : one.log().chunk_of(one.first()).first_ms;
+  return {tenant,
+          one.stream(),
+          settings.filter,
+          settings.limits.max_bytes,
+          settings.limits.max_age_s,
+          settings.limits.replay_rate,
+          settings.partitions,
+          settings.key_levels,
+          {{one.index(), store.node(), one.first(), one.log().end(), one.log().bytes(),
+            (now_ms - std::min(now_ms, oldest_ms)) / 1000, one.header().refused,
+            one.header().dropped}}};
+}
+
+}  // namespace
+
+admin::Part part(host::Store& store, const admin::ListStreams& question, const std::string& resume) {
+  admin::Streams found;
+  std::string next = each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
+    const bool is_asked =
+        (question.tenant.empty() || tenant == question.tenant) &&
+        one.stream().starts_with(question.prefix) &&
+        std::tie(tenant, one.stream()) > std::tie(question.after_tenant, question.after);
+    if (is_asked) found.streams.push_back(describe_partition(store, tenant, one));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question,
+                            const std::string& resume) {
+  admin::RoomUsage found;
+  std::string next = each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
+    if (!question.includes(tenant) || one.messages() == 0) return;
+    // Its own limit does not count, because a full partition is the normal state.
+    found.holders.push_back({"stream", tenant, one.stream() + "/" + std::to_string(one.index()),
+                             one.messages(), one.log().bytes()});
+  });
+  return {std::move(found), std::move(next)};
+}
+
+std::vector<admin::StreamInfo> report_streams(host::Store& store, std::size_t most) {
+  std::vector<admin::StreamInfo> all;
+  each_partition(store, {}, SIZE_MAX, [&](const auto& tenant, const auto& one) {
+    all.push_back(describe_partition(store, tenant, one));
+  });
+  admin::unite(all, most);
+  return all;
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,15 @@
+// The records that a restore gives to the new cluster.
+#pragma once
+
+#include <vector>
+
+#include "kv/range/state_machine.h"
+
+namespace skald::broker {
+
+struct RestoredRecords {
+  std::vector<range::Write> inbox;
+  std::vector<range::Write> dist;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,204 @@
+#include "mqtt/broker/streams/declared_streams.h"
+
+#include <algorithm>
+
+#include "config/base/assert.h"
+#include "config/keys.h"
+#include "config/streams.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stream/records.h"
+
+namespace skald::broker {
+
+using config::StreamOptions;
+
+namespace {
+
+stream::Settings stream_settings(const StreamOptions& wanted) {
+  return {wanted.filter,
+          wanted.partitions,
+          wanted.key_levels != 0 ? wanted.key_levels : stream::default_key_levels(wanted.filter),
+          {wanted.max_bytes, wanted.max_age_s, wanted.replay_rate}};
+}
+
+bool differ_in_limits_only(stream::Settings one, const stream::Settings& other) {
+  one.limits = other.limits;
+  return one == other;
+}
+
+std::string added_words(const StreamOptions& wanted) {
+  return "the stream " + wanted.name + " keeps " + wanted.filter + "; readers subscribe to " +
+         std::string(topic::kReplay) + wanted.name + "/earliest/" + wanted.filter;
+}
+
+Error stream_failure(const stream::Answer& answer, const std::string& name) {
+  const stream::Settings& settings = answer.declaration.settings;
+  switch (answer.result) {
+    case stream::Answer::Result::no_stream:
+      return {"there is no stream " + config::quoted(name) + "; `streams` lists them"};
+    case stream::Answer::Result::exists:
+      return {"the stream " + name + " exists with other settings. Its filter " +
+              config::quoted(settings.filter) + ", its " + std::to_string(settings.partitions) +
+              " partitions and its key_levels " + std::to_string(settings.key_levels) +
+              " cannot be changed; `stream set` changes its limits"};
+    case stream::Answer::Result::full:
+      return {"the tenant has as many queues, groups and streams as its TotalQueues allows"};
+    case stream::Answer::Result::fenced:
+      return {"this node has lost its cluster; see with `streams` whether " + config::quoted(name) +
+              " was changed"};
+    default:
+      return {"the range of the stream " + config::quoted(name) + " has refused the change"};
+  }
+}
+
+}  // namespace
+
+// -- calls and routes
+
+bool DeclaredStreams::has_level(const Name& name, std::uint32_t partitions) const {
+  for (std::uint32_t i = 0; i < partitions; ++i) {
+    if (calls_.level_of(name.tenant, stream::partition_id(name.stream, i)) < stream::kStreamLevel)
+      return false;
+  }
+  return true;
+}
+
+void DeclaredStreams::call(const Name& name, std::uint32_t partition, stream::Operation operation,
+                           Answered answered) {
+  using Outcome = stream::Answer::Result;
+  auto decode = [answered = std::move(answered)](const inbox::OperationResult& result) {
+    stream::Answer answer{result.result == inbox::Result::fenced ? Outcome::fenced : Outcome::invalid};
+    if (result.result == inbox::Result::done)
+      SKALD_ASSERT(stream::kFormat.read(result.answer, answer).ok());
+    answered(answer);
+  };
+  inbox_.submit(
+      inbox::StreamCall{{name.tenant, queue::inbox_of(stream::partition_id(name.stream, partition))},
+                        std::move(operation)},
+      QueueWait{std::move(decode)});
+}
+
+void DeclaredStreams::tell_partitions(const Name& name, const stream::Declaration& declaration,
+                                      QueueCalls::Done done) {
+  const QueueCalls::Done one = QueueCalls::after(declaration.settings.partitions, std::move(done));
+  for (std::uint32_t i = 1; i < declaration.settings.partitions; ++i) {
+    call(name, i, stream::Follow{declaration}, [one](const stream::Answer& answer) {
+      if (answer.result == stream::Answer::Result::done) one();
+    });
+  }
+  one();
+}
+
+void DeclaredStreams::change_routes(const Name& name, const stream::Declaration& declaration,
+                                    QueueCalls::Done done) {
+  const std::string& filter = declaration.settings.filter;
+  RouteRequest request{
+      .kind = declaration.is_deleted ? RouteRequest::Kind::remove : RouteRequest::Kind::add,
+      .tenant = name.tenant,
+      .filter = filter,
+      .receiver = dist::QueueReceiver{stream::id_of(name.stream, filter), declaration.version, true,
+                                      {}, declaration.layout()},
+      .leaves_tombstone = declaration.is_deleted};
+  calls_.change_route(request);
+  request.filter = stream::alias_of(name.stream);
+  calls_.change_route(std::move(request), std::move(done));
+}
+
+void DeclaredStreams::spread(const Name& name, const stream::Declaration& declaration,
+                             QueueCalls::Done done) {
+  auto first = &DeclaredStreams::tell_partitions, second = &DeclaredStreams::change_routes;
+  if (declaration.is_deleted) std::swap(first, second);
+  (this->*first)(name, declaration, [=, this] { (this->*second)(name, declaration, done); });
+}
+
+void DeclaredStreams::spread(RangeId range, const stream::Changed& changed) {
+  const inbox::Name partition = inbox::name_of(changed.prefix);
+  spread({partition.tenant, std::string(stream::partition_named(partition.client_id)->stream)},
+         changed.declaration, [this, range, intent = changed.intent] {
+           loop_.ready.inbox.emplace_back(IntentsDone{range, {intent}});
+         });
+}
+
+/// The intent spreads the change, too, but nobody learns when that is done.
+void DeclaredStreams::finish(const Name& name, const stream::Answer& answer, std::string words,
+                             const Told& told) {
+  if (answer.result > stream::Answer::Result::done) return told(stream_failure(answer, name.stream));
+  spread(name, answer.declaration, [told, words = std::move(words)] { told(words); });
+}
+
+// -- streams from the configuration file
+
+void DeclaredStreams::set(const config::Options& options) {
+  file_ = options.streams;
+  std::vector<Declarations::Table> tables;
+  for (const StreamOptions& one : file_) {
+    tables.push_back(
+        {Declarations::place_of(one.place, "[[stream]]"),
+         [this, &one] { return loop_.dispatch.stream(config::tenant_of(one), one.name) != nullptr; },
+         [this, &one](const Told& told) { declare_of_file(one, told); }});
+  }
+  declarations_.set(std::move(tables));
+}
+
+/// This bypasses the tenant's TotalQueues, which clients' groups may have used up.
+void DeclaredStreams::declare_of_file(const StreamOptions& wanted, const Told& told) {
+  const Name name{std::string(config::tenant_of(wanted)), wanted.name};
+  if (!has_level(name, wanted.partitions))
+    return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel + ", and reload"});
+  const stream::Settings settings = stream_settings(wanted);
+  const auto answered = [this, name, told, words = added_words(wanted)](const stream::Answer& answer) {
+    finish(name, answer, words, told);
+  };
+  call(name, 0, stream::Declare{settings}, [=, this](const stream::Answer& answer) {
+    if (answer.result != stream::Answer::Result::exists ||
+        !differ_in_limits_only(answer.declaration.settings, settings))
+      return answered(answer);
+    const stream::Limits& limits = settings.limits;
+    call(name, 0, stream::Change{limits.max_bytes, limits.max_age_s, limits.replay_rate}, answered);
+  });
+}
+
+bool DeclaredStreams::is_in_file(const Name& name) const {
+  return std::ranges::any_of(file_, [&name](const StreamOptions& one) {
+    return one.name == name.stream && config::tenant_of(one) == name.tenant;
+  });
+}
+
+// -- commands
+
+void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
+  constexpr auto kTotal = config::TenantKey::total_queues;
+  if (!declarations_.admit(told)) return;
+  if (const auto fault = config::fault_of(wanted))
+    return told(Error{std::string(fault->key) + " " + fault->what});
+  const Name name{std::string(config::tenant_of(wanted)), wanted.name};
+  if (!has_level(name, wanted.partitions))
+    return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel});
+  const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
+  call(name, 0, stream::Declare{stream_settings(wanted), is_reserved},
+       [this, name, is_reserved, told, words = added_words(wanted)](const stream::Answer& answer) {
+         if (is_reserved) loop_.node.usage.release(name.tenant, kTotal);
+         finish(name, answer, words, told);
+       });
+}
+
+void DeclaredStreams::command(const std::string& tenant, const std::string& stream,
+                              stream::Operation operation, Told told) {
+  if (!declarations_.admit(told)) return;
+  const Name name{tenant, stream};
+  if (!config::is_stream_name(stream) || !has_level(name, 1))
+    return told(stream_failure({stream::Answer::Result::no_stream}, stream));
+  const bool purges = std::holds_alternative<stream::Purge>(operation);
+  if (!purges && is_in_file(name)) {  // the next reload would undo it
+    return told(Error{"the configuration declares the stream " + stream +
+                      "; change or remove its [[stream]] there, and reload"});
+  }
+  const std::string words = "the stream " + stream +
+                            (purges                                              ? " is empty"
+                             : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
+                                                                                 : " has these limits now");
+  call(name, 0, std::move(operation),
+       [=, this](const stream::Answer& answer) { finish(name, answer, words, told); });
+}
+
+}  // namespace skald::broker

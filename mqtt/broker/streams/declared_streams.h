@@ -1,0 +1,67 @@
+// Declares the streams that operators define in the configuration or by commands, carries out their
+// other commands, and takes each change to the partitions and the routes.
+//
+// A part of the loop's broker; see Declarations. A stream gets its routes only when all partitions
+// know it, and loses them first. So a route never leads to a partition that is still missing. Each
+// step may be repeated, also by two nodes at once.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "mqtt/broker/queues/declarations.h"
+#include "mqtt/broker/queues/queue_calls.h"
+
+namespace skald::broker {
+
+class DeclaredStreams {
+ public:
+  using Told = Declarations::Told;
+
+  DeclaredStreams(LoopState& loop, InboxCalls& inbox, QueueCalls& calls)
+      : loop_(loop), inbox_(inbox), calls_(calls) {}
+
+  /// See Declarations.
+  void set(const config::Options& options);
+  void tick() { declarations_.tick(); }
+  bool holds_clients() const { return declarations_.holds_clients(); }
+
+  // `told` is called when the command is in effect on all nodes.
+
+  /// Creates a stream. If it exists, it must have these very settings.
+  void add(const config::StreamOptions& wanted, Told told);
+  /// Runs a Change, Purge or Delete.
+  void command(const std::string& tenant, const std::string& name, stream::Operation operation,
+               Told told);
+
+  /// Carries out an intent of a partition that this node leads.
+  void spread(RangeId range, const stream::Changed& changed);
+
+ private:
+  struct Name {
+    std::string tenant;
+    std::string stream;
+  };
+  using Answered = std::function<void(const stream::Answer&)>;
+
+  void declare_of_file(const config::StreamOptions& wanted, const Told& told);
+  bool has_level(const Name& name, std::uint32_t partitions) const;
+  bool is_in_file(const Name& name) const;
+  void call(const Name& name, std::uint32_t partition, stream::Operation operation,
+            Answered answered);
+  void finish(const Name& name, const stream::Answer& answer, std::string words, const Told& told);
+  void spread(const Name& name, const stream::Declaration& declaration, QueueCalls::Done done);
+  void tell_partitions(const Name& name, const stream::Declaration& declaration,
+                       QueueCalls::Done done);
+  void change_routes(const Name& name, const stream::Declaration& declaration,
+                     QueueCalls::Done done);
+
+  LoopState& loop_;
+  InboxCalls& inbox_;
+  QueueCalls& calls_;
+  Declarations declarations_{loop_, "stream"};
+  std::vector<config::StreamOptions> file_;
+};
+
+}  // namespace skald::broker

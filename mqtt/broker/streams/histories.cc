@@ -1,0 +1,146 @@
+#include "mqtt/broker/streams/histories.h"
+
+#include <algorithm>
+#include <charconv>
+#include <tuple>
+
+#include "config/keys.h"
+#include "mqtt/auth/filters.h"
+#include "mqtt/stream/start.h"
+
+namespace skald::broker {
+
+namespace {
+
+/// The inverse of Page::next(). The caller checks that the result fits its stream.
+stream::Position position_in(std::string_view text) {
+  std::vector<std::uint64_t> numbers;
+  for (const char *at = text.data(), *const end = at + text.size();; ++at) {
+    const auto [stop, error] = std::from_chars(at, end, numbers.emplace_back(), 16);
+    if (error != std::errc() || (stop != end && *stop != '.')) return {};
+    if ((at = stop) == end) return {numbers.front(), {numbers.begin() + 1, numbers.end()}};
+  }
+}
+
+}  // namespace
+
+std::string Histories::Page::next() const {
+  char digits[16];
+  std::string text(digits, std::to_chars(digits, digits + 16, position.birth, 16).ptr);
+  for (const stream::Offset offset : position.offsets)
+    text.append(".").append(digits, std::to_chars(digits, digits + 16, offset, 16).ptr);
+  return text;
+}
+
+/// Prefers a stream whose index helps.
+Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
+  std::vector<const dist::QueueReceiver*> all = loop_.dispatch.streams(query.tenant);
+  std::ranges::sort(all, {}, [&query](const dist::QueueReceiver* one) {
+    return std::tuple(!one->layout.key_fixed_by(query.filter), std::string_view(one->queue));
+  });
+  std::string parts;
+  for (const dist::QueueReceiver* one : all) {
+    const topic::StreamFilter kept = topic::parse_stream(one->queue);
+    const bool has_some = auth::overlaps(kept.filter, query.filter);
+    if (kept.name == query.stream && !has_some) {
+      return Error{"the stream " + query.stream + " keeps only " + config::quoted(kept.filter)};
+    }
+    if (query.stream.empty() ? auth::covers(kept.filter, query.filter) : kept.name == query.stream)
+      return one;
+    if (has_some && parts.empty())
+      parts = "; the stream " + std::string(kept.name) + " keeps " + config::quoted(kept.filter);
+  }
+  if (!query.stream.empty())
+    return Error{"there is no stream " + config::quoted(query.stream) + "; `streams` lists them"};
+  return Error{"no stream keeps " + std::string(parts.empty() ? "" : "all of ") +
+               config::quoted(query.filter) + parts +
+               ". To keep its messages from now on: skald ctl stream add NAME '" +
+               config::escaped(query.filter) + "'" +
+               (query.tenant == auth::kDefaultTenant ? "" : " --tenant " + config::escaped(query.tenant))};
+}
+
+Result<stream::Scan::Options> Histories::options_of(const Query& query,
+                                                    const stream::Layout& layout) const {
+  stream::Scan::Options options{
+      .filter = query.filter, .backward = query.newest_first, .buffer_bytes = kPageBytes};
+  for (const auto& [name, text, time_ms] : {std::tuple("since", &query.since, &options.since_ms),
+                                            std::tuple("until", &query.until, &options.until_ms)}) {
+    if (text->empty()) continue;
+    const auto found = stream::time_of(*text, loop_.now_ms, loop_.node.shared.wall_time());
+    if (!found) return Error{std::string(name) + " must be " + stream::kTimeWords};
+    *time_ms = *found;
+  }
+  if (options.since_ms > options.until_ms) return Error{"since must not be later than until"};
+  if (query.after.empty()) return options;
+  options.position = position_in(query.after);
+  if (!stream::fits(options.position, layout, query.filter))
+    return Error{"after must be the `next` of a page of the same stream and filter"};
+  return options;
+}
+
+void Histories::read(const Query& query, Done done) {
+  if (!loop_.node.shared.leases().may_act())
+    return done(Error{"this node does not reach its cluster; `status` tells why"});
+  const Result<const dist::QueueReceiver*> stream = choose(query);
+  if (!stream) return done(stream.error());
+  Result<stream::Scan::Options> options = options_of(query, (*stream)->layout);
+  if (!options) return done(options.error());
+  const std::size_t open = std::ranges::count_if(open_, [&query](const auto& one) {
+    return one.second.limit > 0 && one.second.tenant == query.tenant;
+  });
+  if (open >= kOpenMax) return done(Error{"too many histories are being read; try again"});
+  begin(query.tenant, **stream, std::move(*options), query.limit, std::move(done));
+}
+
+void Histories::locate(const std::string& tenant, const dist::QueueReceiver& stream,
+                       std::string filter, std::uint64_t since_ms, Done done) {
+  begin(tenant, stream, {.filter = std::move(filter), .since_ms = since_ms}, 0, std::move(done));
+}
+
+void Histories::begin(const std::string& tenant, const dist::QueueReceiver& stream,
+                      stream::Scan::Options options, std::size_t limit, Done done) {
+  const std::uint64_t id = ++last_id_;
+  const std::string name(topic::parse_stream(stream.queue).name);
+  const auto source = std::make_shared<StreamFetches::Source>(
+      fetches_, tenant, name, stream.layout, std::move(options), [this, id] { go_on(id, false); });
+  open_[id] = {tenant, source, limit, loop_.now_ms, std::move(done), {name}};
+  fetches_.ask(source, false);
+}
+
+/// Moves messages to the page. Returns true if it is full, and another message follows.
+bool Histories::fill(Open& open) {
+  while (stream::Lane* const lane = open.source->scan.next()) {
+    mqtt::PublicationView message = lane->front();
+    open.bytes += message.size_bytes();
+    std::vector<Row>& rows = open.page.rows;
+    if (rows.size() == open.limit || (open.bytes > kPageBytes && !rows.empty())) return true;
+    rows.push_back({lane->partition(), lane->offset(), message.share()});
+    lane->pop();
+  }
+  return false;
+}
+
+void Histories::go_on(std::uint64_t id, bool retries) {
+  Open& open = open_.at(id);
+  stream::Scan& scan = open.source->scan;
+  const bool is_full = fill(open);
+  const bool is_readable = !scan.has_lane(stream::Lane::State::unheard) &&
+                           std::ranges::none_of(scan.lanes(), &stream::Lane::is_postponed);
+  const bool is_enough = open.limit == 0 || loop_.now_ms >= open.since_ms + kSearchMs;
+  if (is_full || scan.is_at_end() || (is_readable && is_enough)) {
+    open.page.more = !scan.is_at_end();
+    open.page.position = scan.position();
+    Open over = std::move(open_.extract(id).mapped());
+    return over.done(std::move(over.page));
+  }
+  if (loop_.now_ms < open.since_ms + kTimeoutMs) return fetches_.ask(open.source, retries);
+  const Open over = std::move(open_.extract(id).mapped());
+  over.done(Error{"the stream " + over.page.stream +
+                  " cannot be read now; `status` names ranges without a leader"});
+}
+
+void Histories::tick() {
+  for (auto next = open_.begin(); next != open_.end();) go_on(next++->first, true);
+}
+
+}  // namespace skald::broker

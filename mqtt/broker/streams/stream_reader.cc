@@ -1,0 +1,136 @@
+#include "mqtt/broker/streams/stream_reader.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/queue/dead_letter.h"
+#include "mqtt/stream/guards.h"
+
+namespace skald::broker {
+
+using session::Session;
+
+namespace {
+
+constexpr std::uint64_t kNsPerMs = 1'000'000;
+
+void put_number(std::string& properties, std::string_view name, std::uint64_t number) {
+  char digits[20];
+  queue::put_user_property(properties, name, {digits, std::to_chars(digits, digits + 20, number).ptr});
+}
+
+}  // namespace
+
+StreamReader::StreamReader(LoopState& loop, StreamFetches& fetches, Session& session,
+                           std::uint64_t number, Subscription subscription,
+                           const stream::Layout& layout, stream::Position position,
+                           std::function<void()> heard)
+    : committed_ms(loop.now_ms),
+      loop_(loop),
+      fetches_(fetches),
+      session_(session),
+      number_(number),
+      filter_(std::move(subscription.filter)),
+      parsed_(topic::parse_stream(filter_)),
+      granted_(subscription.granted),
+      source_(std::make_shared<StreamFetches::Source>(
+          fetches, std::string(session.tenant()), std::string(parsed_.name), layout,
+          stream::Scan::Options{.filter = std::string(parsed_.filter),
+                                .position = std::move(position),
+                                .follows = true,
+                                .buffer_bytes = kBufferBytes},
+          std::move(heard))),
+      sent_(source_->scan.lanes().size()),
+      replay_rate_(layout.replay_rate),
+      due_ns_(loop.now_ms * kNsPerMs) {}
+
+void StreamReader::send(session::WireForms& forms, bool retries) {
+  if (is_paused_) return;
+  if (blocked_ms_ >= kStallMs) {
+    if (!session_.has_claim_room(granted_.options.qos)) return;
+    blocked_ms_ = 0;
+  }
+  while (stream::Lane* const lane = source_->scan.next()) {
+    if (!is_within_rate() || !send_one(forms, *lane)) break;
+    lane->pop();
+    blocked_ms_ = 0;
+  }
+  fetches_.ask(source_, retries);
+}
+
+/// A reader that is held up saves the allowance of two ticks, so a late tick costs it nothing.
+bool StreamReader::is_within_rate() {
+  if (replay_rate_ == 0) return true;
+  due_ns_ = std::max(due_ns_, (loop_.now_ms - 2 * TimingWheel::kTickMs) * kNsPerMs);
+  return due_ns_ <= loop_.now_ms * kNsPerMs;
+}
+
+/// Returns false if the message has to wait.
+bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
+  const auto& [options, id] = granted_;
+  const codec::QoS qos = std::min(lane.front().info.qos, options.qos);
+  if (!session_.has_claim_room(qos)) return false;
+  mqtt::PublicationView message = lane.front();
+  message.tenant = session_.tenant();
+  Session::Offer offer = session_.judge_read(message, parsed_.prefix.size(), loop_.now_ms);
+  const auto index = static_cast<std::size_t>(&lane - source_->scan.lanes().data());
+  const std::uint64_t claim = lane.offset() * config::kMaxPartitions + index;
+  if (offer == Session::Offer::taken) {
+    if (!parsed_.prefix.empty()) message.topic = topic_.assign(parsed_.prefix).append(message.topic);
+    if (session_.is_v5()) {
+      properties_ = message.properties;
+      put_number(properties_, "ts", message.info.stamp_ms * 1000);
+      put_number(properties_, "partition", lane.partition());
+      put_number(properties_, "offset", lane.offset());
+      message.properties = properties_;
+    }
+    forms.reset(message, loop_.now_ms);
+    offer = session_.send_claim(forms,
+                                {.granted = qos,
+                                 .retain = options.retain_as_published && message.info.retain,
+                                 .subscription_ids = {&id, id == 0 ? 0U : 1U}},
+                                {number_, claim});
+  }
+  if (offer == Session::Offer::later) return false;
+  if (offer == Session::Offer::taken && replay_rate_ != 0) due_ns_ += 1000 * kNsPerMs / replay_rate_;
+  if (offer == Session::Offer::taken && qos != codec::QoS::at_most_once) {
+    sent_[index].add(claim, qos);
+  } else {
+    has_finished_some = true;
+  }
+  return true;
+}
+
+void StreamReader::acknowledged(std::uint64_t claim) {
+  has_finished_some |= sent_[claim % config::kMaxPartitions].remove(claim);
+}
+
+void StreamReader::tick() {
+  if (blocked_ms_ >= kStallMs || session_.has_claim_room(granted_.options.qos)) return;
+  if ((blocked_ms_ += TimingWheel::kTickMs) >= kStallMs) drop_messages();
+}
+
+void StreamReader::pause(bool pauses) {
+  if (std::exchange(is_paused_, pauses) != pauses && pauses) drop_messages();
+}
+
+void StreamReader::drop_messages() {
+  for (stream::Lane& lane : source_->scan.lanes()) lane.drop();
+  fetches_.recount(*source_);
+  std::string().swap(topic_);
+  std::string().swap(properties_);
+}
+
+stream::Position StreamReader::position() const {
+  stream::Position position = source_->scan.position();
+  for (std::size_t i = 0; i < sent_.size(); ++i) {
+    if (sent_[i].empty() || !SKALD_GUARD(stream::Guard::kPositionAwaitsAcks)) continue;
+    position.offsets[i] = std::min(position.offsets[i], sent_[i].oldest().claim / config::kMaxPartitions);
+  }
+  return position;
+}
+
+bool StreamReader::awaits_acks() const { return !std::ranges::all_of(sent_, &SentClaims::empty); }
+
+}  // namespace skald::broker

@@ -1,0 +1,79 @@
+// One subscription of one connection to a stream. It sends the messages of its scan to the client,
+// and knows how far the client has acknowledged them.
+//
+// Owned by StreamReaders. It ends before its session does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "mqtt/broker/queues/sent_claims.h"
+#include "mqtt/broker/streams/stream_fetches.h"
+
+namespace skald::broker {
+
+class StreamReader {
+ public:
+  /// What the lanes of one reader ask for together.
+  static constexpr std::size_t kBufferBytes = 1 << 20;
+  /// A client that takes nothing for this long loses its buffered messages. They are fetched again
+  /// when it goes on.
+  static constexpr mqtt::TimeMs kStallMs = 2000;
+
+  struct Subscription {
+    std::string filter;  ///< in full; `$stream/NAME` is expanded to `$stream/NAME/FILTER`
+    session::Session::Subscription granted;
+  };
+
+  /// `number` has session::Claim::kReader. `heard` is called when messages may have come.
+  StreamReader(LoopState& loop, StreamFetches& fetches, session::Session& session,
+               std::uint64_t number, Subscription subscription, const stream::Layout& layout,
+               stream::Position position, std::function<void()> heard);
+
+  /// Sends messages while the client and the stream's rate allow it, and fetches more.
+  void send(session::WireForms& forms, bool retries);
+  void acknowledged(std::uint64_t claim);
+  void tick();
+  /// Sends and fetches nothing while it is paused. Acks still count.
+  void pause(bool pauses);
+  void set_granted(const session::Session::Subscription& granted) { granted_ = granted; }
+  void set_rate(std::uint32_t replay_rate) { replay_rate_ = replay_rate; }
+
+  std::uint64_t number() const { return number_; }
+  session::Session& session() const { return session_; }
+  Subscription subscription() const { return {filter_, granted_}; }
+  const topic::StreamFilter& parsed() const { return parsed_; }
+  /// The oldest message of each partition that the client has not acknowledged.
+  stream::Position position() const;
+  bool awaits_acks() const;
+  /// See stream::Fetched::Result::beyond.
+  bool is_beyond() const { return source_->scan.has_lane(stream::Lane::State::beyond); }
+
+  // These are maintained by the owner.
+  bool is_subscribed = true;
+  bool has_finished_some = false;  // since its position was committed; set by this class
+  mqtt::TimeMs committed_ms = 0;
+
+ private:
+  bool send_one(session::WireForms& forms, stream::Lane& lane);
+  bool is_within_rate();
+  void drop_messages();
+
+  LoopState& loop_;
+  StreamFetches& fetches_;
+  session::Session& session_;
+  const std::uint64_t number_;
+  const std::string filter_;
+  const topic::StreamFilter parsed_;  // points into filter_
+  session::Session::Subscription granted_;
+  const StreamFetches::SourceRef source_;
+  std::vector<SentClaims> sent_;  // for each lane. A claim is offset * kMaxPartitions + lane
+  std::string topic_;             // of the message that is being sent
+  std::string properties_;
+  std::uint32_t replay_rate_;
+  std::uint64_t due_ns_;  // the node time of the next message, by the rate
+  mqtt::TimeMs blocked_ms_ = 0;  // how long the client has taken nothing, by ticks
+  bool is_paused_ = false;
+};
+
+}  // namespace skald::broker

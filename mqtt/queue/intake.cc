@@ -1,0 +1,42 @@
+#include "mqtt/queue/intake.h"
+
+#include <algorithm>
+
+#include "mqtt/queue/guards.h"
+
+namespace skald::queue {
+
+bool is_valid(const Append& append) {
+  std::uint64_t bytes = 0;
+  for (const Append::Head& head : append.heads) bytes += head.bytes;
+  return append.heads.size() <= kMaxBlockMessages && bytes == append.block.size();
+}
+
+Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
+               const std::string& recent_prefix, std::uint64_t now_ms) {
+  Intake intake;
+  intake.heads.reserve(append.heads.size());
+  intake.block.reserve(append.block.size());
+  auto next_once = append.once.begin();
+  std::size_t at = 0;
+  for (std::uint32_t i = 0; i < append.heads.size(); at += append.heads[i++].bytes) {
+    const Append::Head& head = append.heads[i];
+    const bool is_named = next_once != append.once.end() && next_once->message == i;
+    const Append::Once* once = is_named ? &*next_once++ : nullptr;
+    std::string key;
+    if (is_named) key = recent_prefix + rest_of(once->publisher.epoch, once->publisher.session);
+    if (is_named && recent.has(key, once->sequence) && SKALD_GUARD(Guard::kAppendOnce)) {
+      ++intake.repeated;
+    } else if (head.bytes > std::min(room.bytes, room.largest)) {
+      intake.left_out.push_back(i);
+    } else {
+      intake.heads.push_back(head);
+      intake.block.append(append.block, at, head.bytes);
+      room.bytes -= head.bytes;
+      if (is_named) recent.add(key, once->sequence, once->done_below, now_ms);
+    }
+  }
+  return intake;
+}
+
+}  // namespace skald::queue

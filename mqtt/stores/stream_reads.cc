@@ -1,0 +1,128 @@
+#include "mqtt/stores/stream_reads.h"
+
+#include <utility>
+
+#include "kv/timing.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stream/guards.h"
+#include "mqtt/stream/read.h"
+
+namespace skald::stores {
+
+namespace {
+
+/// What a read costs even if it needs no record.
+constexpr std::size_t kLeastCostBytes = 512;
+
+}  // namespace
+
+void StreamReads::ask(inbox::StreamQuestion question) {
+  host::Store& store = service_.store();
+  const NodeId at = store.placement().leader_elsewhere(inbox::inbox_prefix(question.name));
+  if (!at) return hear(std::move(question));
+  passed_on_[question.asker] = {at, store.now_ms()};
+  send_(at, std::move(question));
+}
+
+void StreamReads::hear(inbox::StreamQuestion question) {
+  const std::uint64_t until_ms =
+      question.fetch.waits ? service_.store().now_ms() + timing::kStreamWaitMs : 0;
+  line_up({std::move(question), until_ms});
+}
+
+void StreamReads::hear(inbox::StreamAnswer answered) {
+  if (passed_on_.erase(answered.asker) > 0) answer(std::move(answered));
+}
+
+void StreamReads::lose(NodeId node, std::uint64_t before_ms) {
+  // The store asks on each tick, and there may be very many. Askers are not ordered by time.
+  if (!node && before_ms / 1000 == std::exchange(swept_s_, before_ms / 1000)) return;
+  std::erase_if(passed_on_, [&](const auto& one) {
+    const bool is_lost = (!node || one.second.to == node) && one.second.since_ms <= before_ms;
+    if (is_lost) answer({one.first, {}});
+    return is_lost;
+  });
+}
+
+void StreamReads::answer(inbox::StreamAnswer answered) {
+  const inbox::Owner asker = answered.asker;
+  if (asker.epoch.node != service_.epoch().node) return send_(asker.epoch.node, std::move(answered));
+  if (asker.epoch == service_.epoch())
+    out_.batches.at(loop_of(asker.session)).fetched.push_back(std::move(answered));
+}
+
+const stream::Partition* StreamReads::led_here(const std::string& prefix) const {
+  range::Range* const range = service_.store().placement().led_here(prefix);
+  return range == nullptr ? nullptr : inbox_of(*range).streams().find(prefix);
+}
+
+void StreamReads::end_round() {
+  for (const std::string& prefix : std::exchange(out_.grown, {})) wake(prefix);
+  if (!waiting_.empty() && service_.store().now_ms() >= review_ms_) review();
+  for (std::size_t cost_bytes = 0; !lines_.empty() && cost_bytes < kRoundBytes;) {
+    auto line = lines_.upper_bound(served_);
+    if (line == lines_.end()) line = lines_.begin();
+    served_ = line->first;
+    Read read = std::move(line->second.front());
+    line->second.pop_front();
+    if (line->second.empty()) lines_.erase(line);
+    run(std::move(read), cost_bytes += kLeastCostBytes);
+  }
+  if (!lines_.empty()) service_.ready().round_within_us = 1;
+}
+
+void StreamReads::run(Read read, std::size_t& cost_bytes) {
+  host::Store& store = service_.store();
+  stream::Fetch& fetch = read.question.fetch;
+  const std::string prefix = inbox::inbox_prefix(read.question.name);
+  const stream::Partition* const partition = led_here(prefix);
+  if (partition == nullptr) return answer({read.question.asker, {}});
+  const range::Range& range = *store.placement().led_here(prefix);
+  const auto get = [&](const std::string& key) { return value_of(key, range, store.data()); };
+  stream::Fetched fetched = stream::read(*partition, fetch, get, cost_bytes);
+  if (!fetched.at_end || !fetched.messages.empty() || store.now_ms() >= read.until_ms)
+    return answer({read.question.asker, std::move(fetched)});
+  fetch.window = fetched.rest;
+  const auto key = partition->declaration().layout().key_fixed_by(fetch.filter);
+  Waiting& waiting = waiting_[prefix];
+  if (waiting.by_key.empty()) waiting.block = partition->log().open().end_block();
+  waiting.by_key.emplace(key ? std::optional(key->indexed()) : std::nullopt, std::move(read));
+}
+
+/// Lines up the reads for which the new blocks may have something.
+void StreamReads::wake(const std::string& prefix) {
+  const auto found = waiting_.find(prefix);
+  const stream::Partition* const partition = found == waiting_.end() ? nullptr : led_here(prefix);
+  if (partition == nullptr || !SKALD_GUARD(stream::Guard::kWaitingReadsWoken)) return;
+  auto& [block, by_key] = found->second;
+  const auto wake_all = [&, &all = by_key](auto some) {
+    for (auto at = some.first; at != some.second; at = all.erase(at)) line_up(std::move(at->second));
+  };
+  const stream::Log& log = partition->log();
+  // The entries of a closed chunk are no longer in memory.
+  wake_all(block < log.open().first_block ? std::pair(by_key.begin(), by_key.end())
+                                          : by_key.equal_range(std::nullopt));
+  for (Reader entries(log.open_entries(block)); !by_key.empty() && !entries.rest().empty();
+       entries.be16())
+    wake_all(by_key.equal_range(entries.be32()));
+  block = log.open().end_block();
+}
+
+/// Lines up the reads that have waited long enough, or in vain.
+void StreamReads::review() {
+  const std::uint64_t now_ms = service_.store().now_ms();
+  review_ms_ = now_ms + timing::kReviewReadsMs;
+  for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
+    const stream::Partition* const partition = led_here(waiting->first);
+    auto& all = waiting->second.by_key;
+    for (auto at = all.begin(); at != all.end();) {
+      const bool goes_on = partition != nullptr && now_ms < at->second.until_ms &&
+                           at->second.question.fetch.birth == partition->declaration().birth;
+      if (!goes_on) line_up(std::move(at->second));
+      at = goes_on ? std::next(at) : all.erase(at);
+    }
+    waiting = all.empty() ? waiting_.erase(waiting) : std::next(waiting);
+  }
+}
+
+}  // namespace skald::stores

@@ -1,0 +1,74 @@
+// Answers the reads of streams whose partitions this node leads, and passes on the others.
+//
+// Owned by InboxPeers. Reads run at the end of a round, after its commands, and for at most
+// kRoundBytes. Tenants take turns. A read that finds nothing at the end of a log may wait there,
+// until a message of its key comes.
+//
+// Bound: a loop charges each open read to its tenant (mqtt/broker/streams/stream_fetches.h), and
+// each read is answered within timing::kPassedOnMs.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/stores/inbox_replica.h"
+
+namespace skald::stores {
+
+class StreamReads {
+ public:
+  /// As stream::read() counts them. That takes about a millisecond.
+  static constexpr std::size_t kRoundBytes = 512 << 10;
+
+  using Send = std::function<void(NodeId, const inbox::PeerMessage&)>;
+
+  StreamReads(Service& service, InboxReplica::Out& out, Send send)
+      : service_(service), out_(out), send_(std::move(send)) {}
+
+  /// Takes the question of a loop of this node.
+  void ask(inbox::StreamQuestion question);
+  // From other nodes:
+  void hear(inbox::StreamQuestion question);
+  void hear(inbox::StreamAnswer answer);
+  /// See InboxPeers::lose().
+  void lose(NodeId node, std::uint64_t before_ms);
+  void end_round();
+
+ private:
+  struct Read {
+    inbox::StreamQuestion question;
+    std::uint64_t until_ms = 0;  // it waits no longer
+  };
+  /// The reads that wait at the end of one partition.
+  struct Waiting {
+    std::uint64_t block = 0;  // none of them has seen this block or a later one
+    std::multimap<std::optional<std::uint32_t>, Read> by_key;  // absent: any key
+  };
+  struct PassedOn {
+    NodeId to;
+    std::uint64_t since_ms = 0;
+  };
+
+  const stream::Partition* led_here(const std::string& prefix) const;
+  void line_up(Read read) { lines_[read.question.name.tenant].push_back(std::move(read)); }
+  void run(Read read, std::size_t& cost_bytes);
+  void wake(const std::string& prefix);
+  void review();
+  void answer(inbox::StreamAnswer answer);
+
+  Service& service_;
+  InboxReplica::Out& out_;
+  const Send send_;
+  std::map<std::string, std::deque<Read>> lines_;  // by tenant
+  std::string served_;                             // the tenant that had the last turn
+  std::map<std::string, Waiting> waiting_;         // by the partition's prefix
+  std::map<inbox::Owner, PassedOn> passed_on_;     // by asker
+  std::uint64_t review_ms_ = 0;
+  std::uint64_t swept_s_ = 0;  // see lose()
+};
+
+}  // namespace skald::stores

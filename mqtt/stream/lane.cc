@@ -1,0 +1,52 @@
+#include "mqtt/stream/lane.h"
+
+#include <utility>
+
+#include "mqtt/publication_codec.h"
+#include "mqtt/stream/guards.h"
+
+namespace skald::stream {
+
+void Lane::hear(Fetched fetched) {
+  is_asked = false;
+  if (std::exchange(ignores_answer_, false) && SKALD_GUARD(Guard::kDroppedFetchedAgain)) return;
+  is_postponed = fetched.result == Fetched::Result::failed;
+  if (is_postponed) return;
+  window_ = fetched.rest;
+  needs_ = fetched.needs;
+  state_ = fetched.result == Fetched::Result::beyond ? State::beyond
+           : fetched.at_end                          ? State::at_end
+                                                     : State::behind;
+  if (fetched.messages.empty()) return;
+  buffer_ = empty() ? std::move(fetched.messages) : buffer_.substr(front_at_) + fetched.messages;
+  at_ = 0;
+  pop();
+}
+
+void Lane::pop() {
+  Reader reader(std::string_view(buffer_).substr(front_at_ = at_));
+  offset_ = reader.varint();
+  if (mqtt::read_publication(reader, front_)) {
+    at_ = buffer_.size() - reader.rest().size();
+    return;
+  }
+  std::string().swap(buffer_);
+  front_at_ = at_ = 0;
+}
+
+void Lane::drop() {
+  ignores_answer_ = is_asked;
+  if (empty()) return;
+  (backward_ ? window_.to : window_.from) = {position()};
+  state_ = State::behind;
+  needs_ = 0;
+  at_ = buffer_.size();
+  pop();
+}
+
+Offset Lane::position() const {
+  if (backward_) return empty() ? window_.to.offset : offset_ + 1;
+  return empty() ? window_.from.offset : offset_;
+}
+
+}  // namespace skald::stream

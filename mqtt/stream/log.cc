@@ -1,0 +1,116 @@
+#include "mqtt/stream/log.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace skald::stream {
+namespace {
+
+constexpr std::size_t kPageBytes = kPageEntries * kEntryBytes;
+/// What the store needs for a record beside its value, as neighbouring keys share their prefix.
+constexpr std::size_t kRecordBytes = 16;
+
+}  // namespace
+
+void Log::append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys) {
+  if (open().messages >= kChunkMessages || open().blocks >= kChunkBlocks) close(step);
+  Chunk& chunk = chunks_.back();
+  const auto count = static_cast<std::uint32_t>(keys.size());
+  std::string block = kFormat.encode(kNoLevel, Block{chunk.end(), count, step.now_ms, messages});
+  const std::size_t before = entries_.size();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (i > 0 && keys[i] == keys[i - 1]) continue;
+    put_be32(entries_, keys[i]);
+    put_be16(entries_, static_cast<std::uint16_t>(chunk.blocks));
+  }
+  for (std::size_t page = before / kPageBytes; page < entries_.size() / kPageBytes; ++page) {
+    queue::put(step.writes, record_key(prefix_, Tag::page, page),
+               entries_.substr(page * kPageBytes, kPageBytes));
+  }
+  const std::size_t bytes = kRecordBytes + block.size() + entries_.size() - before;
+  queue::put(step.writes, record_key(prefix_, Tag::block, chunk.end_block()), std::move(block));
+  if (chunk.messages == 0) chunk.first_ms = step.now_ms;
+  chunk.last_ms = step.now_ms;
+  chunk.messages += count;
+  ++chunk.blocks;
+  chunk.entries = static_cast<std::uint32_t>(entries_.size() / kEntryBytes);
+  chunk.bytes += bytes;
+  bytes_ += bytes;
+  write_tail(step);
+}
+
+void Log::write_tail(Step& step) const {
+  const std::string_view rest =
+      std::string_view(entries_).substr(entries_.size() / kPageBytes * kPageBytes);
+  queue::put(step.writes, record_key(prefix_, Tag::tail),
+             kFormat.encode(kNoLevel, Tail{open(), rest}));
+}
+
+void Log::close(Step& step) {
+  const Chunk& chunk = open();
+  std::vector<std::string> buckets(chunk.buckets());
+  for (std::size_t at = 0; at < entries_.size(); at += kEntryBytes) {
+    const std::string_view entry(&entries_[at], kEntryBytes);
+    buckets[chunk.bucket_of(Reader(entry).be32())].append(entry);
+  }
+  for (std::size_t i = 0; i < buckets.size(); ++i)
+    queue::put(step.writes, record_key(prefix_, Tag::index, chunk.first + i), std::move(buckets[i]));
+  for (std::size_t page = 0; page < entries_.size() / kPageBytes; ++page)
+    queue::erase(step.writes, record_key(prefix_, Tag::page, page));
+  queue::put(step.writes, record_key(prefix_, Tag::chunk, chunk.first),
+             kFormat.encode(kNoLevel, chunk));
+  std::string().swap(entries_);
+  begin_chunk();
+  write_tail(step);
+}
+
+void Log::erase_oldest(Step& step) {
+  if (chunks_.size() == 1) close(step);
+  const Chunk& chunk = chunks_.front();
+  for (std::uint64_t block = chunk.first_block; block < chunk.end_block(); ++block)
+    queue::erase(step.writes, record_key(prefix_, Tag::block, block));
+  for (std::uint64_t bucket = 0; bucket < chunk.buckets(); ++bucket)
+    queue::erase(step.writes, record_key(prefix_, Tag::index, chunk.first + bucket));
+  queue::erase(step.writes, record_key(prefix_, Tag::chunk, chunk.first));
+  step.expired_bytes += chunk.bytes;
+  bytes_ -= chunk.bytes;
+  chunks_.pop_front();
+}
+
+bool Log::load(Tag tag, std::string_view value) {
+  if (tag == Tag::page) {
+    entries_.append(value);
+    return value.size() == kPageBytes;
+  }
+  Tail tail;
+  if (!(tag == Tag::chunk ? kFormat.read(value, tail.open) : kFormat.read(value, tail)))
+    return false;
+  const Chunk& chunk = tail.open;
+  const bool follows = chunk.first == open().first && chunk.first_block == open().first_block;
+  const bool is_sound = chunk.blocks <= chunk.entries && chunk.entries <= chunk.messages &&
+                        chunk.blocks <= kChunkBlocks && (chunk.blocks > 0) == (chunk.messages > 0) &&
+                        chunk.messages < kChunkMessages + queue::kMaxBlockMessages;
+  if (!is_sound || (chunks_.size() > 1 && !follows)) return false;
+  chunks_.back() = chunk;
+  bytes_ += chunk.bytes;
+  if (tag == Tag::tail) return entries_.append(tail.entries).size() == chunk.entries * kEntryBytes;
+  begin_chunk();
+  return chunk.messages > 0;
+}
+
+const Chunk& Log::chunk_of(Offset offset) const {
+  return *std::prev(std::ranges::upper_bound(chunks_, offset, {}, &Chunk::first));
+}
+
+std::string_view Log::open_entries(std::uint64_t from_block) const {
+  const std::string_view all = entries_;
+  std::size_t low = 0;
+  for (std::size_t high = open().entries; low < high;) {
+    const std::size_t middle = (low + high) / 2;
+    const std::uint16_t block = Reader(all.substr(middle * kEntryBytes + 4)).be16();
+    open().first_block + block < from_block ? low = middle + 1 : high = middle;
+  }
+  return all.substr(low * kEntryBytes);
+}
+
+}  // namespace skald::stream

@@ -1,0 +1,59 @@
+// The messages of one partition: its blocks, in chunks, with an index by key (records.h).
+//
+// Owned by its Partition. It keeps 56 bytes of memory for each chunk, and the entries of the open
+// chunk. It never reads the store.
+#pragma once
+
+#include <deque>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "mqtt/queue/queue.h"
+#include "mqtt/stream/records.h"
+
+namespace skald::stream {
+
+using queue::Step;
+
+class Log {
+ public:
+  /// A chunk is closed when it has this many.
+  static constexpr std::uint32_t kChunkMessages = 8192;
+  static constexpr std::uint32_t kChunkBlocks = 2048;
+
+  /// `prefix` must outlive this object.
+  explicit Log(std::string_view prefix) : prefix_(prefix), chunks_(1) {}
+
+  /// Adds a block. `keys` has Key::indexed() for each of its messages, and at least one.
+  void append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys);
+  /// Writes the index of the open chunk, and begins another one. Requires: it has messages.
+  void close(Step& step);
+  /// Erases the oldest chunk. Requires: !empty().
+  void erase_oldest(Step& step);
+  /// Loads one record during a rebuild, in key order. False: the record is malformed.
+  bool load(Tag tag, std::string_view value);
+
+  /// All chunks, oldest first. The last is the open one, and the only one that may be empty.
+  const std::deque<Chunk>& chunks() const { return chunks_; }
+  const Chunk& open() const { return chunks_.back(); }
+  /// Requires: the log has this offset.
+  const Chunk& chunk_of(Offset offset) const;
+  /// The entries of the open chunk, from this block on.
+  std::string_view open_entries(std::uint64_t from_block) const;
+  bool empty() const { return chunks_.front().messages == 0; }
+  Offset end() const { return open().end(); }
+  std::uint64_t bytes() const { return bytes_; }
+  std::size_t memory() const { return chunks_.size() * sizeof(Chunk) + entries_.size(); }
+
+ private:
+  void begin_chunk() { chunks_.push_back({open().end(), open().end_block()}); }
+  void write_tail(Step& step) const;
+
+  const std::string_view prefix_;
+  std::deque<Chunk> chunks_;
+  std::string entries_;  // of the open chunk, in the order of their blocks
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace skald::stream

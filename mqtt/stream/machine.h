@@ -1,0 +1,87 @@
+// Holds the partitions of streams in one inbox range, applies their operations and tracks their
+// deadlines. It is a part of the range's state machine (mqtt/inbox/state_machine.h).
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mqtt/queue/machine.h"
+#include "mqtt/stream/partition.h"
+
+namespace skald::stream {
+
+/// What one tenant has in one range.
+struct Usage {
+  std::uint64_t streams = 0;  ///< counted by their partition 0
+  std::uint64_t partitions = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t memory = 0;  ///< Log::memory()
+};
+
+class Machine {
+ public:
+  using Address = queue::Machine::Address;
+
+  // Both answer `invalid` if the address is not that of a partition.
+  queue::Answer append(Step& step, const Address& address, const queue::Append& append);
+  Answer apply(Step& step, const Address& address, const Operation& operation);
+  void tick(Step& step);
+  /// The time at which the leader must propose a Tick.
+  std::optional<std::uint64_t> next_due_ms() const;
+
+  // To rebuild, call clear(), then load() for each record in key order, then loaded(). Blocks and
+  // indexes may be left out. load() returns false if the record is malformed.
+  void clear();
+  bool load(const Address& address, const range::Record& record);
+  void loaded();
+  void boundary_changed(const range::Boundary& boundary);
+
+  /// Null unless the partition belongs to a stream that exists. Valid until the next command.
+  const Partition* find(std::string_view prefix) const;
+  /// Calls visit(tenant, const Partition&) for each such partition whose prefix follows `after`,
+  /// until visit returns false.
+  template <class Visit>
+  void visit(std::string_view after, Visit&& visit) const {
+    for (auto at = entries_.upper_bound(after); at != entries_.end(); ++at) {
+      const Entry& entry = *at->second;
+      if (entry.partition.declaration().is_alive() && !visit(entry.tenant, entry.partition)) return;
+    }
+  }
+  /// By tenant. Entries are never removed.
+  const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
+  /// Tenants whose usage may have changed since the last call.
+  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  /// The prefixes of the partitions that have got messages since the last call.
+  std::set<std::string> take_grown() { return std::exchange(grown_, {}); }
+  const queue::RecentNumbers& recent() const { return recent_; }
+
+ private:
+  struct Entry {
+    Entry(const Address& address, const PartitionName& name)
+        : tenant(address.tenant), partition(address.prefix, name) {}
+
+    const std::string tenant;
+    Partition partition;
+    Usage counted;                        // its contribution to usages_
+    std::optional<std::uint64_t> due_ms;  // its key in due_
+  };
+
+  Entry* entry_of(const Address& address);
+  void finish(Step& step, Entry& entry);
+  void count(Entry& entry, bool stays);
+
+  queue::RecentNumbers recent_;
+  // The string_views point into Partition::prefix().
+  std::map<std::string_view, std::unique_ptr<Entry>> entries_;
+  std::set<std::pair<std::uint64_t, std::string_view>> due_;
+  std::map<std::string, Usage, std::less<>> usages_;
+  std::set<std::string> changed_;
+  std::set<std::string> grown_;
+};
+
+}  // namespace skald::stream

@@ -1,0 +1,132 @@
+#include "mqtt/stream/partition.h"
+
+#include <array>
+#include <variant>
+
+#include "mqtt/publication_codec.h"
+
+namespace skald::stream {
+namespace {
+
+constexpr std::uint64_t kLeastChunks = 16;
+
+}  // namespace
+
+queue::Answer Partition::append(Step& step, const queue::Append& append,
+                                queue::RecentNumbers& recent) {
+  using Result = queue::Answer::Result;
+  using Room = queue::Append::Room;
+  if (!declaration().is_alive() || append.route < declaration().birth)
+    return {.result = Result::no_queue};
+  if (!queue::is_valid(append)) return {.result = Result::invalid};
+  const bool has_room = append.room == Room::any || append.room == Room::admitted;
+  queue::Intake intake = queue::take_in(append, {has_room ? UINT64_MAX : 0, UINT64_MAX}, recent,
+                                        record_key(prefix_, Tag::recent), step.now_ms);
+  if (!intake.heads.empty()) store(step, intake);
+  header_.refused += append.refused;
+  for (const std::uint32_t i : intake.left_out)
+    ++(append.heads[i].qos == codec::QoS::at_most_once ? header_.dropped : header_.refused);
+  if (append.refused > 0 || !intake.left_out.empty()) write_header(step);
+  // Only the budgets refuse. Its own limit makes room, and its messages take no memory.
+  return {.amount = UINT64_MAX,
+          .left_out = std::move(intake.left_out),
+          .refuses = true,
+          .fill = queue::Fill{.bytes = log_.bytes(), .max_bytes = UINT64_MAX}};
+}
+
+void Partition::store(Step& step, const queue::Intake& intake) {
+  const Chunk& open = log_.open();
+  const bool is_over = open.first < header_.kept_from ||
+                       open.bytes + intake.block.size() > max_bytes() / kLeastChunks ||
+                       (max_age_ms() != 0 && step.now_ms > open.first_ms + max_age_ms() / kLeastChunks);
+  if (open.messages > 0 && is_over) log_.close(step);
+  const Layout layout = declaration().layout();
+  std::array<std::uint32_t, queue::kMaxBlockMessages> keys;
+  Reader reader(intake.block);
+  mqtt::PublicationView message;
+  for (std::size_t i = 0; i < intake.heads.size(); ++i) {
+    mqtt::read_publication(reader, message);
+    keys[i] = layout.key_of(message.topic).indexed();
+  }
+  log_.append(step, intake.block, std::span(keys).first(intake.heads.size()));
+}
+
+Answer Partition::apply(Step& step, const Operation& operation) {
+  const auto* told = std::get_if<Follow>(&operation);
+  if (step.level < kStreamLevel || (told == nullptr) != (index_ == 0))
+    return {Answer::Result::invalid};
+  if (told != nullptr && told->declaration.version > declaration().version)
+    follow(step, told->declaration);
+  return {told != nullptr ? Answer::Result::done : decide(step, operation), declaration()};
+}
+
+Answer::Result Partition::decide(Step& step, const Operation& operation) {
+  using Result = Answer::Result;
+  Declaration next = declaration();
+  if (const auto* declare = std::get_if<Declare>(&operation)) {
+    if (next.is_alive()) return declare->settings == next.settings ? Result::done : Result::exists;
+    if (!declare->may_found) return Result::full;
+    if (!is_valid_id(id_of(stream_, declare->settings.filter))) return Result::invalid;
+    next = {.settings = declare->settings};
+  } else if (!next.is_alive()) {
+    return Result::no_stream;
+  } else if (const auto* change = std::get_if<Change>(&operation)) {
+    Limits& limits = next.settings.limits;
+    limits = {change->max_bytes.value_or(limits.max_bytes),
+              change->max_age_s.value_or(limits.max_age_s),
+              change->replay_rate.value_or(limits.replay_rate)};
+    if (next.settings == declaration().settings) return Result::done;
+  } else if (std::holds_alternative<Purge>(operation)) {
+    ++next.purges;
+  } else {
+    next.is_deleted = true;
+  }
+  next.version = step.next_number();
+  if (next.version == 0) return Result::invalid;
+  if (next.birth == 0) next.birth = next.version;
+  follow(step, next);
+  return Result::changed;
+}
+
+void Partition::follow(Step& step, const Declaration& next) {
+  header_.follow(next, log_.end(), step.now_ms);
+  write_header(step);
+}
+
+void Partition::write_header(Step& step) const {
+  queue::put(step.writes, record_key(prefix_, Tag::header), kFormat.encode(kNoLevel, header_));
+}
+
+std::optional<std::uint64_t> Partition::next_due_ms() const {
+  if (log_.empty()) {
+    if (declaration().is_alive()) return std::nullopt;
+    return header_.changed_ms + kKeepDeletedMs;
+  }
+  const Chunk& oldest = log_.chunks().front();
+  // The newest chunk stays, even if one message alone exceeds the limit.
+  const bool is_too_large = log_.bytes() > max_bytes() && oldest.end() < log_.end();
+  if (is_too_large || oldest.end() <= header_.kept_from) return 0;
+  if (max_age_ms() == 0) return std::nullopt;
+  return oldest.last_ms + max_age_ms();
+}
+
+bool Partition::retain(Step& step) {
+  if (declaration().version == 0) return false;
+  while (next_due_ms().value_or(UINT64_MAX) <= step.now_ms &&
+         step.writes.size() < Step::kWritesMax) {
+    if (log_.empty()) {
+      for (const Tag tag : {Tag::header, Tag::tail})
+        queue::erase(step.writes, record_key(prefix_, tag));
+      return false;
+    }
+    log_.erase_oldest(step);
+  }
+  return true;
+}
+
+bool Partition::load(Tag tag, std::string_view value) {
+  if (tag == Tag::header) return kFormat.read(value, header_).ok();
+  return tag >= Tag::index || log_.load(tag, value);
+}
+
+}  // namespace skald::stream

@@ -1,0 +1,64 @@
+// One partition of a stream: the operations on it (types.h), and its retention.
+//
+// Owned by the stream machine (machine.h). Retention erases whole chunks. A chunk holds at most a
+// sixteenth of the partition's bytes and of its time. So a full partition has 15/16 of its size,
+// and a message may outlast max_age_s by a sixteenth.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "mqtt/queue/intake.h"
+#include "mqtt/stream/log.h"
+#include "mqtt/stream/names.h"
+
+namespace skald::stream {
+
+class Partition {
+ public:
+  /// A deleted partition keeps its header for this long, so that a late Follow cannot revive it.
+  static constexpr std::uint64_t kKeepDeletedMs = queue::RecentNumbers::kKeepMs;
+
+  Partition(std::string_view prefix, const PartitionName& name)
+      : prefix_(prefix), stream_(name.stream), index_(name.index) {}
+  Partition(const Partition&) = delete;
+  Partition& operator=(const Partition&) = delete;
+
+  queue::Answer append(Step& step, const queue::Append& append, queue::RecentNumbers& recent);
+  Answer apply(Step& step, const Operation& operation);
+  /// Erases what is due, while the command has room for it. Returns false if no record is left.
+  bool retain(Step& step);
+  /// The time from which retain() has work; 0 means at once.
+  std::optional<std::uint64_t> next_due_ms() const;
+  /// Loads one record during a rebuild, in key order. False: the record is malformed.
+  bool load(Tag tag, std::string_view value);
+
+  const std::string& prefix() const { return prefix_; }
+  const std::string& stream() const { return stream_; }
+  std::uint32_t index() const { return index_; }
+  const Header& header() const { return header_; }
+  const Declaration& declaration() const { return header_.declaration; }
+  const Log& log() const { return log_; }
+  /// The oldest offset that is kept.
+  Offset first() const { return std::max(header_.kept_from, log_.chunks().front().first); }
+  std::uint64_t messages() const { return log_.end() - first(); }
+  /// Its part of the stream's max_bytes.
+  std::uint64_t max_bytes() const {
+    return declaration().settings.limits.max_bytes / declaration().settings.partitions;
+  }
+
+ private:
+  Answer::Result decide(Step& step, const Operation& operation);
+  void follow(Step& step, const Declaration& next);
+  void store(Step& step, const queue::Intake& intake);
+  void write_header(Step& step) const;
+  std::uint64_t max_age_ms() const { return 1000ULL * declaration().settings.limits.max_age_s; }
+
+  const std::string prefix_;
+  const std::string stream_;
+  const std::uint32_t index_;
+  Header header_;
+  Log log_{prefix_};
+};
+
+}  // namespace skald::stream

@@ -1,0 +1,195 @@
+#include "mqtt/stream/read.h"
+
+#include <algorithm>
+#include <numeric>
+#include <vector>
+
+#include "mqtt/publication_codec.h"
+
+namespace skald::stream {
+namespace {
+
+using Bound = Window::Bound;
+
+/// A lookup in the store takes as long as reading this many bytes.
+constexpr std::size_t kLookupBytes = 2048;
+constexpr std::size_t kMaxOffsetBytes = 10;
+
+class Reading {
+ public:
+  Reading(const Partition& partition, const Fetch& fetch, Get get)
+      : partition_(partition), log_(partition.log()), fetch_(fetch), get_(get) {}
+
+  Fetched run() {
+    if (from_.offset > end_.offset) return {.result = Fetched::Result::beyond, .rest = {end_}};
+    narrow();
+    if (fetch_.max_bytes > 0) scan();
+    if (has_failed_) return {};
+    const bool is_open = !fetch_.backward && fetch_.window.to.offset == kNoOffset &&
+                         fetch_.window.until_ms == Window::kNever;
+    out_.result = Fetched::Result::done;
+    out_.rest = {from_, is_open ? Window{}.to : to_};
+    out_.at_end = from_.offset >= to_.offset;
+    return std::move(out_);
+  }
+  std::size_t cost_bytes() const { return cost_bytes_; }
+
+ private:
+  struct Match {
+    Offset offset;
+    std::string_view bytes;
+  };
+
+  /// Cuts the window to what is kept, and to its times.
+  void narrow() {
+    out_.was_overtaken = from_.offset < partition_.first();
+    if (out_.was_overtaken) from_ = {partition_.first()};
+    if (to_.offset >= end_.offset) to_ = end_;
+    if (const Bound since = first_since(fetch_.window.since_ms); since.offset > from_.offset)
+      from_ = since;
+    if (const Bound until = first_since(fetch_.window.until_ms); until.offset < to_.offset)
+      to_ = until;
+    if (from_.offset == end_.offset) from_ = end_;
+  }
+
+  void scan() {
+    if (from_.offset >= to_.offset) return;
+    if (from_.block == 0) from_.block = block_of(from_.offset);
+    if (to_.block == 0) to_.block = block_of(to_.offset - 1) + 1;
+    while (from_.offset < to_.offset && may_go_on()) {
+      const Chunk& chunk = log_.chunk_of(fetch_.backward ? to_.offset - 1 : from_.offset);
+      std::vector<std::uint64_t> blocks = blocks_of(chunk);
+      if (fetch_.backward) std::ranges::reverse(blocks);
+      for (const std::uint64_t number : blocks) {
+        if (!may_go_on() || !take(number)) return;
+      }
+      pass({chunk.first, chunk.first_block}, {chunk.end(), chunk.end_block()});
+    }
+  }
+
+  bool may_go_on() const { return !has_failed_ && cost_bytes_ < kReadBytes; }
+  /// Takes this part, which lies at the window's near end, out of the window.
+  void pass(Bound begin, Bound end) { fetch_.backward ? to_ = begin : from_ = end; }
+
+  /// The view is valid until the next call.
+  std::string_view record(Tag tag, std::uint64_t number) {
+    std::optional<std::string> value = get_(record_key(partition_.prefix(), tag, number));
+    has_failed_ |= !value;
+    value_ = std::move(value).value_or("");
+    cost_bytes_ += kLookupBytes + value_.size();
+    return value_;
+  }
+  Block block(std::uint64_t number) {
+    Block found;
+    has_failed_ |= !kFormat.read(record(Tag::block, number), found);
+    return found;
+  }
+
+  /// The first block of the chunk for which `is_late` holds, as it does for all later ones.
+  Bound first_block(const Chunk& chunk, auto is_late) {
+    Bound found{chunk.end(), chunk.end_block()};
+    for (std::uint64_t low = chunk.first_block; low < found.block && !has_failed_;) {
+      const std::uint64_t middle = low + (found.block - low) / 2;
+      const Block one = block(middle);
+      is_late(one) ? void(found = {one.first, middle}) : void(low = middle + 1);
+    }
+    return found;
+  }
+  std::uint64_t block_of(Offset offset) {
+    const Chunk& chunk = log_.chunk_of(offset);
+    if (offset == chunk.first) return chunk.first_block;
+    return first_block(chunk, [offset](const Block& one) { return one.first > offset; }).block - 1;
+  }
+  Bound first_since(std::uint64_t time_ms) {
+    const auto chunk = std::ranges::partition_point(log_.chunks(), [time_ms](const Chunk& one) {
+      return one.messages > 0 && one.last_ms < time_ms;
+    });
+    if (chunk == log_.chunks().end() || chunk->messages == 0) return end_;
+    if (chunk->first_ms >= time_ms) return {chunk->first, chunk->first_block};
+    return first_block(*chunk, [time_ms](const Block& one) { return one.stamp_ms >= time_ms; });
+  }
+
+  /// The blocks of the chunk that lie in the window and may have a match, in order.
+  std::vector<std::uint64_t> blocks_of(const Chunk& chunk) {
+    const std::uint64_t first = std::max(from_.block, chunk.first_block);
+    const std::uint64_t end = std::min(to_.block, chunk.end_block());
+    std::vector<std::uint64_t> blocks;
+    if (!key_) {
+      blocks.resize(end - std::min(end, first));
+      std::iota(blocks.begin(), blocks.end(), first);
+      return blocks;
+    }
+    Reader entries(&chunk == &log_.open()
+                       ? log_.open_entries(first)
+                       : record(Tag::index, chunk.first + chunk.bucket_of(key_->indexed())));
+    while (!entries.rest().empty()) {
+      const std::uint32_t key = entries.be32();
+      const std::uint64_t number = chunk.first_block + entries.be16();
+      if (key == key_->indexed() && number >= first && number < end &&
+          (blocks.empty() || blocks.back() != number))
+        blocks.push_back(number);
+    }
+    return blocks;
+  }
+
+  void find_matches(const Block& one) {
+    matches_.clear();
+    Reader reader(one.messages);
+    mqtt::PublicationView message;
+    for (Offset offset = one.first; offset < one.first + one.count; ++offset) {
+      const std::string_view rest = reader.rest();
+      if (!mqtt::read_publication(reader, message)) break;
+      if (offset >= from_.offset && offset < to_.offset &&
+          (takes_all_ || topic::matches(fetch_.filter, message.topic)))
+        matches_.push_back({offset, rest.substr(0, rest.size() - reader.rest().size())});
+    }
+    if (fetch_.backward) std::ranges::reverse(matches_);
+  }
+
+  /// Adds the matches of a block to the answer. Returns false if the answer is full.
+  bool take(std::uint64_t number) {
+    const Block one = block(number);
+    if (has_failed_) return false;
+    find_matches(one);
+    const std::size_t before = out_.messages.size();
+    for (const auto& [offset, bytes] : matches_) {
+      if (out_.messages.size() + kMaxOffsetBytes + bytes.size() > fetch_.max_bytes) {
+        if (out_.messages.empty()) out_.needs = kMaxOffsetBytes + bytes.size();
+        pass({offset + 1, number + 1}, {offset, number});
+        return false;
+      }
+      put_varint(out_.messages, offset);
+      out_.messages.append(bytes);
+    }
+    pass({one.first, number}, {one.first + one.count, number + 1});
+    // If only a part of the next block fitted, the next Fetch would read it again.
+    return 2 * out_.messages.size() - before <= fetch_.max_bytes;
+  }
+
+  const Partition& partition_;
+  const Log& log_;
+  const Fetch& fetch_;
+  const Get get_;
+  const Bound end_{log_.end(), log_.open().end_block()};
+  const std::optional<Key> key_ = partition_.declaration().layout().key_fixed_by(fetch_.filter);
+  const bool takes_all_ = fetch_.filter == partition_.declaration().settings.filter;
+  Bound from_ = fetch_.window.from;
+  Bound to_ = fetch_.window.to;
+  Fetched out_;
+  std::string value_;
+  std::vector<Match> matches_;
+  std::size_t cost_bytes_ = 0;
+  bool has_failed_ = false;
+};
+
+}  // namespace
+
+Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes) {
+  if (fetch.birth != partition.declaration().birth) return {};
+  Reading reading(partition, fetch, get);
+  Fetched fetched = reading.run();
+  cost_bytes += reading.cost_bytes();
+  return fetched;
+}
+
+}  // namespace skald::stream

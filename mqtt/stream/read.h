@@ -1,0 +1,25 @@
+// Answers a Fetch from the records of a partition.
+//
+// A filter that fixes the key reads one bucket of each chunk's index, and only the blocks that it
+// names. Any other filter reads all blocks. Offsets and times are found by binary search.
+#pragma once
+
+#include <absl/functional/function_ref.h>
+
+#include <optional>
+#include <string>
+
+#include "mqtt/stream/partition.h"
+
+namespace skald::stream {
+
+/// A read ends once it has cost this much, even if it has found nothing.
+inline constexpr std::size_t kReadBytes = 256 << 10;
+
+/// Returns the stored value of a key, or nullopt if it cannot be read now.
+using Get = absl::FunctionRef<std::optional<std::string>(const std::string& key)>;
+
+/// Adds its cost to `cost_bytes`: the size of the records read, and a little for each.
+Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes);
+
+}  // namespace skald::stream

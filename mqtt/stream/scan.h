@@ -1,0 +1,61 @@
+// Reads a stream through a filter: decides what to fetch from each partition, and merges their
+// messages by the time of receipt. The order within a partition, and so within a key, is kept.
+//
+// A pure value. Its lanes together buffer about 1.5 times Options::buffer_bytes, plus one message
+// each.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "mqtt/stream/lane.h"
+
+namespace skald::stream {
+
+class Scan {
+ public:
+  /// What a Fetch that waits may bring. Many wait at once, and no memory is reserved for them.
+  static constexpr std::uint64_t kLiveBytes = 8 << 10;
+
+  struct Options {
+    std::string filter{};
+    std::uint64_t since_ms = 0;
+    std::uint64_t until_ms = Window::kNever;
+    /// Where to go on. It is ignored unless it is one of this stream and filter.
+    Position position{};
+    bool backward = false;
+    /// True for a reader: it waits for more at the end, and no partition holds up the others.
+    bool follows = false;
+    std::uint64_t buffer_bytes = 0;  ///< 0 only turns `since_ms` into a position
+  };
+
+  Scan(const Layout& layout, Options options);
+
+  /// The Fetch that the lane needs now, if any. A postponed lane gets one only if `retries`.
+  std::optional<Fetch> wanted_by(const Lane& lane, bool retries) const;
+  /// The lane that has the next message; null if there is none, or if that is not known yet.
+  Lane* next();
+
+  std::vector<Lane>& lanes() { return lanes_; }
+  const std::string& filter() const { return options_.filter; }
+  bool follows() const { return options_.follows; }
+  Position position() const;
+  bool has_lane(Lane::State state) const;
+  /// True if no message is left, for now.
+  bool is_at_end() const;
+  std::size_t memory() const;
+
+ private:
+  const std::uint64_t birth_;
+  Options options_;
+  std::vector<Lane> lanes_;
+};
+
+/// True if the position is one of this stream and filter.
+inline bool fits(const Position& position, const Layout& layout, std::string_view filter) {
+  return position.birth == layout.birth &&
+         position.offsets.size() == layout.partitions_of(filter).size();
+}
+
+}  // namespace skald::stream
