@@ -65,8 +65,8 @@ admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& ques
   return {std::move(found), walk->second.done() ? "" : "go on"};
 }
 
-/// Lists the persistent sessions that subscribe to the topic. One node can list them all, because
-/// every node has their routes. The other receivers are reported by the loops and queues.
+/// Lists the persistent sessions and streams that take the topic. One node can list them all,
+/// because every node has their routes. The other receivers are reported by the loops and queues.
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   admin::Route found;
@@ -92,6 +92,17 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
                                  {},
                                  static_cast<std::uint64_t>(one->value.qos),
                                  one->value.no_local});
+    }
+    topic::PersistentMap<dist::Group>::Walk groups(routes->groups());
+    for (const auto* one = groups.next(); one != nullptr; one = groups.next()) {
+      if (!stream::is_id(one->key()) || one->value.is_alias || !has_room()) continue;
+      found.receivers.push_back({{},
+                                 filter,
+                                 std::string(topic::parse_stream(one->key()).name),
+                                 "into the stream",
+                                 {},
+                                 2,
+                                 false});
     }
   });
   return {std::move(found), {}};

@@ -118,14 +118,16 @@ void ListStreams::merge(Streams& whole, Streams& part) const {
 
 std::string ListStreams::view(const Streams& answer, const ClusterStatus& status) {
   if (answer.streams.empty())
-    return "There is no stream; `stream add` makes one.\n" + below_sessions(answer.scope, status, false);
+    return "There is no stream; `stream add` makes one.\n" +
+           below_sessions(answer.scope, status, false);
   Rows rows = {{"STREAM", "FILTER", "MESSAGES", "SIZE", "OLDEST", "MAX SIZE", "MAX AGE", "RATE",
                 "PARTITIONS", "KEY LEVELS", "NO ROOM"}};
   for (const StreamInfo& one : answer.streams) {
     const std::string answered =
         one.parts.size() == one.partitions ? "" : std::to_string(one.parts.size()) + " of ";
     rows.push_back(
-        {config::escaped(one.tenant == auth::kDefaultTenant ? one.name : one.tenant + "/" + one.name),
+        {config::escaped(one.tenant == auth::kDefaultTenant ? one.name
+                                                            : one.tenant + "/" + one.name),
          config::escaped(one.filter), std::to_string(one.messages), size_text(one.bytes),
          one.messages == 0 ? "-" : duration_text(one.oldest_age_s), size_text(one.max_bytes),
          one.max_age_s == 0 ? "-" : duration_text(one.max_age_s),
@@ -232,15 +234,16 @@ std::string lines_of(const History& page, bool with_titles) {
 }
 
 Parameters ShowHistory::parameters() {
-  return {tenant_parameter(tenant),
-          {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
-          {"since", &since, "--since", "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
-          {"until", &until, "--until", "likewise; the messages before it"},
-          {"newest_first", &newest_first, "--newest-first", "begin with the newest message"},
-          {"stream", &stream, "--stream", "read this stream, even if it has only a part of the filter"},
-          {"after", &after, "--after", "`next` of the previous page"},
-          limit_parameter(limit),
-          {"format", &format, "--format", "table, jsonl or csv", !kRequired, "table"}};
+  return {
+      tenant_parameter(tenant),
+      {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
+      {"since", &since, "--since", "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
+      {"until", &until, "--until", "likewise; the messages before it"},
+      {"newest_first", &newest_first, "--newest-first", "begin with the newest message"},
+      {"stream", &stream, "--stream", "read this stream, even if it has only a part of the filter"},
+      {"after", &after, "--after", "`next` of the previous page"},
+      limit_parameter(limit),
+      {"format", &format, "--format", "table, jsonl or csv", !kRequired, "table"}};
 }
 
 Status ShowHistory::check() const {
@@ -259,7 +262,8 @@ std::string ShowHistory::view(const History& answer, const ClusterStatus&) {
     const std::string payload =
         one.encoding == "text" ? one.payload : auth::from_base64(one.payload).value_or("");
     rows.push_back({one.time, config::escaped(one.topic), std::to_string(one.qos),
-                    size_text(one.bytes), payload_text(payload.substr(0, kPayloadShown), one.bytes)});
+                    size_text(one.bytes),
+                    payload_text(payload.substr(0, kPayloadShown), one.bytes)});
   }
   return (answer.messages.empty() ? "The stream " + answer.stream + " has no such message.\n"
                                   : table(rows)) +

@@ -39,27 +39,30 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
 
 }  // namespace
 
-admin::Part part(host::Store& store, const admin::ListStreams& question, const std::string& resume) {
+admin::Part part(host::Store& store, const admin::ListStreams& question,
+                 const std::string& resume) {
   admin::Streams found;
-  std::string next = each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
-    const bool is_asked =
-        (question.tenant.empty() || tenant == question.tenant) &&
-        one.stream().starts_with(question.prefix) &&
-        std::tie(tenant, one.stream()) > std::tie(question.after_tenant, question.after);
-    if (is_asked) found.streams.push_back(describe_partition(store, tenant, one));
-  });
+  std::string next =
+      each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
+        const bool is_asked =
+            (question.tenant.empty() || tenant == question.tenant) &&
+            one.stream().starts_with(question.prefix) &&
+            std::tie(tenant, one.stream()) > std::tie(question.after_tenant, question.after);
+        if (is_asked) found.streams.push_back(describe_partition(store, tenant, one));
+      });
   return {std::move(found), std::move(next)};
 }
 
 admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question,
                             const std::string& resume) {
   admin::RoomUsage found;
-  std::string next = each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
-    if (!question.includes(tenant) || one.messages() == 0) return;
-    // Its own limit does not count, because a full partition is the normal state.
-    found.holders.push_back({"stream", tenant, one.stream() + "/" + std::to_string(one.index()),
-                             one.messages(), one.log().bytes()});
-  });
+  std::string next =
+      each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
+        if (!question.includes(tenant) || one.messages() == 0) return;
+        // Its own limit does not count, because a full partition is the normal state.
+        found.holders.push_back({"stream", tenant, one.stream() + "/" + std::to_string(one.index()),
+                                 one.messages(), one.log().bytes()});
+      });
   return {std::move(found), std::move(next)};
 }
 

@@ -35,7 +35,8 @@ void StateMachine::keep_position(Inbox& inbox, std::string_view filter, stream::
     ++all->unsubscribed;
     ++inbox.usage.subscriptions;
   }
-  inbox.usage.record_bytes += bytes_of(filter, position) - (is_new ? 0 : bytes_of(filter, at->second));
+  inbox.usage.record_bytes +=
+      bytes_of(filter, position) - (is_new ? 0 : bytes_of(filter, at->second));
   at->second = std::move(position);
 }
 

@@ -46,7 +46,8 @@ void StreamReads::lose(NodeId node, std::uint64_t before_ms) {
 
 void StreamReads::answer(inbox::StreamAnswer answered) {
   const inbox::Owner asker = answered.asker;
-  if (asker.epoch.node != service_.epoch().node) return send_(asker.epoch.node, std::move(answered));
+  if (asker.epoch.node != service_.epoch().node)
+    return send_(asker.epoch.node, std::move(answered));
   if (asker.epoch == service_.epoch())
     out_.batches.at(loop_of(asker.session)).fetched.push_back(std::move(answered));
 }
@@ -96,7 +97,8 @@ void StreamReads::wake(const std::string& prefix) {
   if (partition == nullptr || !SKALD_GUARD(stream::Guard::kWaitingReadsWoken)) return;
   auto& [block, by_key] = found->second;
   const auto wake_all = [&, &all = by_key](auto some) {
-    for (auto at = some.first; at != some.second; at = all.erase(at)) line_up(std::move(at->second));
+    for (auto at = some.first; at != some.second; at = all.erase(at))
+      line_up(std::move(at->second));
   };
   const stream::Log& log = partition->log();
   // The entries of a closed chunk are no longer in memory.

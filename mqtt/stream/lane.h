@@ -55,7 +55,7 @@ class Lane {
   bool ignores_answer_ = false;
   Window window_;
   std::uint64_t needs_ = 0;
-  std::string buffer_;       // like Fetched::messages
+  std::string buffer_;        // like Fetched::messages
   std::size_t front_at_ = 0;  // where the next message begins in buffer_
   std::size_t at_ = 0;        // where it ends
   Offset offset_ = 0;

@@ -23,7 +23,8 @@ std::size_t end_of_levels(std::string_view text, std::uint32_t count) {
 std::string_view key_text(std::string_view topic, std::uint32_t levels) {
   if (!config::names_presence(topic)) return topic.substr(0, end_of_levels(topic, levels));
   const std::size_t before = end_of_levels(topic, kLevelsBeforeClientId);
-  return before == topic.npos ? topic : topic.substr(before + 1, topic.find('/', before + 1) - before - 1);
+  return before == topic.npos ? topic
+                              : topic.substr(before + 1, topic.find('/', before + 1) - before - 1);
 }
 
 }  // namespace
@@ -45,7 +46,8 @@ std::vector<std::uint32_t> Layout::partitions_of(std::string_view filter) const 
 }
 
 std::uint32_t default_key_levels(std::string_view filter) {
-  return 1 + static_cast<std::uint32_t>(std::ranges::count(filter.substr(0, filter.rfind('+')), '/'));
+  return 1 +
+         static_cast<std::uint32_t>(std::ranges::count(filter.substr(0, filter.rfind('+')), '/'));
 }
 
 }  // namespace skald::stream

@@ -54,7 +54,8 @@ void Log::close(Step& step) {
     buckets[chunk.bucket_of(Reader(entry).be32())].append(entry);
   }
   for (std::size_t i = 0; i < buckets.size(); ++i)
-    queue::put(step.writes, record_key(prefix_, Tag::index, chunk.first + i), std::move(buckets[i]));
+    queue::put(step.writes, record_key(prefix_, Tag::index, chunk.first + i),
+               std::move(buckets[i]));
   for (std::size_t page = 0; page < entries_.size() / kPageBytes; ++page)
     queue::erase(step.writes, record_key(prefix_, Tag::page, page));
   queue::put(step.writes, record_key(prefix_, Tag::chunk, chunk.first),
@@ -88,7 +89,8 @@ bool Log::load(Tag tag, std::string_view value) {
   const Chunk& chunk = tail.open;
   const bool follows = chunk.first == open().first && chunk.first_block == open().first_block;
   const bool is_sound = chunk.blocks <= chunk.entries && chunk.entries <= chunk.messages &&
-                        chunk.blocks <= kChunkBlocks && (chunk.blocks > 0) == (chunk.messages > 0) &&
+                        chunk.blocks <= kChunkBlocks &&
+                        (chunk.blocks > 0) == (chunk.messages > 0) &&
                         chunk.messages < kChunkMessages + queue::kMaxBlockMessages;
   if (!is_sound || (chunks_.size() > 1 && !follows)) return false;
   chunks_.back() = chunk;

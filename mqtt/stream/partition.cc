@@ -36,9 +36,10 @@ queue::Answer Partition::append(Step& step, const queue::Append& append,
 
 void Partition::store(Step& step, const queue::Intake& intake) {
   const Chunk& open = log_.open();
-  const bool is_over = open.first < header_.kept_from ||
-                       open.bytes + intake.block.size() > max_bytes() / kLeastChunks ||
-                       (max_age_ms() != 0 && step.now_ms > open.first_ms + max_age_ms() / kLeastChunks);
+  const bool is_over =
+      open.first < header_.kept_from ||
+      open.bytes + intake.block.size() > max_bytes() / kLeastChunks ||
+      (max_age_ms() != 0 && step.now_ms > open.first_ms + max_age_ms() / kLeastChunks);
   if (open.messages > 0 && is_over) log_.close(step);
   const Layout layout = declaration().layout();
   std::array<std::uint32_t, queue::kMaxBlockMessages> keys;

@@ -54,9 +54,13 @@ struct Chunk {
 
   Offset end() const { return first + messages; }
   std::uint64_t end_block() const { return first_block + blocks; }
-  std::uint64_t buckets() const { return (std::uint64_t{entries} + kBucketEntries - 1) / kBucketEntries; }
+  std::uint64_t buckets() const {
+    return (std::uint64_t{entries} + kBucketEntries - 1) / kBucketEntries;
+  }
   std::uint64_t bucket_of(std::uint32_t key) const { return key * buckets() >> 32; }
-  void fields(auto& f) { f(first, first_block, messages, blocks, entries, bytes, first_ms, last_ms); }
+  void fields(auto& f) {
+    f(first, first_block, messages, blocks, entries, bytes, first_ms, last_ms);
+  }
 };
 
 struct Tail {

@@ -26,7 +26,8 @@ std::optional<Fetch> Scan::wanted_by(const Lane& lane, bool retries) const {
   // A message that is larger than the share is fetched only when it is the next one.
   const bool has_room = lane.empty() || (lane.memory() <= 2 * share && lane.needs() <= share &&
                                          lane.bytes_ahead() < share / 2);
-  if (birth_ == 0 || lane.is_asked || (lane.is_postponed && !retries) || !goes_on || !has_room) return std::nullopt;
+  if (birth_ == 0 || lane.is_asked || (lane.is_postponed && !retries) || !goes_on || !has_room)
+    return std::nullopt;
   return Fetch{birth_,
                options_.filter,
                lane.window(),

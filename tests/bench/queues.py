@@ -204,6 +204,17 @@ SCENES = {
 }
 
 
+def run_scenes(scenes, options):
+    """A scene yields figures, each with whether it meets its gate. Returns the exit code."""
+    missed = False
+    for name in options.scenes or scenes:
+        for figure, holds in scenes[name](options):
+            word = {None: "", True: "ok", False: "MISSED"}[holds]
+            print(f"{name:<8} {word:<7} {figure}", flush=True)
+            missed |= holds is False
+    return int(missed)
+
+
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench queues", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -217,13 +228,7 @@ def main():
     if unknown := set(options.scenes) - set(SCENES):
         parser.error(f"no such scene: {', '.join(unknown)}")
     Node.program = options.skald = os.path.abspath(options.skald)
-    missed = False
-    for name in options.scenes or SCENES:
-        for figure, holds in SCENES[name](options):
-            word = {None: "", True: "ok", False: "MISSED"}[holds]
-            print(f"{name:<8} {word:<7} {figure}", flush=True)
-            missed |= holds is False
-    return int(missed)
+    return run_scenes(SCENES, options)
 
 
 if __name__ == "__main__":

@@ -29,9 +29,9 @@ test('chaos_bridge', python, env: python_env, timeout: 120, kwargs: alone,
   args: [files('bridge_kills.py'), skald_program, '--other', 'skald', '--messages', '3000',
          '--every', '0.5'])
 
-test('chaos_presence', find_program('../../tools/chaos'), timeout: 180, kwargs: alone,
+test('chaos_presence_and_streams', find_program('../../tools/chaos'), timeout: 180, kwargs: alone,
   args: ['--checker', checker_exe, '--skald', skald_program, '--rounds', '2', '--nodes', '3',
-         '--workloads', 'W9', '--seed', '3'])
+         '--workloads', 'W9,W10', '--seed', '3'])
 
 # The short form of ./dev chaos: kill -9 under load, end to end.
 test('chaos_kills', find_program('../../tools/chaos'), timeout: 120, kwargs: alone,

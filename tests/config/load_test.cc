@@ -76,10 +76,10 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       text.append(list ? "\"]" : "\"");
       by_variable.environment.emplace_back("SKALD_BRIDGE__" + upper(name), needed);
     }
-    if (key.section == kQueueSection) {
+    if (key.section == kQueueSection || key.section == kStreamSection) {
       text.append("\nname = 'q'\nfilter = 'x'");
-      by_variable.environment.emplace_back("SKALD_QUEUE__NAME", "q");
-      by_variable.environment.emplace_back("SKALD_QUEUE__FILTER", "x");
+      by_variable.environment.emplace_back("SKALD_" + upper(key.section) + "__NAME", "q");
+      by_variable.environment.emplace_back("SKALD_" + upper(key.section) + "__FILTER", "x");
     }
     if (key.section == kSinkSection) {
       text.append("\nname = 's'\nfilter = 'x'\nurl = 'http://far'");
@@ -192,13 +192,13 @@ const Case kBadFiles[] = {
      "node.toml:3: unknown section [mqqt] (for max_inflight); did you mean [mqtt]?"},
     {"empty unknown section", "[elsewhere]",
      "node.toml:1: unknown section [elsewhere]; sections are node, listener, mqtt, auth, admin, "
-     "cluster, store, store.dist, store.inbox, store.retain, bridge, queue, sink, log, user, "
+     "cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, log, "
+     "user, "
      "tenant"},
     {"key outside of sections", "port = 1", "node.toml:1: port: a key must be inside a [section]"},
     {"a section twice as array", "[[mqtt]]\n",
-     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]], [[sink]] and [[user]] may "
-     "appear "
-     "more than once"},
+     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]] and "
+     "[[user]] may appear more than once"},
     {"one listener as table", "[listener]\nport = 1",
      "node.toml:1: listener: write [[listener]], once for each address"},
     {"no listener", "listener = []",
@@ -263,7 +263,8 @@ const Case kBadFiles[] = {
      "node.toml:4: [node] loops = -1: must be an integer from 0 to 1024\n"
      "node.toml:6: [log] format = \"xml\": must be one of \"text\" \"json\"\n"
      "node.toml:8: unknown section [x] (for y); sections are node, listener, mqtt, auth, admin, "
-     "cluster, store, store.dist, store.inbox, store.retain, bridge, queue, sink, log, user, "
+     "cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, log, "
+     "user, "
      "tenant"},
 };
 

@@ -11,6 +11,7 @@ if get_option('fuzz')
     'session': files('session_fuzz.cc'),
     'sink': files('sink_fuzz.cc'),
     'stored': files('stored_fuzz.cc'),
+    'stream': files('stream_fuzz.cc'),
     'utf8': files('utf8_fuzz.cc'),
     'websocket': files('websocket_fuzz.cc'),
   }
@@ -24,6 +25,7 @@ if get_option('fuzz')
     'session': [broker_testing],
     'sink': [sink],
     'stored': [session_testing],
+    'stream': [stream],
     'utf8': [codec],
     'websocket': [net],
   }

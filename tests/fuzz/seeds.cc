@@ -9,6 +9,7 @@
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/queue/dead_letter.h"
+#include "mqtt/stream/records.h"
 #include "tests/mqtt/codec/golden.h"
 #include "tests/mqtt/queue/examples.h"
 
@@ -89,6 +90,14 @@ void write_queue(const std::filesystem::path& root) {
       dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}, 1));
 }
 
+void write_stream(const std::filesystem::path& root) {
+  Corpus corpus(root, "stream");
+  for (const char* text : {"$stream/s", "$replay/s/24h/s/+/a", "$replay/s/2026-01-31T12:00:00Z/#"})
+    corpus.add(text);
+  corpus.add(stream::kFormat.encode(kNoLevel, stream::Fetch{1, "s/1", {}, 500}));
+  corpus.add(stream::kFormat.encode(kNoLevel, stream::Fetched{stream::Fetched::Result::done}));
+}
+
 void write_rights(const std::filesystem::path& root) {
   using namespace std::string_literals;
   Corpus rights(root, "rights");
@@ -156,6 +165,7 @@ int main(int argc, char** argv) {
   skald::fuzz::write_decoder_and_utf8(argv[1]);
   skald::fuzz::write_filter(argv[1]);
   skald::fuzz::write_queue(argv[1]);
+  skald::fuzz::write_stream(argv[1]);
   skald::fuzz::write_rights(argv[1]);
   skald::fuzz::write_sink(argv[1]);
   skald::fuzz::write_proxy(argv[1]);

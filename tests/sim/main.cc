@@ -6,8 +6,8 @@
 // * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
 //   1 if the p99 is higher than promised.
 // Further options:
-// * --world group|stores|mqtt|splits|kills|members|room|workers selects the simulation. By default,
-//   even seeds use `group` and odd seeds use `stores`.
+// * --world group|stores|mqtt|splits|kills|members|room|workers|streams selects the simulation. By
+//   default, even seeds use `group` and odd seeds use `stores`.
 // * --nodes N sets the number of nodes in the MQTT simulations (default 1).
 // * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
 //   minimised.
@@ -118,6 +118,10 @@ bool sane(const BatchResult& batch) {
   }
   if (batch.of(World::kWorkers)[Count::kSeeds] >= 100)
     enough = sane(batch.of(World::kWorkers), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
+  if (batch.of(World::kStreams)[Count::kSeeds] >= 100)
+    enough =
+        sane(batch.of(World::kStreams), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kSplit}) &&
+        enough;
   return enough;
 }
 

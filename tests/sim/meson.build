@@ -8,7 +8,8 @@ sim_sources = files('../kv/range/cluster.cc', 'cases/case.cc', 'engine/disk.cc',
 sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/mqtt_loops.cc',
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
-  'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc')
+  'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
+  'nodes/streams_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc',
@@ -17,7 +18,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
   'cases/capacity_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
-  'cases/room_cases.cc', 'cases/retry_cases.cc',
+  'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
@@ -38,8 +39,8 @@ sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broke
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
-  queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources, raft_script_sources,
-  budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
+  queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources,
+  raft_script_sources, budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
   include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 
@@ -59,6 +60,8 @@ sim_runs = {
   'room of three': '--world room --nodes 3 --seeds 6',
   'workers': '--world workers --seeds 30',
   'workers of three': '--world workers --nodes 3 --seeds 30',
+  'streams': '--world streams --seeds 20',
+  'streams of four': '--world streams --nodes 4 --seeds 20',
   'regressions': '--regressions regression_seeds.txt',
   'deaths': '--deaths 200',
 }

@@ -23,6 +23,7 @@
 #include "mqtt/node/guards.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/stream/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/wire/guards.h"
 #include "tests/kv/raft/script.h"
@@ -184,7 +185,7 @@ int run(const Arguments& arguments) {
   for (const auto table : std::initializer_list<std::span<const GuardInfo>>{
            raft::kGuards, range::kGuards, broker::kGuards, wire::kGuards, queue::kGuards,
            inbox::kGuards, host::kGuards, balancers::kGuards, gossip::kGuards, node::kGuards,
-           presence::kGuards, budget::kGuards, cleanup::kGuards}) {
+           presence::kGuards, budget::kGuards, cleanup::kGuards, stream::kGuards}) {
     guards.insert(guards.end(), table.begin(), table.end());
   }
   std::string table = kTableHead;

@@ -31,6 +31,7 @@
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/sink/envelope.h"
+#include "mqtt/stream/records.h"
 #include "mqtt/tenant/node_use.h"
 #include "mqtt/tombstones.h"
 #include "mqtt/wire/delivery_item.h"
@@ -351,6 +352,37 @@ void pin_queues() {
       OF(as_dead_letter(v.properties, v.name, v.reason)), origin_of);
 }
 
+/// Streams came after 1.0.0. Their bytes are those of the first build that had them.
+void pin_streams() {
+  using namespace stream;
+  const auto pin_value = []<class T>(const std::string& name, const T& value) {
+    pin("stream." + name, kFormat.encode(kNoLevel, value));
+  };
+  const Declaration declaration{201, 202, 203, flag(1), {"f/+", 8, 2, {204, 205, 206}}};
+  const Chunk chunk{201, 202, 203, 204, 205, 206, 207, 208};
+  const Window window{{201, 202}, {203, 204}, 205, 206};
+  for (const Operation& one : std::vector<Operation>{Declare{declaration.settings, flag(1)},
+                                                     Change{201, maybe(1, 202U), 203}, Purge{},
+                                                     Delete{}, Follow{declaration}}) {
+    pin("stream.command", inbox::encode_command({{}, {inbox::StreamCall{kName, one}}}, 2));
+  }
+  pin("stream.command",
+      inbox::encode_command({{}, {inbox::Advance{kName, 201, "f", {202, {203}}}}}, 2));
+  pin("stream.position", inbox::position_key("prefix", "f") + inbox::position_value({201, {202}}));
+  pin("stream.key", record_key("prefix", Tag::block, Offset{201}));
+  pin("stream.route",
+      dist::route_value(
+          {"t", "f", dist::QueueReceiver{"$stream/s/f", 201, true, {}, declaration.layout()}}, 2));
+  pin("stream.hash", std::to_string(declaration.layout().key_of("a/b/c").hash));
+  pin_value("header", Header{declaration, 207, 208, 209, 210});
+  pin_value("tail", Tail{chunk, "entries"});
+  pin_value("block", Block{201, 202, 203, "messages"});
+  pin_value("answer", Answer{up_to(Answer::Result::fenced), declaration});
+  pin_value("fetch", Fetch{207, "f/+", window, 208, flag(1), flag(2)});
+  pin_value("fetched",
+            Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, "messages"});
+}
+
 void pin_routes() {
   using namespace dist;
   ChangeRoutes all;
@@ -552,9 +584,9 @@ void pin_stores() {
 
 BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
   for (round = 0; round < 4; ++round) {
-    for (const auto samples :
-         {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
-          pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores})
+    for (const auto samples : {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records,
+                               pin_queues, pin_routes, pin_retained, pin_operators_records,
+                               pin_node_messages, pin_ranges, pin_stores, pin_streams})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -29,6 +29,7 @@ wire_tests = {
             'retries_test', 'delayed_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test'],
+  'streams': ['streams_test', 'history_test', 'replay_clients_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
   'sinks': ['sinks_test', 'quoted_payloads_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],

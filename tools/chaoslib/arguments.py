@@ -21,7 +21,7 @@ def parser_of(doc):
     add("--seed", type=int, help="decides faults and load (default: a random one, printed)")
     add("--workloads", help="of W1 publish and subscribe, W2 takeovers, W3 retained messages, W4 "
         "shared groups, W5 wills, W6 short lives, W8 new subscriptions, P probes of a cluster; "
-        "default: all of these that fit. Only if it is named: W9 presence")
+        "default: all of these that fit. Only if named: W9 presence, W10 streams")
     add("--devices", type=int, default=50, help="of W9")
     add("--faults", help="of %s; one shape of partitions: partitions/link. Default: all that the "
         "broker allows" % ", ".join(faults.FAULTS))
@@ -125,8 +125,8 @@ def parse(doc):
         complaint = faults.explain(name)
         if complaint:
             parser.error(complaint)
-    if "W9" in args.workloads.split(",") and not args.is_skald:
-        parser.error("--workloads W9 is for Skald")
+    if {"W9", "W10"} & set(args.workloads.split(",")) and not args.is_skald:
+        parser.error("--workloads W9 and W10 are for Skald")
     if "P" in args.workloads.split(",") and args.nodes < 3:
         parser.error("--workloads P needs --nodes 3")
     if not is_campaign and "P" not in args.workloads.split(",") and args.faults != ["kills"]:

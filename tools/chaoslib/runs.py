@@ -13,6 +13,7 @@ from .nodes import RunFailed
 from .presence import Presence
 from .probes import Probes
 from .sessions import Canaries, Groups, Lives
+from .streams import Streams
 from .subscriptions import NewSubscriptions
 from .verdict import WANTED
 from .workloads import PubSub, Retained, Takeovers, Wills
@@ -123,6 +124,7 @@ async def torment(args, world, broker, record):
     pubsub = PubSub(world) if "W1" in chosen else None
     retained = Retained(world) if "W3" in chosen else None
     presence = Presence(world, args.devices) if "W9" in chosen else None
+    streams = Streams(world) if "W10" in chosen else None
     others = [w(world) for name, w in (("W2", Takeovers), ("W4", Groups), ("W5", Wills),
                                        ("W6", Lives), ("W8", NewSubscriptions)) if name in chosen]
     if args.login:
@@ -131,7 +133,7 @@ async def torment(args, world, broker, record):
     scene = Scene(world, broker, probes, record)
     await (growth.first_node(scene) if args.growth else broker.start(world.history))
     world.run(keep_alive(world))
-    for workload in [pubsub, retained, presence] + others:
+    for workload in [pubsub, retained, presence, streams] + others:
         if workload:
             workload.start()
     if "P" in chosen:
@@ -153,6 +155,8 @@ async def torment(args, world, broker, record):
         await finish(args, world, pubsub, retained)
         if presence:
             await presence.finish()
+        if streams:
+            await streams.finish(record)
     world.check_tasks()
     await end(world)
     return report_probes(args, scene, probed_until) if "P" in chosen and not args.growth else []

@@ -15,6 +15,7 @@ import time
 from tools.testbed import ROOT, Node, NodeConfig, free_ports
 from tools.testbed.links import Links
 
+from . import streams
 from .nodes import Broker, RunFailed
 
 TENANT = "other/canary"
@@ -137,6 +138,8 @@ def prepare(args, folder):
         input="sesame\n", stdout=subprocess.PIPE, check=True, universal_newlines=True).stdout
     if "W9" in args.workloads.split(","):
         account += '[tenant.default]\npresence = "state"\n'
+    if "W10" in args.workloads.split(","):
+        account += streams.TABLES
     args.login = TENANT + ":sesame"
     args.checker_option += ["--strict"] if args.nodes == 1 else ["--weak-transients", "--one-copy"]
     peers = free_ports(args.nodes, args.port and args.port + args.nodes)

@@ -9,7 +9,7 @@ CLEAN, VIOLATIONS, FAILED, TOO_LITTLE, COMPLAINTS = range(5)
 # (workload, what it must have done once a round; in a campaign 20 times a minute)
 WANTED = (("W1", "publishes"), ("W1", "deliveries"), ("W2", "takeovers"), ("W3", "retained writes"),
           ("W3", "scans"), ("W5", "wills"), ("W8", "new subscriptions"), ("P", "publishes"),
-          ("P", "wills"), ("W9", "watched connects"))
+          ("P", "wills"), ("W9", "watched connects"), ("W10", "replayed messages"))
 JUDGED = (("W1", "I1"), ("W1", "I2"), ("W1", "I3"), ("W3", "I4"), ("W4", "I9"), ("W5", "I8"),
           ("P", "I1"), ("P", "I2"), ("P", "I8"), ("W9", "I14"))
 SPARING = tuple("partitions/" + shape for shape in ("link", "half a link", "slow", "lossy"))

@@ -42,6 +42,18 @@ export function notice(text, kind = "") {
 
 export const empty = (text) => el("p.empty", text);
 
+export const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
+
+/** Draws a chart, in the colours of the page. */
+export function paint(chart) {
+  for (const axis of Object.values(chart.options.scales)) {
+    axis.ticks.color = colour("--soft");
+    axis.grid = {color: colour("--line"), drawBorder: false};
+  }
+  chart.options.plugins.legend.labels.color = colour("--text");
+  chart.update();
+}
+
 /** The page's link to a view, with parameters. */
 export function to(view, parameters = {}) {
   const query = new URLSearchParams(parameters).toString();

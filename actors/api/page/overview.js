@@ -1,6 +1,6 @@
 // What needs attention, how much passes, and the nodes.
 import {ask} from "./api.js";
-import {el, empty, notice, table, to} from "./dom.js";
+import {colour, el, empty, notice, paint, table, to} from "./dom.js";
 import {count, duration, kStores, nodeName, plural, rate, size, withRemoteText} from "./words.js";
 
 const kEveryMs = 2000;
@@ -140,8 +140,6 @@ function nodeTable(status, stats) {
   ], status.nodes, {label: "Nodes"});
 }
 
-const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
-
 /** lines: [[title, colour, field of the history]]. */
 function chart(title, lines) {
   const canvas = el("canvas", {role: "img", "aria-label": title});
@@ -168,12 +166,7 @@ function chart(title, lines) {
       set.data = history.map((one) => ({x: -one.ago, y: one[lines[i][2]]}));
       set.borderColor = set.backgroundColor = colour(lines[i][1]);
     });
-    for (const axis of Object.values(made.options.scales)) {
-      axis.ticks.color = colour("--soft");
-      axis.grid = {color: colour("--line"), drawBorder: false};
-    }
-    made.options.plugins.legend.labels.color = colour("--text");
-    made.update();
+    paint(made);
   };
   return {box: el("figure", el("figcaption", title), el("div.canvas", canvas)), draw, end: () => made.destroy()};
 }

@@ -1,7 +1,8 @@
-// One topic: who gets its messages, which one is kept, and what is published now.
+// One topic: who gets its messages, which one is kept, its past, and what is published now.
 import {ask, askNodes, command, mayOperate, mayWatch, ownTenant, send} from "./api.js";
 import {clearRetained} from "./cleaning.js";
 import {confirm, el, empty, notice, table, to} from "./dom.js";
+import {history} from "./history.js";
 import {clientName, count, nodeName, plural} from "./words.js";
 import {messages, missing} from "./clients.js";
 
@@ -11,7 +12,7 @@ const hasWildcard = (text) => /[+#]/.test(text);
 
 function receivers(answer, status, tenant) {
   if (!answer.receivers.length) return empty("Nobody has subscribed to this topic.");
-  const groups = answer.receivers.some((one) => one.group);
+  const groups = answer.receivers.some((one) => one.group && one.way !== "into the stream");
   return el("div", table([
     ["Client", (one) => (!one.client ? "–" :
       el("a", {href: to("client", {tenant, id: one.client})}, clientName({tenant, id: one.client})))],
@@ -151,7 +152,9 @@ export function show(page, {topic = "", tenant = ownTenant()}, signal) {
       topic && !hasWildcard(topic) ? ask("route", {topic, tenant, limit: 200}, signal) : null]);
     retained.replaceChildren(kept(retainedNow, topic || "#", tenant, load, fail));
     // Only an answer tells the role of the token.
-    if (!followed.firstChild) followed.append(live(topic || "#", tenant, signal));
+    if (!followed.firstChild) {
+      followed.append(topic && mayWatch() ? history(topic, tenant, signal) : "", live(topic || "#", tenant, signal));
+    }
     if (route) {
       routes.replaceChildren(...[el("h2", "Who gets a message"), missing(route.scope, status),
         receivers(route, status, tenant)].filter(Boolean));

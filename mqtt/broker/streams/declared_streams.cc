@@ -67,15 +67,16 @@ void DeclaredStreams::call(const Name& name, std::uint32_t partition, stream::Op
                            Answered answered) {
   using Outcome = stream::Answer::Result;
   auto decode = [answered = std::move(answered)](const inbox::OperationResult& result) {
-    stream::Answer answer{result.result == inbox::Result::fenced ? Outcome::fenced : Outcome::invalid};
+    stream::Answer answer{result.result == inbox::Result::fenced ? Outcome::fenced
+                                                                 : Outcome::invalid};
     if (result.result == inbox::Result::done)
       SKALD_ASSERT(stream::kFormat.read(result.answer, answer).ok());
     answered(answer);
   };
-  inbox_.submit(
-      inbox::StreamCall{{name.tenant, queue::inbox_of(stream::partition_id(name.stream, partition))},
-                        std::move(operation)},
-      QueueWait{std::move(decode)});
+  inbox_.submit(inbox::StreamCall{{name.tenant,
+                                   queue::inbox_of(stream::partition_id(name.stream, partition))},
+                                  std::move(operation)},
+                QueueWait{std::move(decode)});
 }
 
 void DeclaredStreams::tell_partitions(const Name& name, const stream::Declaration& declaration,
@@ -96,8 +97,11 @@ void DeclaredStreams::change_routes(const Name& name, const stream::Declaration&
       .kind = declaration.is_deleted ? RouteRequest::Kind::remove : RouteRequest::Kind::add,
       .tenant = name.tenant,
       .filter = filter,
-      .receiver = dist::QueueReceiver{stream::id_of(name.stream, filter), declaration.version, true,
-                                      {}, declaration.layout()},
+      .receiver = dist::QueueReceiver{stream::id_of(name.stream, filter),
+                                      declaration.version,
+                                      true,
+                                      {},
+                                      declaration.layout()},
       .leaves_tombstone = declaration.is_deleted};
   calls_.change_route(request);
   request.filter = stream::alias_of(name.stream);
@@ -122,7 +126,8 @@ void DeclaredStreams::spread(RangeId range, const stream::Changed& changed) {
 /// The intent spreads the change, too, but nobody learns when that is done.
 void DeclaredStreams::finish(const Name& name, const stream::Answer& answer, std::string words,
                              const Told& told) {
-  if (answer.result > stream::Answer::Result::done) return told(stream_failure(answer, name.stream));
+  if (answer.result > stream::Answer::Result::done)
+    return told(stream_failure(answer, name.stream));
   spread(name, answer.declaration, [told, words = std::move(words)] { told(words); });
 }
 
@@ -132,10 +137,11 @@ void DeclaredStreams::set(const config::Options& options) {
   file_ = options.streams;
   std::vector<Declarations::Table> tables;
   for (const StreamOptions& one : file_) {
-    tables.push_back(
-        {Declarations::place_of(one.place, "[[stream]]"),
-         [this, &one] { return loop_.dispatch.stream(config::tenant_of(one), one.name) != nullptr; },
-         [this, &one](const Told& told) { declare_of_file(one, told); }});
+    tables.push_back({Declarations::place_of(one.place, "[[stream]]"),
+                      [this, &one] {
+                        return loop_.dispatch.stream(config::tenant_of(one), one.name) != nullptr;
+                      },
+                      [this, &one](const Told& told) { declare_of_file(one, told); }});
   }
   declarations_.set(std::move(tables));
 }
@@ -146,9 +152,8 @@ void DeclaredStreams::declare_of_file(const StreamOptions& wanted, const Told& t
   if (!has_level(name, wanted.partitions))
     return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel + ", and reload"});
   const stream::Settings settings = stream_settings(wanted);
-  const auto answered = [this, name, told, words = added_words(wanted)](const stream::Answer& answer) {
-    finish(name, answer, words, told);
-  };
+  const auto answered = [this, name, told, words = added_words(wanted)](
+                            const stream::Answer& answer) { finish(name, answer, words, told); };
   call(name, 0, stream::Declare{settings}, [=, this](const stream::Answer& answer) {
     if (answer.result != stream::Answer::Result::exists ||
         !differ_in_limits_only(answer.declaration.settings, settings))
@@ -193,10 +198,11 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
     return told(Error{"the configuration declares the stream " + stream +
                       "; change or remove its [[stream]] there, and reload"});
   }
-  const std::string words = "the stream " + stream +
-                            (purges                                              ? " is empty"
-                             : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
-                                                                                 : " has these limits now");
+  const std::string words =
+      "the stream " + stream +
+      (purges                                              ? " is empty"
+       : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
+                                                           : " has these limits now");
   call(name, 0, std::move(operation),
        [=, this](const stream::Answer& answer) { finish(name, answer, words, told); });
 }

@@ -39,7 +39,8 @@ Status RestoredStreams::take(const inbox::ParsedKey& key, const range::Record& r
   return {};
 }
 
-void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level, RestoredRecords& out) const {
+void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level,
+                             RestoredRecords& out) const {
   for (const auto& [name, found] : streams_) {
     const auto& [tenant, stream] = name;
     const stream::Declaration& newest = found.newest;
@@ -55,8 +56,8 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level, Restored
                  stream::kFormat.encode(kNoLevel, part.header));
     }
     if (!newest.is_alive()) continue;
-    const dist::QueueReceiver receiver{stream::id_of(stream, newest.settings.filter),
-                                       newest.version, true, {}, newest.layout()};
+    const dist::QueueReceiver receiver{
+        stream::id_of(stream, newest.settings.filter), newest.version, true, {}, newest.layout()};
     for (const std::string& filter : {newest.settings.filter, stream::alias_of(stream)}) {
       const dist::Route route{tenant, filter, receiver};
       queue::put(out.dist, dist::route_key(route), dist::route_value(route, level));
@@ -69,8 +70,10 @@ void RestoredStreams::add_positions(RestoredRecords& out) const {
   for (auto [key, position] : positions_) {
     const inbox::ParsedKey parsed = *inbox::parse_key(key);
     const topic::StreamFilter read = topic::parse_stream(parsed.rest);
-    const auto found = streams_.find({inbox::name_of(parsed.prefix).tenant, std::string(read.name)});
-    if (found != streams_.end() && stream::fits(position, found->second.newest.layout(), read.filter)) {
+    const auto found =
+        streams_.find({inbox::name_of(parsed.prefix).tenant, std::string(read.name)});
+    if (found != streams_.end() &&
+        stream::fits(position, found->second.newest.layout(), read.filter)) {
       auto offset = position.offsets.begin();
       for (const std::uint32_t index : found->second.newest.layout().partitions_of(read.filter)) {
         const auto part = found->second.partitions.find(index);

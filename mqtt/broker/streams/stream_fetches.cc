@@ -16,7 +16,8 @@ StreamFetches::Source::Source(StreamFetches& fetches, std::string tenant, std::s
       fetches_(fetches),
       scans_(fetches.scans_.of(tenant_)),
       buffers_(fetches.buffers_.of(tenant_)),
-      own_bytes_(sizeof(Source) + scan.filter().size() + scan.lanes().size() * sizeof(stream::Lane)) {
+      own_bytes_(sizeof(Source) + scan.filter().size() +
+                 scan.lanes().size() * sizeof(stream::Lane)) {
   scans_.add(own_bytes_);
 }
 
@@ -53,7 +54,8 @@ void StreamFetches::ask(const SourceRef& source, bool retries) {
     open_[number] = {source, i, &holder, reserved};
     loop_.ready.inbox.emplace_back(inbox::StreamQuestion{
         {loop_.node.epoch, number},
-        {source->tenant_, queue::inbox_of(stream::partition_id(source->name_, lanes[i].partition()))},
+        {source->tenant_,
+         queue::inbox_of(stream::partition_id(source->name_, lanes[i].partition()))},
         std::move(*fetch)});
   }
 }

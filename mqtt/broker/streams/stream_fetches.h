@@ -25,7 +25,8 @@ class StreamFetches {
    public:
     /// `heard` is called after each answer. It may destroy this object.
     Source(StreamFetches& fetches, std::string tenant, std::string name,
-           const stream::Layout& layout, stream::Scan::Options options, std::function<void()> heard);
+           const stream::Layout& layout, stream::Scan::Options options,
+           std::function<void()> heard);
     ~Source();
     Source(const Source&) = delete;
     Source& operator=(const Source&) = delete;
@@ -41,7 +42,7 @@ class StreamFetches {
     StreamFetches& fetches_;
     tenant::Pool::Holder& scans_;
     tenant::Pool::Holder& buffers_;
-    const std::size_t own_bytes_;  // charged to scans_
+    const std::size_t own_bytes_;   // charged to scans_
     std::size_t buffer_bytes_ = 0;  // charged to buffers_
   };
   using SourceRef = std::shared_ptr<Source>;

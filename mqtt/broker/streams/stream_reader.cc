@@ -17,7 +17,8 @@ constexpr std::uint64_t kNsPerMs = 1'000'000;
 
 void put_number(std::string& properties, std::string_view name, std::uint64_t number) {
   char digits[20];
-  queue::put_user_property(properties, name, {digits, std::to_chars(digits, digits + 20, number).ptr});
+  queue::put_user_property(properties, name,
+                           {digits, std::to_chars(digits, digits + 20, number).ptr});
 }
 
 }  // namespace
@@ -77,7 +78,8 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
   const auto index = static_cast<std::size_t>(&lane - source_->scan.lanes().data());
   const std::uint64_t claim = lane.offset() * config::kMaxPartitions + index;
   if (offer == Session::Offer::taken) {
-    if (!parsed_.prefix.empty()) message.topic = topic_.assign(parsed_.prefix).append(message.topic);
+    if (!parsed_.prefix.empty())
+      message.topic = topic_.assign(parsed_.prefix).append(message.topic);
     if (session_.is_v5()) {
       properties_ = message.properties;
       put_number(properties_, "ts", message.info.stamp_ms * 1000);
@@ -93,7 +95,8 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
                                 {number_, claim});
   }
   if (offer == Session::Offer::later) return false;
-  if (offer == Session::Offer::taken && replay_rate_ != 0) due_ns_ += 1000 * kNsPerMs / replay_rate_;
+  if (offer == Session::Offer::taken && replay_rate_ != 0)
+    due_ns_ += 1000 * kNsPerMs / replay_rate_;
   if (offer == Session::Offer::taken && qos != codec::QoS::at_most_once) {
     sent_[index].add(claim, qos);
   } else {
@@ -126,7 +129,8 @@ stream::Position StreamReader::position() const {
   stream::Position position = source_->scan.position();
   for (std::size_t i = 0; i < sent_.size(); ++i) {
     if (sent_[i].empty() || !SKALD_GUARD(stream::Guard::kPositionAwaitsAcks)) continue;
-    position.offsets[i] = std::min(position.offsets[i], sent_[i].oldest().claim / config::kMaxPartitions);
+    position.offsets[i] =
+        std::min(position.offsets[i], sent_[i].oldest().claim / config::kMaxPartitions);
   }
   return position;
 }

@@ -71,7 +71,7 @@ class StreamReader {
   std::string topic_;             // of the message that is being sent
   std::string properties_;
   std::uint32_t replay_rate_;
-  std::uint64_t due_ns_;  // the node time of the next message, by the rate
+  std::uint64_t due_ns_;         // the node time of the next message, by the rate
   mqtt::TimeMs blocked_ms_ = 0;  // how long the client has taken nothing, by ticks
   bool is_paused_ = false;
 };

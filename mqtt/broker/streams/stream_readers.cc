@@ -30,7 +30,8 @@ std::string StreamReaders::fault_of(std::string_view tenant, std::string& filter
   if (!start_of(filter, start)) {
     return filter.starts_with(topic::kReplay)
                ? std::string("the level after the stream's name must be ") + stream::kTimeWords
-               : std::string("stream-offset must be microseconds since 1970, ") + stream::kTimeWords;
+               : std::string("stream-offset must be microseconds since 1970, ") +
+                     stream::kTimeWords;
   }
   if (filter == stream::alias_of(parsed.name)) {
     filter = stream->queue;
@@ -255,7 +256,8 @@ void StreamReaders::follow_stream(StreamReader& reader) {
   stream::Position position = reader.position();
   if (position.birth == stream->layout.birth && !reader.is_beyond()) return;
   const StreamReader::Subscription subscription = reader.subscription();
-  if (const auto& persistent = Connection::of(reader.session()).persistent; position.birth == 0 && persistent)
+  if (const auto& persistent = Connection::of(reader.session()).persistent;
+      position.birth == 0 && persistent)
     position = persistent->positions[subscription.filter];
   put(reader.session(), subscription, std::move(position));
 }

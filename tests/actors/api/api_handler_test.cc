@@ -78,6 +78,7 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     const std::string method(one.method());
     const std::string path = "/api/" + std::string(one.name);
     const bool is_question = !one.is_command();
+    const bool is_of_payloads = path == "/api/messages" || path == "/api/history";
     const auto asked = [&](const std::string& token) {
       Request full = request(method, path, token);
       full.query = arguments_of(one);
@@ -85,8 +86,7 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     };
     BOOST_TEST(status_of(asked({})) == 401, one.name);
     BOOST_TEST(status_of(asked("skald_wrong")) == 401, one.name);
-    BOOST_TEST(status_of(asked(kReader)) == (is_question && path != "/api/messages" ? 0 : 403),
-               one.name);
+    BOOST_TEST(status_of(asked(kReader)) == (is_question && !is_of_payloads ? 0 : 403), one.name);
     BOOST_TEST(status_of(asked(kWatcher)) == (is_question ? 0 : 403), one.name);
     const ApiHandler::Reply reply = asked(kOperator);
     BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.name);
@@ -166,9 +166,9 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Five payload fields are in answers (queue, two of peek, retained, messages). The sixth is a
-  // parameter of publish.
-  BOOST_TEST(payloads == 6U);
+  // Four payload fields are redacted (queue, two of peek, retained), two need the role `watch`
+  // (messages, history), and one is a parameter of publish.
+  BOOST_TEST(payloads == 7U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

@@ -84,7 +84,9 @@ class Model {
   void run(const Tick& tick);
   void run(const EndEpoch& end);
   void run(const OutboxDone& done);
-  // Queues have a model of their own, in tests/mqtt/queue.
+  // Queues and streams have models of their own, in tests/mqtt/queue and tests/mqtt/stream.
+  void run(const StreamCall&) { SKALD_ASSERT(false); }
+  void run(const Advance&) { SKALD_ASSERT(false); }
   void run(const QueueCall&) { SKALD_ASSERT(false); }
   void run(const HandOver&) { SKALD_ASSERT(false); }
 

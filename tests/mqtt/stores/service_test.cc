@@ -24,6 +24,23 @@ BOOST_AUTO_TEST_CASE(routes_are_rebuilt_when_dist_is_reopened) {
   BOOST_TEST(world.delivered(reader) == 2U);
 }
 
+// The route is only in the log, so the reopened data lacks it until the log has been replayed.
+BOOST_AUTO_TEST_CASE(no_message_misses_a_route_while_dist_replays_its_log) {
+  World world({.flush_bytes = 1 << 30});
+  MqttConnection& reader = world.connect(world.stage.session("r", kHour));
+  MqttConnection& writer = world.connect("w");
+  world.subscribe(reader, "a", QoS::at_least_once);
+  world.node.break_data(StoreKind::dist, 500 * kMillisecond);
+  reader.subscribe("b", {.qos = QoS::at_least_once});
+  for (int i = 0; i < 15'000; ++i) {
+    if (writer.room() > 0) writer.publish("a", QoS::at_least_once);
+    world.pass(200);
+  }
+  world.pass(kSecond);
+  BOOST_TEST(world.count("suback") == 2U);
+  BOOST_TEST(world.delivered(reader) == writer.acked);
+}
+
 BOOST_AUTO_TEST_CASE(retained_messages_are_rebuilt_when_retain_is_reopened) {
   World world;
   MqttConnection& writer = world.connect("w");

@@ -19,8 +19,9 @@ enum class World : std::uint8_t {
   kMembers,
   kRoom,     ///< like kMqtt, while another tenant fills small disks or memory (greedy_tenant.h)
   kWorkers,  ///< workers that fail, and delayed messages (workers_world.h)
+  kStreams,  ///< writers and readers of a stream (streams_world.h)
 };
-inline constexpr std::size_t kWorlds = 8;
+inline constexpr std::size_t kWorlds = 9;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.

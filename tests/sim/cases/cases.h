@@ -199,6 +199,12 @@ Violation a_job_that_was_only_in_flight_is_charged_no_try();
 Violation a_rejected_job_pauses_with_its_topic();
 Violation a_worker_that_withholds_an_ack_is_closed();
 Violation a_delayed_message_that_two_leaders_publish_comes_once();
+
+// stream_cases.cc
+Violation a_reader_gets_again_what_it_has_not_acknowledged();
+Violation a_reader_that_leaves_goes_on_at_another_node();
+Violation a_stalled_reader_misses_nothing();
+Violation a_reader_at_the_end_gets_new_messages_at_once();
 Violation passed_messages_wait_for_an_absent_member();
 Violation a_message_is_unreadable_when_the_last_member_passes_it();
 Violation no_publisher_waits_for_an_absent_member();

@@ -202,6 +202,7 @@ class MqttNode final : private broker::Shared {
   /// Returns the keys of all records in `range`, which must come from ranges().
   std::vector<std::string> keys(StoreKind kind, const range::Range& range) const;
   /// Runs `what` in the first loop, like an operator's request. Requires: the node serves.
+  void call_broker(std::function<void(broker::Broker&)> what) { tell(0, std::move(what)); }
   void call_queues(std::function<void(broker::QueueCalls&)> what);
   /// Runs `what` in a store. Requires: the node is up.
   void call_store(StoreKind kind, std::function<void(stores::Service&)> what);

@@ -59,6 +59,14 @@ class Shop : public broker::World {
     });
     pass(200 * kMillisecond);
   }
+  void add_stream(const config::StreamOptions& wanted) {
+    const auto is_added = std::make_shared<bool>(false);
+    node.call_broker([wanted, is_added](broker::Broker& broker) {
+      broker.declared_streams().add(wanted,
+                                    [is_added](const auto& told) { *is_added = told.ok(); });
+    });
+    await([&is_added] { return *is_added; });
+  }
   /// Lets anonymous clients read only `filter`. Clients of the unrestricted listener are another
   /// user.
   void allow_only(const std::string& filter) {

@@ -1,20 +1,18 @@
 #include "tests/sim/nodes/workers_world.h"
 
-#include <algorithm>
-#include <cstdio>
 #include <deque>
 #include <list>
 #include <map>
-
-#include "tests/sim/nodes/shop.h"
 
 namespace skald::sim {
 namespace {
 
 class WorkersWorld {
  public:
-  explicit WorkersWorld(const WorkersOptions& options)
-      : options_(options), random_(mix_seed(options.seed) ^ 0x70b5), shop_(draw_node(), 2) {}
+  explicit WorkersWorld(const ShopOptions& options)
+      : options_(options),
+        random_(mix_seed(options.seed) ^ 0x70b5),
+        shop_(draw_shop_nodes(options.nodes, random_), 2) {}
 
   Outcome run(bool loud) {
     for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
@@ -23,7 +21,8 @@ class WorkersWorld {
     add_clients();
     const Micros load_until = now() + random_.between(5, 20) * kSecond;
     while (now() < load_until) {
-      if (has_faults_ && now() >= fault_until_ && random_.one_in(300)) begin_fault();
+      if (has_faults_ && now() >= fault_until_ && random_.one_in(300))
+        fault_until_ = begin_outage(shop_, options_, random_, stats_);
       if (random_.one_in(20)) publish_job();
       if (random_.one_in(10)) publish_delayed();
       step();
@@ -35,12 +34,7 @@ class WorkersWorld {
     for (const Micros end = now() + 10 * kSecond; now() < end;) step();
     shop_.expect(unfinished().empty(), "I9", unfinished());
     shop_.expect(miscount_of_queues(shop_.cluster).empty(), "queues", "a queue has miscounted");
-    if (loud) std::printf("%s\n", shop_.stage.history.text().c_str());
-    stats_[Count::kSeeds] = 1;
-    stats_[Count::kEvents] = shop_.scheduler.executed();
-    stats_[Count::kMicros] = now();
-    stats_[Count::kAcked] = shop_.stage.history.acked;
-    return {shop_.violation(), stats_, hash_of(shop_.stage.history.text())};
+    return outcome_of(shop_, stats_, loud);
   }
 
  private:
@@ -60,18 +54,9 @@ class WorkersWorld {
     bool has_come = false;
     bool is_refused = false;
   };
-  /// A client that connects again, to any node, whenever it has no connection.
-  struct Client {
-    MqttSession& session;
-    std::string filter{};
-    codec::QoS qos = codec::QoS::at_least_once;
-    MqttConnection* connection = nullptr;
-    std::optional<std::uint32_t> subscribing{};
-    Micros began = 0;
+  struct Client : Roamer {
     Micros busy_until = 0;
     std::deque<Message> jobs{};  // a worker takes them one after the other
-
-    bool is_open() const { return connection != nullptr && connection->is_open(); }
   };
 
   Micros now() const { return shop_.scheduler.now(); }
@@ -82,16 +67,8 @@ class WorkersWorld {
     return shop_.count(" m=" + std::to_string(number) + " rc=151") > 0;
   }
 
-  MqttNodeOptions draw_node() {
-    MqttNodeOptions node{.nodes = options_.nodes, .voters = std::min(options_.nodes, 3U)};
-    node.config.store.commit_interval_ms = random_.one_in(2) ? 5 : random_.one_in(2) ? 0 : 20;
-    node.message_delay = Micros{1} << random_.between(4, 11);
-    node.disk.sync_spread = random_.between(100, 10'000);
-    return node;
-  }
-
   Client& add(std::uint32_t expiry_s, const std::string& filter = "") {
-    return clients_.emplace_back(Client{shop_.new_session(expiry_s), filter});
+    return clients_.emplace_back(Client{{shop_.new_session(expiry_s), filter}});
   }
 
   void add_clients() {
@@ -126,31 +103,13 @@ class WorkersWorld {
 
   void step() {
     for (Client& client : clients_) {
-      keep_connected(client);
+      if (client.keep_connected(shop_, random_)) {
+        client.jobs.clear();
+        client.busy_until = now();
+      }
       if (client.is_open() && !client.jobs.empty() && now() >= client.busy_until) work(client);
     }
     shop_.pass(10 * kMillisecond);
-  }
-
-  void keep_connected(Client& client) {
-    if (client.is_open()) {
-      if (client.filter.empty()) return;
-      if (!client.subscribing)
-        client.subscribing = client.connection->subscribe(client.filter, {.qos = client.qos});
-      const auto answer = client.connection->answer(*client.subscribing);
-      if (answer && codec::is_error(*answer)) client.subscribing.reset();
-      return;
-    }
-    if (client.connection != nullptr) {
-      if (now() < client.began + (client.connection->is_closed() ? kSecond / 4 : 5 * kSecond))
-        return;
-      client.connection->abort();
-    }
-    client.jobs.clear();
-    client.subscribing.reset();
-    client.began = client.busy_until = now();
-    client.connection = &shop_.begin_to_connect(1 + random_.below(options_.nodes), client.session,
-                                                {}, random_.one_in(2) ? 1 : 0);
   }
 
   void work(Client& worker) {
@@ -199,21 +158,6 @@ class WorkersWorld {
     if (number != 0) delayed_[number].due = now() + seconds * kSecond;
   }
 
-  void begin_fault() {
-    constexpr Fault kFaults[] = {Fault::kCrash, Fault::kPause, Fault::kPartition};
-    const Fault fault = kFaults[random_.below(options_.nodes == 1 ? 1 : 3)];
-    const std::uint64_t place = random_.below(options_.nodes);
-    const Micros lasts = random_.between(200, 6000) * kMillisecond;
-    fault_until_ = now() + lasts + kSecond;
-    if (options_.less.without[static_cast<std::size_t>(fault)]) return;
-    ++stats_[fault];
-    if (fault == Fault::kPause) return shop_.at(place).pause(lasts);
-    fault == Fault::kCrash ? shop_.at(place).crash() : shop_.cut_off(shop_.number(place), true);
-    shop_.scheduler.after(lasts, [this, fault, place] {
-      fault == Fault::kCrash ? shop_.at(place).start() : shop_.cut_off(shop_.number(place), false);
-    });
-  }
-
   /// Names the first message that has not reached its end; empty if there is none.
   std::string unfinished() const {
     for (const auto& [number, job] : jobs_) {
@@ -227,7 +171,7 @@ class WorkersWorld {
     return "";
   }
 
-  const WorkersOptions options_;
+  const ShopOptions options_;
   Random random_;
   Shop shop_;
   const queue::Settings settings_{.ordered = random_.one_in(3),
@@ -250,7 +194,7 @@ class WorkersWorld {
 
 }  // namespace
 
-Outcome run_workers(const WorkersOptions& options, bool loud) {
+Outcome run_workers(const ShopOptions& options, bool loud) {
   return WorkersWorld(options).run(loud);
 }
 

@@ -5,18 +5,10 @@
 // letters, that retries pause, and that each delayed QoS 2 message comes once and not early.
 #pragma once
 
-#include <cstdint>
-
-#include "tests/sim/engine/outcome.h"
+#include "tests/sim/nodes/roaming.h"
 
 namespace skald::sim {
 
-struct WorkersOptions {
-  std::uint64_t seed = 0;
-  std::uint32_t nodes = 1;
-  Reduction less;
-};
-
-Outcome run_workers(const WorkersOptions& options, bool loud);
+Outcome run_workers(const ShopOptions& options, bool loud);
 
 }  // namespace skald::sim

@@ -152,6 +152,7 @@ def test_each_operation_wants_a_token_of_its_role():
     with Served() as broker:
         document = broker.document()
         seen = set()
+        equal(broker.command("stream-add", name="all", filter="#")[0], 200, "for history")
         for name, method, parameters in operations(document):
             seen.add(name)
             equal(broker.call(method, name, **parameters)[0], 401, f"{name} without a token")
@@ -162,6 +163,8 @@ def test_each_operation_wants_a_token_of_its_role():
             for lower in (broker.reader_token, broker.watcher_token):
                 status, answer = broker.call(method, name, lower, **parameters)
                 read = 409 if name == "may-stop" else 200  # a node alone may not
+                if name == "history" and lower == broker.reader_token:
+                    read = 403  # it shows payloads
                 equal(status, read if method == "GET" else 403, f"{name}, a lower role: {answer}")
             status, answer = broker.call(method, name, broker.token, **parameters)
             check(status in (200, 409), f"{name} with the role operate: {status} {answer}")

@@ -9,6 +9,7 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main
+from tests.wire.tenants.helpers import publish_many
 from tools.testbed import check, equal, free_ports, until
 from tools.testbed.packets import prop, publish, suback, subscribe
 
@@ -144,6 +145,47 @@ def test_the_overview_knows_the_time_before_it_was_opened():
         check("Dropped\n7\n" in page.text(), page.text())
         check(page.run("Chart.getChart(document.querySelectorAll('canvas')[2])"
                        ".data.datasets[0].data.some((point) => point.y > 0)"), "drops in the chart")
+
+
+@OWN
+def test_a_topic_shows_its_past_as_a_list_and_a_chart():
+    lines = ("Chart.getChart(document.querySelector('.history canvas')).data.datasets"
+             ".map((set) => [set.label, set.data.map((point) => point.y)])")
+
+    def choose(control, value):
+        page.run(f"document.querySelector({control!r}).value = {value!r}; "
+                 f"document.querySelector({control!r}).dispatchEvent(new Event('change'))")
+
+    def look_at(topic, text):
+        page.run(f"location.hash = '#/topics?topic=' + encodeURIComponent({topic!r})")
+        page.until(f"document.querySelector('.history')?.innerText.includes({text!r})")
+
+    with Served() as broker, Chromium() as page:
+        log_in(page, broker, broker.watcher_token)
+        look_at("home/kitchen", "skald ctl stream add NAME 'home/kitchen'")
+        equal(broker.command("stream-add", name="home", filter="home/#")[0], 200)
+        writer = broker.client()
+        readings = [json.dumps({"celsius": 20 + at / 2, "radio": {"rssi": -at}}) for at in range(3)]
+        publish_many(writer, "home/kitchen", [*readings, HOSTILE, b"\xff"])
+        writer.send(*(publish("home/meter", str(at)) for at in range(2499)))
+        publish_many(writer, "home/meter", ["2499"])
+        look_at("home/meter", "2,500 messages from the stream home")
+        equal(page.run(lines), [["home/meter", list(range(2500))]])
+        look_at("home/kitchen", "5 messages from the stream home")
+        equal(page.run(lines), [["home/kitchen", [20, 20.5, 21]]])
+        check(HOSTILE in page.text() and "Base64: /w==" in page.text(), page.text())
+        choose("#field", "radio.rssi")
+        equal(page.run(lines), [["home/kitchen", [0, -1, -2]]])
+        keep(page, "history")
+        page.size(400)
+        choose("#range", "")
+        choose("#until", "2020-01-01T00:00")
+        page.until("document.querySelector('.history').innerText.includes('0 messages')")
+        equal(page.run(lines), [])
+        choose("#range", "1h")
+        page.until("document.querySelector('.history').innerText.includes('5 messages')")
+        page.until("document.documentElement.scrollWidth <= 400")
+        equal(page.run("document.title"), "Skald")
 
 
 def grown(status, count):

@@ -17,6 +17,9 @@ CONFINED = {
     "clients": {}, "client": {"id": "away"}, "queue": {"id": "away"}, "trace": {},
     "route": {"topic": "news/a"}, "retained": {}, "messages": {"filter": "#"}, "queues": {},
     "peek": {"name": "jobs"}, "users": {}, "bans": {}, "tenants": {}, "limits": {},
+    "streams": {}, "history": {"filter": "news/#"}, "stream-add": {"name": "new", "filter": "x"},
+    "stream-set": {"name": "jobs", "max_age_s": "3600"}, "stream-purge": {"name": "jobs"},
+    "stream-delete": {"name": "jobs"},
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
     "publish": {"topic": "news/a", "payload": "x", "retain": True},
     "subscribe": {"id": "away", "filter": "more"},
@@ -46,6 +49,7 @@ def populate(site, tenant, mark):
     site.ctl("limit", tenant, "TotalConnections", "50")
     for name in ("jobs", mark):
         site.ctl("declare", name, "news/#", "--tenant", tenant)
+        site.ctl("stream", "add", name, "news/#", "--tenant", tenant)
     for name in ("away", mark):
         away = site.node.client(name, properties=prop(0x11, 3600), **login)
         away.exchange(subscribe(1, ("news/#", 1), (mark, 1)), suback(1, 1, 1))
@@ -63,6 +67,8 @@ def state_of(site, tenant):
                  if key not in ("silent_ms", "oldest_age_s", "node", "used", "counted", "since_ms")}
                 for row in site.ask(operation, **parameters)[field]]
     return [*(rows(name, name, tenant=tenant) for name in ("clients", "queues", "limits")),
+            [(one["name"], one["messages"], one["max_age_s"])
+             for one in rows("streams", "streams", tenant=tenant)],
             rows("retained", "messages", tenant=tenant),
             rows("client", "subscriptions", tenant=tenant, id="away"),
             rows("users", "users", prefix=f"{tenant}/"),

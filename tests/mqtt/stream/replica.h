@@ -1,0 +1,86 @@
+// Harness for tests and fuzzing: a stream of one partition, with the records that it has written.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "config/base/assert.h"
+#include "mqtt/queue/block.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/stream/machine.h"
+#include "mqtt/stream/read.h"
+
+namespace skald::stream {
+
+struct Replica {
+  static constexpr std::string_view kPrefix = "p";
+
+  /// Runs one command, which ends with a Tick.
+  void command(absl::FunctionRef<void(Step&)> operations) {
+    queue::Writes writes;
+    const auto number = [this] { return ++last_number; };
+    Step step{now_ms, writes, number, level};
+    operations(step);
+    machine.tick(step);
+    for (const range::Write& write : writes) {
+      if (write.kind == range::Write::Kind::put) {
+        records[write.key] = write.value;
+      } else {
+        records.erase(write.key);
+      }
+    }
+  }
+  Answer run(const Operation& operation) {
+    Answer answer;
+    command([&](Step& step) { answer = machine.apply(step, {kPrefix, "t", inbox}, operation); });
+    return answer;
+  }
+  queue::Answer append(const std::vector<std::string>& topics, std::string_view payload = "x") {
+    queue::Append block{.route = last_number, .room = room};
+    for (const std::string& topic : topics) {
+      mqtt::PublicationView message;
+      message.info.qos = codec::QoS::at_least_once;
+      message.topic = topic;
+      message.payload = payload;
+      queue::add_message(block, message);
+    }
+    queue::Answer answer;
+    command([&](Step& step) { answer = machine.append(step, {kPrefix, "t", inbox}, block); });
+    return answer;
+  }
+  /// Advances the time, and applies Ticks until no work is due.
+  void wait(std::uint64_t ms) {
+    now_ms += ms;
+    for (int ticks = 0; machine.next_due_ms().value_or(UINT64_MAX) <= now_ms; ++ticks) {
+      SKALD_ASSERT(ticks < 1000);
+      command([](Step&) {});
+    }
+  }
+  bool rebuild() {
+    machine.clear();
+    for (const auto& [key, value] : records) {
+      if (!machine.load({kPrefix, "t", inbox}, {key, value})) return false;
+    }
+    machine.loaded();
+    return true;
+  }
+  const Partition& partition() const { return *machine.find(kPrefix); }
+  Fetched fetch(const Fetch& wanted) {
+    const auto get = [this](const std::string& key) {
+      return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
+    };
+    return read(partition(), wanted, get, cost_bytes);
+  }
+
+  Machine machine;
+  std::string inbox = queue::inbox_of(partition_id("s", 0));
+  std::map<std::string, std::string> records;
+  std::uint32_t level = kStreamLevel;
+  queue::Append::Room room = queue::Append::Room::any;
+  std::uint64_t now_ms = 1'000'000;
+  std::uint64_t last_number = 0;
+  std::size_t cost_bytes = 0;  ///< of all fetches
+};
+
+}  // namespace skald::stream
