@@ -30,10 +30,10 @@ DEVICES, GATEWAYS, SIZE = 10_000, 100, 200
 TOPIC = "sensors/d%05d/env"
 MESSAGE_BYTES = len(TOPIC % 0) + SIZE
 REPLAY = "$replay/readings/earliest/"
-QUEUE = f"[[queue]]\nname = 'readings'\nfilter = 'sensors/#'\nmax_bytes = {16 << 30}\n"
+QUEUE = f"[[queue]]\nname = 'readings'\nfilter = 'sensors/#'\nmax_bytes = {8 << 30}\n"
 
 
-def stream(max_bytes=16 << 30):
+def stream(max_bytes=8 << 30):
     return f"[[stream]]\nname = 'readings'\nfilter = 'sensors/#'\nmax_bytes = {max_bytes}\n"
 
 
