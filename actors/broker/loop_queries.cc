@@ -377,9 +377,38 @@ void LoopQueries::read_history(const admin::ShowHistory& question,
       });
 }
 
+/// Returns false unless the command is about a receipt.
+bool LoopQueries::call_receipts(const admin::Question& command,
+                                const std::function<void(admin::Answer)>& done) {
+  const auto* send = command.get_if<admin::SendMessage>();
+  const auto* cancel = command.get_if<admin::CancelMessage>();
+  const admin::OneReceipt* one = command.get_if<admin::ShowReceipt>();
+  if (send != nullptr) one = send;
+  if (cancel != nullptr) one = cancel;
+  if (one == nullptr) return false;
+  const auto told = [done](const Result<inbox::ReceiptAnswer>& answer) {
+    answer ? done(admin::receipts_of(*answer, Clock::wall_time()))
+           : done(admin::Refused{answer.error().message});
+  };
+  const inbox::Name client{one->client.tenant, one->client.id};
+  if (const Status known = check_tenant_may_exist(client.tenant, node_); !known) {
+    told(known.error());
+  } else if (send == nullptr) {
+    broker_.receipts().ask({client, one->id, cancel != nullptr}, 1000 * one->wait_s, told);
+  } else {
+    broker_.receipts().send(
+        client,
+        {send->id, send->topic, send->payload, static_cast<codec::QoS>(send->qos),
+         static_cast<std::uint32_t>(send->expiry_s), send->response_topic},
+        1000 * send->wait_s, told);
+  }
+  return true;
+}
+
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
   if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
   if (const auto* past = command.get_if<admin::ShowHistory>()) return read_history(*past, done);
+  if (call_receipts(command, done)) return;
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };

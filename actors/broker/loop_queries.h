@@ -35,7 +35,7 @@ class LoopQueries {
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
   void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
-  /// Carries out an operator's `may`, a command on a queue or stream, or `history`. The first
+  /// Carries out an operator's `may`, `history`, or a command on a queue, stream or receipt. The first
   /// loop handles these (admin::Handler::first_loop). `done` may be called before execute() returns.
   void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
 
@@ -45,6 +45,8 @@ class LoopQueries {
   std::string each(const std::string& resume, Visit visit);
   admin::Answer explain(const admin::ExplainPermission& question);
   void read_history(const admin::ShowHistory& question, std::function<void(admin::Answer)> done);
+  bool call_receipts(const admin::Question& command,
+                     const std::function<void(admin::Answer)>& done);
   admin::ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (admin::Handler::loops).

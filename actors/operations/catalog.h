@@ -8,6 +8,7 @@
 #include "actors/operations/overview.h"
 #include "actors/operations/queues.h"
 #include "actors/operations/ranges.h"
+#include "actors/operations/receipts.h"
 #include "actors/operations/streams.h"
 #include "actors/operations/tenants.h"
 #include "actors/operations/topics.h"
@@ -19,6 +20,7 @@ namespace skald::admin {
 void each_task(auto visit) {
   visit(kOverviewTask);
   visit(kClientsTask);
+  visit(kReceiptsTask);
   visit(kTopicsTask);
   visit(kQueuesTask);
   visit(kStreamsTask);

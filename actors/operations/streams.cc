@@ -6,7 +6,6 @@
 
 #include "actors/operations/json.h"
 #include "actors/operations/views.h"
-#include "config/base/utf8.h"
 #include "config/streams.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
@@ -34,17 +33,6 @@ void sum_up(StreamInfo& one) {
     one.refused += part.refused;
     one.dropped += part.dropped;
   }
-}
-
-/// True for UTF-8 whose only control characters are among `allowed`.
-bool is_plain_text(std::string_view text, std::string_view allowed) {
-  while (!text.empty()) {
-    const Character next = character_at(text);
-    if (next.size == 0 || (steers_display(next.code) && allowed.find(text[0]) == text.npos))
-      return false;
-    text.remove_prefix(next.size);
-  }
-  return true;
 }
 
 void encode(PastMessage& one) {

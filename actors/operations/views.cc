@@ -332,6 +332,16 @@ std::string ranges_text(const ClusterStatus& status) {
   return table(rows) + notes;
 }
 
+bool is_plain_text(std::string_view text, std::string_view allowed) {
+  while (!text.empty()) {
+    const Character next = character_at(text);
+    if (next.size == 0 || (steers_display(next.code) && allowed.find(text[0]) == text.npos))
+      return false;
+    text.remove_prefix(next.size);
+  }
+  return true;
+}
+
 std::string payload_text(const std::string& payload, std::uint64_t bytes) {
   constexpr std::size_t kPayloadColumn = 48;
   std::string text = config::escaped(payload);

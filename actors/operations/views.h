@@ -32,6 +32,8 @@ std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool
 std::string messages_table(const std::vector<QueuedMessage>& messages);
 /// The escaped beginning of a payload whose whole size is `bytes`.
 std::string payload_text(const std::string& payload, std::uint64_t bytes);
+/// True for UTF-8 whose only control characters are among `allowed`.
+bool is_plain_text(std::string_view text, std::string_view allowed);
 /// Appends the columns of a queued or retained message.
 template <class Row>
 void add_message(const Row& one, std::vector<std::string>& row) {

@@ -23,6 +23,10 @@ class SharedInMemorySessions final : public inbox::InMemorySessions {
     const std::lock_guard lock(mutex_);
     return InMemorySessions::detach(name, session);
   }
+  std::optional<std::uint64_t> find(const inbox::Name& name) override {
+    const std::lock_guard lock(mutex_);
+    return InMemorySessions::find(name);
+  }
   void recorded(std::string_view prefix) override {
     const std::lock_guard lock(mutex_);
     InMemorySessions::recorded(prefix);

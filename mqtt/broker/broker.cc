@@ -69,7 +69,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       feeds_(loop_, inbox_, stored_limits_),
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
-      sessions_(loop_, inbox_, feeds_),
+      sessions_(loop_, inbox_, feeds_, direct_),
       held_(loop_, {.limits = tenant_limits_,
                     .stored_limits = stored_limits_,
                     .inbox = inbox_,
@@ -128,6 +128,8 @@ void Broker::tick(std::uint64_t now_us) {
   due_.tick();
   appends_.tick();
   consumers_.tick();
+  direct_.tick();
+  receipts_.tick();
   histories_.tick();
   readers_.tick();
   attachments_.tick();
@@ -144,7 +146,7 @@ void Broker::tick(std::uint64_t now_us) {
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
   return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() ||
-         !histories_.empty() || loop_.is_traced();
+         !histories_.empty() || !receipts_.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
@@ -364,6 +366,7 @@ void Broker::session_over(Connection& connection) {
     sys_.leave(connection);
     consumers_.drop(connection);
     readers_.drop(connection);
+    if (connection.has_direct) direct_.drop(connection);
     subscriptions_.drop_all(session);
     loop_.dispatch.remove(session);
     feeds_.drop(connection.session_id);
@@ -435,6 +438,8 @@ void Broker::publish(Connection& from) {
       is_plain ? &loop_.dispatch.match(publication.tenant, publication.topic) : nullptr;
   const PublishAdmission::Verdict verdict = admission_.judge(from, matched);
   if (verdict == PublishAdmission::Verdict::refuse) return;
+  if (from.has_direct) [[unlikely]]
+    direct_.published(from);
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);
@@ -484,6 +489,7 @@ void Broker::progressed(Connection& session) {
   }
   if (session.consumes) consumers_.progressed(session.session());
   if (session.reads) readers_.progressed(session.session());
+  if (session.has_direct) direct_.progressed(session);
   if (feeds_.size() > 0) feeds_.ready(session.session_id);
   if (session.session().persistent()) sessions_.collect(session);
 }

@@ -21,6 +21,7 @@
 #include "mqtt/broker/connections/drain.h"
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
+#include "mqtt/broker/direct/receipt_calls.h"
 #include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/presence/presence_events.h"
@@ -195,6 +196,7 @@ class Broker {
   QueueCalls& queues() { return queues_; }
   DeclaredQueues& declared_queues() { return declared_; }
   DeclaredStreams& declared_streams() { return streams_; }
+  ReceiptCalls& receipts() { return receipts_; }
   Histories& histories() { return histories_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
     return loop_.read_trace(subject, after);
@@ -243,6 +245,8 @@ class Broker {
   RetainedFeeds feeds_;
   Departures departures_;
   Attachments attachments_;
+  DirectMessages direct_{loop_, inbox_};
+  ReceiptCalls receipts_{loop_, inbox_, stored_limits_};
   PersistentSessions sessions_;
   OpenPublishes open_{loop_, departures_, sessions_};
   NodeDeliveries nodes_{loop_, open_};

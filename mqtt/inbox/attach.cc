@@ -135,13 +135,11 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
       lost_.push_back(
           {attach.name, session.expiry_s, messages, std::string(session.user()), attach.user});
   }
-  if (!resumes) {
-    end_session(work, session);
-    return;
-  }
   // Assume that all queued messages were sent, because the earlier connection can no longer report
   // which ones were.
-  if (was_online) count_as_sent(work, session, session.inbox->last);
+  if (resumes) return was_online ? count_as_sent(work, session, session.inbox->last) : void();
+  if (was_online && session.inbox != nullptr) session.inbox->sent_up_to = session.inbox->last;
+  end_session(work, session);
 }
 
 void StateMachine::take(Work& work, Session& session, const Attach& attach, bool resumes,

@@ -50,7 +50,8 @@ void StateMachine::run(Work& work, const Clean& clean) {
   Cleaned done{.stamp_us = work.context.stamp_us, .after = clean.after};
   if (outbox_.size() < kMaxOutbox) {
     done.at_end = clean.of_queues
-                      ? clean_queues(work, clean, done) && clean_streams(work, clean, done)
+                      ? clean_queues(work, clean, done) && clean_streams(work, clean, done) &&
+                            clean_receipts(work, clean, done)
                       : clean_sessions(work, clean, done);
   }
   done.is_busy = outbox_.size() + events_.size() > kCleanBacklog;
@@ -128,6 +129,7 @@ bool StateMachine::clean_queues(Work& work, const Clean& clean, Cleaned& done) {
 
 /// Returns true at the end of the range. The other partitions follow their partition 0.
 bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) {
+  if (done.after.hash == 2) return true;
   if (done.after.hash == 0) done.after = {.hash = 1};
   std::vector<std::string> chosen;
   std::size_t left = kCleanVisits;
@@ -148,6 +150,13 @@ bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) 
                 deletes ? stream::Operation(stream::Delete{}) : stream::Purge{});
   }
   return goes_on();
+}
+
+/// Returns true at the end of the range.
+bool StateMachine::clean_receipts(Work& work, const Clean& clean, Cleaned& done) {
+  if (done.after.hash == 1) done.after = {.hash = 2};
+  return receipts_.erase_of(work.applied.writes, usage_of(clean.selection.tenant),
+                            clean.born_before_us / 1000, done.after.key, kCleanVisits);
 }
 
 bool StateMachine::has_intents(const std::string& tenant) const {

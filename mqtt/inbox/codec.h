@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/fields.h"
 #include "config/base/result.h"
 #include "mqtt/inbox/types.h"
 
@@ -22,5 +23,8 @@ skald::Result<Reply> decode_reply(std::string_view bytes);
 
 std::string encode_cleaned(const Cleaned& cleaned, std::uint32_t level);
 skald::Result<Cleaned> decode_cleaned(std::string_view bytes);
+
+/// For the record of a Receipt, and for a ReceiptAnswer.
+inline constexpr Format kReceiptFormat{1, "receipt"};
 
 }  // namespace skald::inbox

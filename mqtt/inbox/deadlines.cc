@@ -88,8 +88,10 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
     work.erase(subscription_key(prefix, filter));
     routes.push_back({.filter = std::string(filter), .incarnation = one.incarnation});
   });
-  for (const auto& [seq, queued] : inbox.traffic().messages)
+  for (const auto& [seq, queued] : inbox.traffic().messages) {
+    settle_receipt(work, session, seq, Receipt::Outcome::session_ended);
     erase_message(work, session, seq, queued);
+  }
   for (const auto& [packet_id, accepted] : inbox.traffic().accepted) {
     work.erase(accepted_key(prefix, packet_id));
   }
@@ -144,6 +146,7 @@ void StateMachine::run(Work& work, const Tick& tick) {
     if (session == nullptr) break;
     left -= std::min(left, settle(work, *session));
   }
+  receipts_.erase_due(work.applied.writes, work.context.stamp_us / 1000, left + 1);
   step_queues(work, [this](queue::Step& step) { streams_.tick(step); });
 }
 

@@ -76,6 +76,11 @@ bool InMemorySessions::detach(const Name& name, std::uint64_t session) {
   return true;
 }
 
+std::optional<std::uint64_t> InMemorySessions::find(const Name& name) {
+  const auto found = in_memory_sessions_.find(inbox_prefix(name));
+  return found == in_memory_sessions_.end() ? std::nullopt : std::optional(found->second.session);
+}
+
 void InMemorySessions::recorded(std::string_view prefix) {
   marks_[hash_of(prefix)].recorded = true;
 }

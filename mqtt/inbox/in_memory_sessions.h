@@ -48,6 +48,9 @@ class InMemorySessions {
   /// taken effect. Returns false if the connection has no in-memory session.
   virtual bool detach(const Name& name, std::uint64_t session);
 
+  /// The Owner::session of the connection that has this client id here, if any.
+  virtual std::optional<std::uint64_t> find(const Name& name);
+
   /// Call these when a range has created or removed a session's record. `prefix` is the session's
   /// inbox_prefix().
   virtual void recorded(std::string_view prefix);

@@ -83,6 +83,12 @@ std::string position_key(std::string_view prefix, std::string_view filter) {
   return with_tag(prefix, Tag::position, filter.size()).append(filter);
 }
 
+std::string receipt_key(std::string_view prefix, std::uint64_t number) {
+  std::string key = with_tag(prefix, Tag::receipt, 8);
+  put_be64(key, number);
+  return key;
+}
+
 std::string message_key(std::string_view prefix, Seq seq) {
   std::string key = with_tag(prefix, Tag::message, 8);
   put_be64(key, seq);
@@ -166,7 +172,7 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
   const auto is_within = [tag](auto first, auto last) {
     return tag >= static_cast<std::uint8_t>(first) && tag <= static_cast<std::uint8_t>(last);
   };
-  const bool known = is_within(Tag::session, Tag::position) ||
+  const bool known = is_within(Tag::session, Tag::receipt) ||
                      is_within(queue::Tag::header, queue::Tag::block) ||
                      is_within(stream::Tag::header, stream::Tag::block);
   if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged();

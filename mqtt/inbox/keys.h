@@ -12,6 +12,7 @@
 //   tag 8  intent       be64 id             a pending intent, which may outlive its session
 //                       be64 number | 'p'   a presence event, which may outlive it, too
 //   tag 9  position     the filter as subscribed, raw
+//   tag 10 receipt      be64 number         of a direct message; it may outlive its session
 //   tags from 16 on     records of a shared or declared queue; see mqtt/queue/records.h
 //   tags from 24 on     records of a stream's partition; see mqtt/stream/records.h
 // Two kinds of keys belong to no session. They cannot clash with the keys above, because no ordered
@@ -49,6 +50,7 @@ enum class Tag : std::uint8_t {
   publisher,
   intent,
   position,
+  receipt,
 };
 
 /// This hash must never change, because its top byte is the first byte of the session's stored
@@ -70,6 +72,7 @@ std::string session_key(std::string_view prefix);
 std::string queue_key(std::string_view prefix);
 std::string subscription_key(std::string_view prefix, std::string_view filter);
 std::string position_key(std::string_view prefix, std::string_view filter);
+std::string receipt_key(std::string_view prefix, std::uint64_t number);
 std::string message_key(std::string_view prefix, Seq seq);
 std::string accepted_key(std::string_view prefix, std::uint16_t packet_id);
 std::string received_key(std::string_view prefix, Seq seq);
@@ -104,7 +107,7 @@ struct ParsedKey {
   std::string_view rest;
 
   bool is_of_stream() const;
-  bool is_of_queue() const { return tag > Tag::position && !is_of_stream(); }
+  bool is_of_queue() const { return tag > Tag::receipt && !is_of_stream(); }
 };
 
 /// Splits a stored key into its parts. The views in the result point into `key`.

@@ -6,6 +6,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/tenant/cost.h"
 #include "mqtt/topic/topic.h"
@@ -19,6 +20,7 @@ void StateMachine::rebuild_start() {
   payloads_.clear();
   queues_.clear();
   streams_.clear();
+  receipts_ = {};
   usages_.clear();
   touched_.clear();
   ended_.clear();
@@ -72,6 +74,12 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     is_good = key->is_of_queue() ? queues_.load(address, record) : streams_.load(address, record);
   } else if (key->tag == Tag::session) {
     is_good = rebuild_session(*key, record.value);
+  } else if (key->tag == Tag::receipt) {
+    Receipt receipt;
+    is_good = kReceiptFormat.read(record.value, receipt) &&
+              record.key == receipt_key(key->prefix, receipt_number(receipt.id));
+    if (is_good)
+      receipts_.keep(key->prefix, usage_of(name_of(key->prefix).tenant), std::move(receipt));
   } else if (key->tag == Tag::intent) {
     Reader reader(key->rest);
     const std::uint64_t id = reader.be64();
@@ -177,6 +185,7 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
     case Tag::payload:
     case Tag::session:
     case Tag::intent:
+    case Tag::receipt:
       break;
   }
   return false;
@@ -209,6 +218,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   rebuilt_ = nullptr;
   queues_.boundary_changed(boundary);
   streams_.boundary_changed(boundary);
+  receipts_.boundary_changed(boundary);
   // Checking the first key byte (the hash byte) is enough, because ranges split only on that byte.
   const auto leaves = [&boundary](std::uint64_t hash) {
     const auto byte = static_cast<char>(hash_byte(hash));

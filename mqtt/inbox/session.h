@@ -31,7 +31,7 @@ struct Usage {
   std::uint64_t messages = 0;        // messages in the queues of all sessions
   std::uint64_t bytes = 0;           // size of the queued messages
   std::uint64_t content_bytes = 0;   // the same, with each shared payload only once
-  std::uint64_t record_bytes = 0;    // size of names, wills and filters
+  std::uint64_t record_bytes = 0;    // size of names, wills, filters and receipts
   std::uint64_t key_bytes = 0;       // tenant::key_bytes() of messages and subscriptions
   std::uint64_t presence_bytes = 0;  // size of the pending presence events
 

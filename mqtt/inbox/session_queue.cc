@@ -294,7 +294,8 @@ bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) 
 }
 
 /// Requires: the message is in the queue.
-void StateMachine::drop_message(Work& work, Session& session, Seq seq) {
+void StateMachine::drop_message(Work& work, Session& session, Seq seq, Receipt::Outcome outcome) {
+  settle_receipt(work, session, seq, outcome);
   Inbox& inbox = *session.inbox;
   const auto found = inbox.traffic().messages.find(seq);
   SKALD_ASSERT(found != inbox.traffic().messages.end());
@@ -359,9 +360,15 @@ void StateMachine::run(Work& work, const Finish& finish) {
   const Found found = find_since(finish.name, finish.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
+  if (finish.unacknowledged && SKALD_GUARD(Guard::kUnsentTold)) {
+    for (const auto& [seq, outcome] : *finish.unacknowledged)
+      settle_receipt(work, *found.session, seq, outcome);
+  }
+  const auto outcome =
+      finish.unacknowledged ? Receipt::Outcome::acknowledged : Receipt::Outcome::in_doubt;
   for (const Seq seq : finish.seqs) {
     if (inbox.traffic().messages.contains(seq)) {
-      drop_message(work, *found.session, seq);
+      drop_message(work, *found.session, seq, outcome);
     } else if (inbox.edit_traffic().received.erase(seq) > 0) {
       work.erase(received_key(found.key, seq));
     }
@@ -373,7 +380,7 @@ void StateMachine::run(Work& work, const Received& received) {
   if (found.result != Result::done) return refuse(work, found.result);
   Inbox& inbox = *found.session->inbox;
   if (!inbox.traffic().messages.contains(received.seq)) return;
-  drop_message(work, *found.session, received.seq);
+  drop_message(work, *found.session, received.seq, Receipt::Outcome::acknowledged);
   inbox.edit_traffic().received.insert(received.seq);
   work.put(received_key(found.key, received.seq), received_value());
 }

@@ -160,7 +160,8 @@ std::optional<std::uint64_t> StateMachine::next_due_us() const {
   if (outbox_.size() >= kMaxOutbox) return std::nullopt;
   if (!ended_.empty()) return 0;
   std::optional<std::uint64_t> due_us = table_.next_due_us();
-  for (const auto& due_ms : {queues_.next_due_ms(), streams_.next_due_ms()}) {
+  for (const auto& due_ms :
+       {queues_.next_due_ms(), streams_.next_due_ms(), receipts_.next_due_ms()}) {
     if (due_ms) due_us = std::min(*due_ms * 1000, due_us.value_or(UINT64_MAX));
   }
   return due_us;

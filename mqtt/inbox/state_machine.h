@@ -13,6 +13,7 @@
 // * rebuild.cc: restoring all of that from the records
 // * queue_calls.cc: calls to queues (mqtt/queue/machine.h) and streams (mqtt/stream/machine.h)
 // * positions.cc: how far a session has read streams
+// * direct.cc: messages to one client, and their receipts
 //
 // Only the size and expiry of a queued message are in memory. To deliver messages, list them with
 // page(), and read each at its message_key(). A queue's last sequence number is derived from its
@@ -42,6 +43,7 @@
 
 #include "kv/range/state_machine.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/inbox/receipt_table.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/inbox/session_table.h"
 #include "mqtt/inbox/types.h"
@@ -241,6 +243,9 @@ class StateMachine {
   void run(Work& work, const LimitExpiry& limit);
   void run(Work& work, const StreamCall& call);
   void run(Work& work, const Advance& advance);
+  void run(Work& work, const SendDirect& send);
+  void run(Work& work, const AskReceipt& ask);
+  void run(Work& work, const ReportDirect& report);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -311,6 +316,7 @@ class StateMachine {
   bool clean_sessions(Work& work, const Clean& clean, Cleaned& done);
   bool clean_queues(Work& work, const Clean& clean, Cleaned& done);
   bool clean_streams(Work& work, const Clean& clean, Cleaned& done);
+  bool clean_receipts(Work& work, const Clean& clean, Cleaned& done);
   void discard(Work& work, Session& session);
   bool has_intents(const std::string& tenant) const;
 
@@ -345,7 +351,7 @@ class StateMachine {
                  bool is_fed) const;
   bool is_online(const Name& name);
   bool make_room(Work& work, Session& session, std::uint32_t bytes);
-  void drop_message(Work& work, Session& session, Seq seq);
+  void drop_message(Work& work, Session& session, Seq seq, Receipt::Outcome outcome);
   static bool was_seen(const Inbox& inbox, const mqtt::Publisher& publisher,
                        std::uint64_t sequence);
   static void remember(Work& work, Session& session, const mqtt::Publisher& publisher,
@@ -361,6 +367,13 @@ class StateMachine {
   static void keep_position(Inbox& inbox, std::string_view filter, stream::Position position);
   static void uncount_positions(const Inbox& inbox);
 
+  // direct.cc
+  static bool may_be_sent(const Session& session, Seq seq);
+  ReceiptAnswer::Result send_direct(Work& work, const Found& found, const SendDirect& send);
+  void put_receipt(Work& work, std::string_view prefix, Receipt receipt);
+  void settle_receipt(Work& work, const Session& session, Seq seq, Receipt::Outcome outcome);
+  static void answer_with(Work& work, const Found& found, ReceiptAnswer answer);
+
   // rebuild.cc
   Status rebuild_record(const range::Record& record);
   bool rebuild_session(const ParsedKey& key, std::string_view value);
@@ -370,6 +383,7 @@ class StateMachine {
   SessionTable table_;
   queue::Machine queues_;
   stream::Machine streams_;
+  ReceiptTable receipts_;
   struct Payload {
     std::uint32_t references = 0;
     std::uint32_t bytes = 0;

@@ -23,6 +23,7 @@
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
 #include "mqtt/inbox/end_reason.h"
+#include "mqtt/inbox/receipt.h"
 #include "mqtt/publication.h"
 #include "mqtt/queue/types.h"
 #include "mqtt/stream/types.h"
@@ -285,6 +286,8 @@ struct Unlogged {
   void fields(auto& f) { f(target, publication); }
 };
 
+using Unacknowledged = std::pair<Seq, Receipt::Outcome>;
+
 /// Removes the messages that the client has finished by PUBACK, PUBCOMP or a negative PUBREC.
 /// Nobody waits for the result. The operation is also accepted from a connection that has since
 /// lost the session.
@@ -292,8 +295,14 @@ struct Finish {
   Name name;
   Incarnation incarnation = 0;
   std::vector<Seq> seqs;
+  /// Those of `seqs` that the client has not acknowledged, at least if they are direct messages.
+  /// Absent if the sender's level could not tell them.
+  std::optional<std::vector<Unacknowledged>> unacknowledged{};
 
-  void fields(auto& f) { f(name, incarnation, seqs); }
+  void fields(auto& f) {
+    f(name, incarnation, seqs);
+    if (f.since(kReceiptLevel)) f(unacknowledged);
+  }
 };
 
 /// Records a PUBREC, before PUBREL is sent. From then on only the message's id is kept.
@@ -431,14 +440,14 @@ struct Selection {
 struct Clean {
   /// The last session or queue that a step has visited; empty at the start of a range.
   struct Cursor {
-    std::uint64_t hash = 0;  // with `of_queues`, 1 once the streams have begun
+    std::uint64_t hash = 0;  // with `of_queues`: 0 for queues, 1 for streams, 2 for receipts
     std::string key{};
 
     void fields(auto& f) { f(hash, key); }
   };
 
   Selection selection;
-  bool of_queues = false;  // it purges the tenant's queues and streams instead of ending sessions
+  bool of_queues = false;  // it purges queues, streams and receipts instead of ending sessions
   // Sessions and queues that began at this stamp or later are only counted. So 0 is a dry run.
   std::uint64_t born_before_us = 0;
   Cursor after{};
@@ -486,10 +495,44 @@ struct Advance {
   void fields(auto& f) { f(name, incarnation, filter, position); }
 };
 
+// The next three need kReceiptLevel. The result of the first two is an encoded ReceiptAnswer.
+
+/// Sends a direct message, unless its id has a receipt.
+struct SendDirect {
+  Name name;
+  std::string id;
+  mqtt::PublicationRef message;
+  bool awaits_answer = false;
+  bool has_room = true;  // false: the tenant has none
+  queue::Share share{};
+  std::optional<Owner> unrecorded{};  // the connection, if its session is in InMemorySessions
+
+  void fields(auto& f) { f(name, id, awaits_answer, has_room, share, unrecorded, message); }
+};
+
+struct AskReceipt {
+  Name name;
+  std::string id;        // empty: list the newest
+  bool cancels = false;  // take the message back, if it was certainly not sent
+
+  void fields(auto& f) { f(name, id, cancels); }
+};
+
+/// A connection tells the outcome of a transient session's direct message, or a client's answer.
+struct ReportDirect {
+  Name name;
+  std::uint64_t number = 0;  // see receipt_number()
+  std::optional<Receipt::Outcome> outcome{};
+  std::optional<Receipt::Answer> answer{};
+
+  void fields(auto& f) { f(name, number, outcome, answer); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
-                               Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall,
-                               HandOver, SetQuota, Clean, LimitExpiry, Probe, StreamCall, Advance>;
+using Operation =
+    std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release, Insert, Finish,
+                 Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall, HandOver, SetQuota, Clean,
+                 LimitExpiry, Probe, StreamCall, Advance, SendDirect, AskReceipt, ReportDirect>;
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {
@@ -553,7 +596,7 @@ struct OperationResult {
   /// Set by Attach if wills or route removals of earlier connections are still pending. A Settled
   /// effect follows.
   bool unsettled = false;
-  /// An encoded queue::Answer, stream::Answer or Cleaned, for QueueCall, StreamCall and Clean.
+  /// Encoded as the operation says.
   std::string answer{};
 
   bool operator==(const OperationResult&) const = default;
@@ -596,7 +639,7 @@ struct Deliver {
   };
   Owner owner;
   Incarnation incarnation = 0;
-  Seq seq = 0;  // 0: QoS 0, which is not queued
+  Seq seq = 0;  // 0: not queued. It has QoS 0, or is the direct message of a transient session
   mqtt::PublicationRef publication;
   codec::QoS qos = codec::QoS::at_least_once;
   bool retain = false;

@@ -20,6 +20,7 @@ namespace skald::session {
 /// reads from a stream.
 struct Claim {
   static constexpr std::uint64_t kReader = std::uint64_t{1} << 63;  // set in a reader's number
+  static constexpr std::uint64_t kDirect = UINT64_MAX;  // a direct message (mqtt/inbox/receipt.h)
 
   std::uint64_t consumer = 0;  // the consumer's number; 0: none
   std::uint64_t number = 0;

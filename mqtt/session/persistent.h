@@ -14,8 +14,10 @@ struct Persistent {
   AcceptedPublishes in;
   // Progress that is still to be committed to the inbox, oldest first.
   std::vector<inbox::Seq> finished;
+  std::vector<inbox::Unacknowledged> unacknowledged;  // some of `finished`
   std::vector<inbox::Seq> received;
   std::vector<std::uint16_t> releases;
+  inbox::Seq last_direct = 0;  // the last direct message that was sent
   std::uint32_t granted_expiry_s = 0;
   bool accepted_before = false;    // see Session::accepted_before()
   bool has_urgent_finish = false;  // see Session::has_urgent_finish()

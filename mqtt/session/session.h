@@ -314,6 +314,8 @@ class Session {
   /// Returns the seqs of finished messages. Committing them is seldom urgent. After the session has
   /// closed, call this once more, along with take_received() and take_releases().
   std::vector<inbox::Seq> take_finished();
+  /// See inbox::Finish::unacknowledged. Call it along with take_finished().
+  std::vector<inbox::Unacknowledged> take_unacknowledged();
   /// Seqs for which PUBREC has arrived. Commit them at once, then call received_committed() for
   /// each.
   std::vector<inbox::Seq> take_received();
@@ -321,7 +323,8 @@ class Session {
   void received_committed(inbox::Seq seq);
   bool has_finished() const;
   /// True if take_finished() has a message that was dropped as expired or superseded. Commit that
-  /// at once: if the node fails first, the next connection resends it after newer messages.
+  /// at once: if the node fails first, the next connection resends it after newer messages. Also
+  /// true for a direct message, whose sender waits.
   bool has_urgent_finish() const;
   /// True if take_received() or take_releases() would return anything.
   bool has_uncommitted() const;
@@ -528,8 +531,8 @@ class Session {
   void on_stored_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason);
   void on_stored_pubrec(std::uint16_t packet_id, codec::ReasonCode reason);
   void on_stored_pubrel(std::uint16_t packet_id);
-  void finish_stored(inbox::Seq seq);
-  void finish_unsent(inbox::Seq seq);
+  void finish_stored(inbox::Seq seq, inbox::Receipt::Outcome outcome);
+  Stored finish_unsent(inbox::Seq seq, inbox::Receipt::Outcome outcome);
 
   bool send(WireForms& forms, const Delivery& delivery, codec::QoS qos, std::uint16_t packet_id);
   bool send_special(WireForms& forms, const Delivery& delivery, codec::QoS qos,
@@ -547,7 +550,9 @@ class Session {
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
   bool acknowledge_claim(Claim claim, codec::ReasonCode reason) {
     if (claim.consumer >= Claim::kReader) {
-      workspace_->read.push_back(claim);
+      claim.consumer == Claim::kDirect
+          ? void(workspace_->direct.push_back({number, claim.number, codec::is_error(reason)}))
+          : workspace_->read.push_back(claim);
       if (codec::is_error(reason)) ++counters_->dropped_by_client;
     } else if (claim.consumer != 0) {
       workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));

@@ -104,8 +104,7 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
       right != auth::Decision::allowed) {
     if (right == auth::Decision::unknown) return Stored::no_room;  // it stays in the inbox
     lose(kNotAuthorized, forms.publication());
-    finish_unsent(seq);
-    return Stored::finished;
+    return finish_unsent(seq, inbox::Receipt::Outcome::not_authorized);
   }
   const bool repeated = out.sent_before(seq);
   const mqtt::PublicationInfo& info = forms.publication().info;
@@ -115,16 +114,14 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
   if ((delivery.is_superseded || is_expired) && !repeated) {
     if (!delivery.is_superseded) lose(kExpired, forms.publication());
     persistent_->has_urgent_finish = true;
-    finish_unsent(seq);
-    return Stored::finished;
+    return finish_unsent(seq, inbox::Receipt::Outcome::expired);
   }
   if (!has_stored_room() || !out.has_room(seq)) return Stored::no_room;
   Delivery repeatable = delivery;
   repeatable.dup = repeated;
-  if (!send(forms, repeatable, delivery.granted, StoredFlow::packet_id(seq))) {
-    finish_unsent(seq);
-    return Stored::finished;
-  }
+  if (!send(forms, repeatable, delivery.granted, StoredFlow::packet_id(seq)))
+    return finish_unsent(seq, inbox::Receipt::Outcome::too_large);
+  if (inbox::is_direct(info)) persistent_->last_direct = seq;
   out.sent(seq, delivery.granted, forms.now_ms());
   return Stored::sent;
 }
@@ -136,7 +133,7 @@ Seq Session::first_unacknowledged() const {
 void Session::pass_over(Seq seq) {
   if (state_ != State::connected || seq < persistent_->out.next()) return;
   persistent_->out.heard_of(seq);
-  finish_unsent(seq);
+  finish_unsent(seq, inbox::Receipt::Outcome::in_doubt);
 }
 
 bool Session::is_behind_in_queue() const { return persistent_ && persistent_->out.behind(); }
@@ -163,11 +160,21 @@ void Session::fetch_done(Seq end, bool at_tail) {
   if (persistent_) persistent_->out.end_reading(end, at_tail);
 }
 
-void Session::finish_stored(Seq seq) { persistent_->finished.push_back(seq); }
+void Session::finish_stored(Seq seq, inbox::Receipt::Outcome outcome) {
+  persistent_->finished.push_back(seq);
+  if (outcome != inbox::Receipt::Outcome::acknowledged)
+    persistent_->unacknowledged.emplace_back(seq, outcome);
+  persistent_->has_urgent_finish |= seq <= persistent_->last_direct;
+}
 
-void Session::finish_unsent(Seq seq) {
-  finish_stored(seq);
+Stored Session::finish_unsent(Seq seq, inbox::Receipt::Outcome outcome) {
+  finish_stored(seq, outcome);
   persistent_->out.skip_to(seq + 1);
+  return Stored::finished;
+}
+
+std::vector<inbox::Unacknowledged> Session::take_unacknowledged() {
+  return std::exchange(persistent_->unacknowledged, {});
 }
 
 std::vector<Seq> Session::take_finished() {
@@ -220,11 +227,11 @@ void Session::on_stored_ack(PacketType type, std::uint16_t packet_id, ReasonCode
     ++counters_->unknown_packet_ids;
     return;
   }
-  if (type == PacketType::puback && codec::is_error(reason)) {
-    ++counters_->dropped_by_client;
-  }
+  const bool is_rejected = type == PacketType::puback && codec::is_error(reason);
+  if (is_rejected) ++counters_->dropped_by_client;
   persistent_->out.release(open->seq);
-  finish_stored(open->seq);
+  finish_stored(open->seq, is_rejected ? inbox::Receipt::Outcome::rejected
+                                       : inbox::Receipt::Outcome::acknowledged);
 }
 
 void Session::on_stored_pubrec(std::uint16_t packet_id, ReasonCode reason) {
@@ -235,7 +242,7 @@ void Session::on_stored_pubrec(std::uint16_t packet_id, ReasonCode reason) {
     if (!first) return;
     ++counters_->dropped_by_client;
     out.release(open->seq);
-    finish_stored(open->seq);
+    finish_stored(open->seq, inbox::Receipt::Outcome::rejected);
   } else if (first) {
     out.set_stage(open->seq, Stage::awaits_commit);
     persistent_->received.push_back(open->seq);

@@ -92,7 +92,13 @@ struct Workspace {
   /// for a negative ack.
   std::vector<std::pair<Claim, bool>> acknowledged;
   std::vector<Claim> read;  ///< the same for the readers of streams
-  WireForms queue_forms;    // for messages sent from a session's queue
+  struct DirectAck {
+    std::uint64_t session = 0;
+    std::uint64_t number = 0;
+    bool is_negative = false;
+  };
+  std::vector<DirectAck> direct;  ///< the same for the direct messages of transient sessions
+  WireForms queue_forms;          // for messages sent from a session's queue
   std::string properties_scratch;
   std::string encode_scratch;
   mqtt::TimeMs now_ms = 0;  // the loop's time, for Session::blocked_ms()

@@ -1,5 +1,7 @@
 #include "mqtt/stream/log.h"
 
+#include <snappy.h>
+
 #include <algorithm>
 #include <vector>
 
@@ -7,8 +9,21 @@ namespace skald::stream {
 namespace {
 
 constexpr std::size_t kPageBytes = kPageEntries * kEntryBytes;
-/// What the store needs for a record beside its value, as neighbouring keys share their prefix.
-constexpr std::size_t kRecordBytes = 16;
+/// What a block needs beside its messages, as neighbouring keys share their prefix.
+constexpr std::size_t kRecordBytes = 28;
+/// Smaller blocks are left to the store, which compresses several together.
+constexpr std::size_t kCompressFromBytes = 1024;
+
+/// The store rewrites a block several times, because each partition grows at another key. If the
+/// block is compressed already, those rewrites are few and cheap.
+std::string block_value(Block block) {
+  std::string compressed;
+  block.is_compressed = block.messages.size() >= kCompressFromBytes &&
+                        snappy::Compress(block.messages.data(), block.messages.size(),
+                                         &compressed) < block.messages.size();
+  if (block.is_compressed) block.messages = compressed;
+  return kFormat.encode(kNoLevel, block);
+}
 
 }  // namespace
 
@@ -16,7 +31,6 @@ void Log::append(Step& step, std::string_view messages, std::span<const std::uin
   if (open().messages >= kChunkMessages || open().blocks >= kChunkBlocks) close(step);
   Chunk& chunk = chunks_.back();
   const auto count = static_cast<std::uint32_t>(keys.size());
-  std::string block = kFormat.encode(kNoLevel, Block{chunk.end(), count, step.now_ms, messages});
   const std::size_t before = entries_.size();
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (i > 0 && keys[i] == keys[i - 1]) continue;
@@ -27,8 +41,9 @@ void Log::append(Step& step, std::string_view messages, std::span<const std::uin
     queue::put(step.writes, record_key(prefix_, Tag::page, page),
                entries_.substr(page * kPageBytes, kPageBytes));
   }
-  const std::size_t bytes = kRecordBytes + block.size() + entries_.size() - before;
-  queue::put(step.writes, record_key(prefix_, Tag::block, chunk.end_block()), std::move(block));
+  const std::size_t bytes = kRecordBytes + messages.size() + entries_.size() - before;
+  queue::put(step.writes, record_key(prefix_, Tag::block, chunk.end_block()),
+             block_value({chunk.end(), count, step.now_ms, messages}));
   if (chunk.messages == 0) chunk.first_ms = step.now_ms;
   chunk.last_ms = step.now_ms;
   chunk.messages += count;

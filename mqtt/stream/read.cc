@@ -1,5 +1,7 @@
 #include "mqtt/stream/read.h"
 
+#include <snappy.h>
+
 #include <algorithm>
 #include <numeric>
 #include <vector>
@@ -148,7 +150,12 @@ class Reading {
 
   /// Adds the matches of a block to the answer. Returns false if the answer is full.
   bool take(std::uint64_t number) {
-    const Block one = block(number);
+    Block one = block(number);
+    if (one.is_compressed) {
+      has_failed_ |= !snappy::Uncompress(one.messages.data(), one.messages.size(), &messages_);
+      one.messages = messages_;
+      cost_bytes_ += messages_.size();
+    }
     if (has_failed_) return false;
     find_matches(one);
     const std::size_t before = out_.messages.size();
@@ -177,6 +184,7 @@ class Reading {
   Bound to_ = fetch_.window.to;
   Fetched out_;
   std::string value_;
+  std::string messages_;  // of the last compressed block
   std::vector<Match> matches_;
   std::size_t cost_bytes_ = 0;
   bool has_failed_ = false;

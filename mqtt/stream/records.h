@@ -76,9 +76,11 @@ struct Block {
   std::uint32_t count = 0;
   std::uint64_t stamp_ms = 0;  ///< of the Append, in node time
   std::string_view messages{};
+  /// By Snappy, whose releases may choose different bytes. So sizes are counted before that.
+  bool is_compressed = false;
 
   void fields(auto& f) {
-    f(first, count, stamp_ms);
+    f(first, count, stamp_ms, is_compressed);
     f.rest(messages);
   }
 };

@@ -6,8 +6,8 @@
 // * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
 //   1 if the p99 is higher than promised.
 // Further options:
-// * --world group|stores|mqtt|splits|kills|members|room|workers|streams selects the simulation. By
-//   default, even seeds use `group` and odd seeds use `stores`.
+// * --world group|stores|mqtt|splits|kills|members|room|workers|streams|receipts selects the
+//   simulation. By default, even seeds use `group` and odd seeds use `stores`.
 // * --nodes N sets the number of nodes in the MQTT simulations (default 1).
 // * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
 //   minimised.
@@ -116,8 +116,10 @@ bool sane(const BatchResult& batch) {
     enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
-  if (batch.of(World::kWorkers)[Count::kSeeds] >= 100)
-    enough = sane(batch.of(World::kWorkers), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
+  for (const World world : {World::kWorkers, World::kReceipts}) {
+    if (batch.of(world)[Count::kSeeds] >= 100)
+      enough = sane(batch.of(world), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
+  }
   if (batch.of(World::kStreams)[Count::kSeeds] >= 100)
     enough =
         sane(batch.of(World::kStreams), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kSplit}) &&

@@ -9,7 +9,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
   'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
-  'nodes/streams_world.cc')
+  'nodes/streams_world.cc', 'nodes/receipts_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc',
@@ -18,7 +18,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
   'cases/capacity_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
-  'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc',
+  'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   session_testing, history_checker, linearizable]
@@ -62,6 +62,8 @@ sim_runs = {
   'workers of three': '--world workers --nodes 3 --seeds 30',
   'streams': '--world streams --seeds 20',
   'streams of four': '--world streams --nodes 4 --seeds 20',
+  'receipts': '--world receipts --seeds 20',
+  'receipts of three': '--world receipts --nodes 3 --seeds 20',
   'regressions': '--regressions regression_seeds.txt',
   'deaths': '--deaths 200',
 }

@@ -383,6 +383,24 @@ void pin_streams() {
             Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, "messages"});
 }
 
+/// So did receipts.
+void pin_receipts() {
+  using namespace inbox;
+  const Receipt::Outcome outcome = up_to(Receipt::Outcome::no_room);
+  const Receipt::Answer answer{"answer", 201};
+  for (const Operation& one : std::vector<Operation>{
+           SendDirect{kName, "id", message(), flag(1), flag(2), {201, 202}, maybe(3, kOwner)},
+           AskReceipt{kName, "id", flag(1)},
+           ReportDirect{kName, 201, maybe(1, outcome), maybe(2, answer)},
+           Finish{kName, 201, {202}, std::vector<Unacknowledged>{{202, outcome}}}})
+    pin("receipt.command", encode_command({{}, {one}}, 2));
+  const Receipt receipt{"id", "a/b", outcome, 201, 202, 203, 204, flag(1), maybe(2, answer)};
+  pin("receipt.key", receipt_key("prefix", receipt_number("id")));
+  pin("receipt.answer",
+      kReceiptFormat.encode(kNoLevel,
+                            ReceiptAnswer{up_to(ReceiptAnswer::Result::too_late), {receipt}}));
+}
+
 void pin_routes() {
   using namespace dist;
   ChangeRoutes all;
@@ -584,9 +602,10 @@ void pin_stores() {
 
 BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
   for (round = 0; round < 4; ++round) {
-    for (const auto samples : {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records,
-                               pin_queues, pin_routes, pin_retained, pin_operators_records,
-                               pin_node_messages, pin_ranges, pin_stores, pin_streams})
+    for (const auto samples :
+         {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
+          pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
+          pin_streams, pin_receipts})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -26,7 +26,7 @@ wire_tests = {
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
-            'retries_test', 'delayed_test'],
+            'retries_test', 'delayed_test', 'receipts_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test'],

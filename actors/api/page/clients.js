@@ -3,6 +3,7 @@ import {ask, askNodes, command, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {endSessions} from "./cleaning.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
+import {receipts} from "./receipts.js";
 import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
@@ -188,7 +189,7 @@ function trace(name, signal) {
 function showOne(page, {tenant, id = ""}, signal) {
   const result = el("div", empty("Asking the nodes …"));
   page.append(el("p.back", el("a", {href: "#/clients"}, "All clients")), el("h1.name", clientName({tenant, id})), result,
-    trace({tenant, id}, signal));
+    receipts({tenant, id}, signal), trace({tenant, id}, signal));
   const fail = (error) => {
     if (!signal.aborted) result.prepend(notice(error.message, "bad"));
   };

@@ -163,6 +163,7 @@ class Connection : public TimingWheel::Timer {
   bool behind = false;
   bool consumes = false;     // it has had a shared subscription: see Consumers
   bool reads = false;        // it has had a subscription to a stream: see StreamReaders
+  bool has_direct = false;   // it has direct messages that are unfinished: see DirectMessages
   bool read_failed = false;  // the last read of its queue failed; the next tick retries it
   bool resting = false;      // listed to have rested() called on each tick
   bool tried_again = false;  // CONNECT is being retried; its refusal is already logged

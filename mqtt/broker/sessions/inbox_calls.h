@@ -58,7 +58,7 @@ struct InsertWait {
   std::uint64_t publish = 0;  // key in OpenPublishes; 0: the publish no longer waits
   std::size_t targets = 0;
 };
-/// Waits for the result of an operation on a queue or stream, or of a Probe or an Advance.
+/// Waits for the result of an operation on a queue or stream, or of another one with a callback.
 struct QueueWait {
   std::function<void(const inbox::OperationResult&)> answered;
 };

@@ -54,6 +54,7 @@ struct PersistentSession {
   absl::btree_map<std::string, stream::Position> positions;
   // Messages that the client is done with, not yet reported to the inbox.
   std::vector<inbox::Seq> finished;
+  std::vector<inbox::Unacknowledged> unacknowledged;
   // The client's QoS 2 publishes (packet id, sequence) that have reached all receivers, not yet
   // reported to the inbox.
   std::vector<std::pair<std::uint16_t, std::uint64_t>> handed_out;

@@ -33,7 +33,9 @@ inbox::Name name_of(const Session& session) {
 
 void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   Session* session = loop_.dispatch.find(delivery.owner.session);
-  if (session == nullptr || !session->persistent()) return;
+  if (session == nullptr) return;
+  if (!session->persistent())
+    return direct_.deliver(Connection::of(*session), delivery.publication);
   auto* connection = &Connection::of(*session);
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
   // Skip the message as superseded if the session gets the same or a newer retained value by
@@ -49,12 +51,14 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   }
   if (connection->incarnation != delivery.incarnation) return;
   forms_.reset(publication, loop_.now_ms);
-  session->deliver_stored(forms_,
-                          {.granted = delivery.qos,
-                           .retain = delivery.retain,
-                           .subscription_ids = delivery.subscription_ids,
-                           .is_superseded = is_superseded},
-                          delivery.seq);
+  const session::Stored stored =
+      session->deliver_stored(forms_,
+                              {.granted = delivery.qos,
+                               .retain = delivery.retain,
+                               .subscription_ids = delivery.subscription_ids,
+                               .is_superseded = is_superseded},
+                              delivery.seq);
+  if (stored == session::Stored::sent) direct_.sent(*connection, *delivery.publication);
   collect(*connection);
   loop_.dispatch.mark_dirty(*session);
 }
@@ -100,6 +104,7 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
                           !feeds_.takes_stored(*session, publication, message.retain)},
         message.seq);
     if (stored == session::Stored::no_room) break;
+    if (stored == session::Stored::sent) direct_.sent(connection, *message.publication);
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
   loop_.dispatch.mark_dirty(*session);
@@ -144,6 +149,8 @@ void PersistentSessions::collect(Connection& connection) {
     const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
     for (const inbox::Seq seq : session.take_finished())
       connection.persistent->finished.push_back(seq);
+    for (const inbox::Unacknowledged& one : session.take_unacknowledged())
+      connection.persistent->unacknowledged.push_back(one);
     // Report sooner if the queue's limit is low. Otherwise finished messages would make the queue
     // look full.
     const std::size_t part = session.limits().max_queued_messages / 8;
@@ -230,8 +237,9 @@ void PersistentSessions::tell(Connection& connection) {
   PersistentSession& persistent = *connection.persistent;
   const inbox::Name name = name_of(connection.session());
   if (!persistent.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
-    inbox_.submit(
-        inbox::Finish{name, connection.incarnation, std::exchange(persistent.finished, {})});
+    inbox_.submit(inbox::Finish{name, connection.incarnation,
+                                std::exchange(persistent.finished, {}),
+                                std::exchange(persistent.unacknowledged, {})});
   }
   for (const auto& [packet_id, sequence] : std::exchange(persistent.handed_out, {})) {
     inbox_.submit(inbox::HandedOut{name, connection.incarnation, packet_id, sequence});

@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "mqtt/broker/direct/direct_messages.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/publish.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -22,8 +23,9 @@ class Connection;
 
 class PersistentSessions {
  public:
-  PersistentSessions(LoopState& loop, InboxCalls& inbox, RetainedFeeds& feeds)
-      : loop_(loop), inbox_(inbox), feeds_(feeds) {}
+  PersistentSessions(LoopState& loop, InboxCalls& inbox, RetainedFeeds& feeds,
+                     DirectMessages& direct)
+      : loop_(loop), inbox_(inbox), feeds_(feeds), direct_(direct) {}
 
   void deliver(const inbox::Deliver& delivery);
   void heard_of(const inbox::Waiting& waiting);
@@ -58,6 +60,7 @@ class PersistentSessions {
   LoopState& loop_;
   InboxCalls& inbox_;
   RetainedFeeds& feeds_;
+  DirectMessages& direct_;
   std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick
   std::vector<Connection*> behind_;  // connections that try to read their queues on the next tick
   session::WireForms forms_;

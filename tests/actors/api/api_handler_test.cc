@@ -166,9 +166,9 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Four payload fields are redacted (queue, two of peek, retained), two need the role `watch`
-  // (messages, history), and one is a parameter of publish.
-  BOOST_TEST(payloads == 7U);
+  // Seven payload fields are redacted (queue, two of peek, retained, three of receipts), two need
+  // the role `watch` (messages, history), and two are parameters (publish, send).
+  BOOST_TEST(payloads == 11U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

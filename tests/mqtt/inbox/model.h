@@ -89,6 +89,10 @@ class Model {
   void run(const Advance&) { SKALD_ASSERT(false); }
   void run(const QueueCall&) { SKALD_ASSERT(false); }
   void run(const HandOver&) { SKALD_ASSERT(false); }
+  // See receipts_test.cc.
+  void run(const SendDirect&) { SKALD_ASSERT(false); }
+  void run(const AskReceipt&) { SKALD_ASSERT(false); }
+  void run(const ReportDirect&) { SKALD_ASSERT(false); }
 
   void list(Result result, std::uint32_t target = 0);
   One* since(const Name& name, Incarnation incarnation);

@@ -48,8 +48,8 @@ struct OneStream : Replica {
 };
 
 BOOST_AUTO_TEST_CASE(the_key_reaches_to_the_last_plus_or_one_level_into_the_hash) {
-  for (const auto& [filter, levels] : {std::pair("sensors/#", 2U), {"#", 1U}, {"a/+/b/+/c/#", 4U},
-                                       {"+/t", 1U}, {"a/b/c", 3U}})
+  for (const auto& [filter, levels] :
+       {std::pair("sensors/#", 2U), {"#", 1U}, {"a/+/b/+/c/#", 4U}, {"+/t", 1U}, {"a/b/c", 3U}})
     BOOST_TEST(default_key_levels(filter) == levels, filter);
   const Layout layout{1, 8, 2};
   const std::uint64_t hash = layout.key_of("a/b").hash;
@@ -64,7 +64,8 @@ BOOST_AUTO_TEST_CASE(the_key_reaches_to_the_last_plus_or_one_level_into_the_hash
 BOOST_AUTO_TEST_CASE(keys_spread_evenly_over_the_partitions) {
   const Layout layout{1, 8, 2};
   std::vector<int> counts(8);
-  for (int i = 0; i < 8000; ++i) ++counts[layout.partition_of(layout.key_of("s/" + std::to_string(i)))];
+  for (int i = 0; i < 8000; ++i)
+    ++counts[layout.partition_of(layout.key_of("s/" + std::to_string(i)))];
   for (const int count : counts) BOOST_TEST((count > 880 && count < 1120), count);
 }
 
@@ -78,8 +79,9 @@ BOOST_AUTO_TEST_CASE(starts_are_words_ages_or_times) {
   BOOST_TEST(time("7d") == now_ms - 604'800'000);
   BOOST_TEST(time("2023-11-14T22:13:20.250Z") == now_ms - 250);
   BOOST_TEST(time("1969-01-01T00:00:00Z") == 0U);
-  for (const char* text : {"", "24", "h", "-1h", "1.5h", "24H", "yesterday", "2023-11-14", "infinite-future",
-                           "2023-11-14T22:13:20", "2023-13-01T00:00:00Z", "99999999999999999999d"})
+  for (const char* text :
+       {"", "24", "h", "-1h", "1.5h", "24H", "yesterday", "2023-11-14", "infinite-future",
+        "2023-11-14T22:13:20", "2023-13-01T00:00:00Z", "99999999999999999999d"})
     BOOST_TEST(time(text) == 7U, text);
   BOOST_TEST(time_of_offset("1700000000000000", now_ms, wall).value() == now_ms - 500);
 }
@@ -156,7 +158,8 @@ BOOST_AUTO_TEST_CASE(a_filter_that_fixes_the_key_reads_only_its_blocks) {
   declare();
   for (int block = 0; block < 1000; ++block) {
     std::vector<std::string> topics;
-    for (int i = 0; i < 50; ++i) topics.push_back("s/" + std::to_string((block * 50 + i) % 5000) + "/t");
+    for (int i = 0; i < 50; ++i)
+      topics.push_back("s/" + std::to_string((block * 50 + i) % 5000) + "/t");
     append(topics, std::string(200, 'x'));
   }
   BOOST_TEST(all("s/42/#").size() == 10U);
@@ -169,7 +172,8 @@ BOOST_AUTO_TEST_CASE(an_unreadable_record_fails_the_fetch_and_skips_nothing) {
   declare();
   for (int i = 0; i < 3; ++i) append({"s/a"});
   records.erase(record_key(kPrefix, Tag::block, Offset{2}));
-  BOOST_CHECK(fetch({partition().declaration().birth, "s/#", {}, 1000}).result == Fetched::Result::failed);
+  BOOST_CHECK(fetch({partition().declaration().birth, "s/#", {}, 1000}).result ==
+              Fetched::Result::failed);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
@@ -186,20 +190,26 @@ struct Compared : OneStream {
     if (random.one_in(100)) run(Change{.max_bytes = random.between(1024, 2'000'000)});
     wait(random.one_in(2) ? 0 : random.below(1000));
     std::vector<std::string> topics(random.between(1, random.one_in(2) ? 3 : 256));
-    for (std::string& topic : topics) given.emplace_back(topic = key() + (random.one_in(2) ? "/a" : ""), now_ms);
+    for (std::string& topic : topics)
+      given.emplace_back(topic = key() + (random.one_in(2) ? "/a" : ""), now_ms);
     append(topics, std::string(random.one_in(50) ? 3000 : random.below(20), 'x'));
   }
 
   void compare() {
-    Scan::Options options{.filter = random.one_in(2) ? key() + "/#" : random.one_in(2) ? "s/+/a" : "s/#",
+    Scan::Options options{.filter = random.one_in(2)   ? key() + "/#"
+                                    : random.one_in(2) ? "s/+/a"
+                                                       : "s/#",
                           .backward = random.one_in(2),
                           .buffer_bytes = random.between(1, 20'000)};
-    if (random.one_in(2)) options.since_ms = given[random.below(given.size())].second + random.below(2);
-    if (random.one_in(2)) options.until_ms = given[random.below(given.size())].second + random.below(2);
+    if (random.one_in(2))
+      options.since_ms = given[random.below(given.size())].second + random.below(2);
+    if (random.one_in(2))
+      options.until_ms = given[random.below(given.size())].second + random.below(2);
     Offsets wanted, found;
     for (Offset offset = partition().first(); offset < given.size(); ++offset) {
       const auto& [topic, time_ms] = given[offset];
-      if (time_ms >= options.since_ms && time_ms < options.until_ms && topic::matches(options.filter, topic))
+      if (time_ms >= options.since_ms && time_ms < options.until_ms &&
+          topic::matches(options.filter, topic))
         wanted.push_back(offset);
     }
     if (options.backward) std::ranges::reverse(wanted);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/nodes/mqtt_world.h"
+#include "tests/sim/nodes/receipts_world.h"
 #include "tests/sim/nodes/streams_world.h"
 #include "tests/sim/nodes/workers_world.h"
 #include "tests/sim/raft_group/group_world.h"
@@ -44,8 +45,9 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group",   "stores", "mqtt",    "splits", "kills",
-                                                  "members", "room",   "workers", "streams"};
+  static constexpr const char* kNames[kWorlds] = {"group",   "stores",  "mqtt", "splits",
+                                                  "kills",   "members", "room", "workers",
+                                                  "streams", "receipts"};
   return kNames[static_cast<std::size_t>(world)];
 }
 
@@ -63,6 +65,7 @@ World world_of(std::uint64_t seed) { return seed % 2 == 0 ? World::kGroup : Worl
 Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kWorkers) return run_workers({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kStreams) return run_streams({one.seed, one.nodes, one.less}, loud);
+  if (one.world == World::kReceipts) return run_receipts({one.seed, one.nodes, one.less}, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
@@ -72,6 +75,7 @@ Outcome run_case(const Case& one, bool loud) {
 std::string describe(const Case& one) {
   if (one.world == World::kWorkers) return "workers and delayed messages";
   if (one.world == World::kStreams) return "writers and readers of a stream";
+  if (one.world == World::kReceipts) return "direct messages and their receipts";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));
 }

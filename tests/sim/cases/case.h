@@ -17,11 +17,12 @@ enum class World : std::uint8_t {
   kKills,   ///< a cluster with MQTT clients, whose nodes die one after the other
   /// New nodes form a cluster with MQTT clients, and its membership changes (changes.h).
   kMembers,
-  kRoom,     ///< like kMqtt, while another tenant fills small disks or memory (greedy_tenant.h)
-  kWorkers,  ///< workers that fail, and delayed messages (workers_world.h)
-  kStreams,  ///< writers and readers of a stream (streams_world.h)
+  kRoom,      ///< like kMqtt, while another tenant fills small disks or memory (greedy_tenant.h)
+  kWorkers,   ///< workers that fail, and delayed messages (workers_world.h)
+  kStreams,   ///< writers and readers of a stream (streams_world.h)
+  kReceipts,  ///< direct messages to devices that come and go (receipts_world.h)
 };
-inline constexpr std::size_t kWorlds = 9;
+inline constexpr std::size_t kWorlds = 10;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.

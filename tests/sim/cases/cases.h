@@ -200,6 +200,11 @@ Violation a_rejected_job_pauses_with_its_topic();
 Violation a_worker_that_withholds_an_ack_is_closed();
 Violation a_delayed_message_that_two_leaders_publish_comes_once();
 
+// receipt_cases.cc
+Violation a_message_that_was_sent_cannot_be_cancelled();
+Violation a_repeated_id_sends_nothing();
+Violation a_dropped_message_is_not_acknowledged();
+
 // stream_cases.cc
 Violation a_reader_gets_again_what_it_has_not_acknowledged();
 Violation a_reader_that_leaves_goes_on_at_another_node();

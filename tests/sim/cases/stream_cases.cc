@@ -13,7 +13,8 @@ struct Replay : Shop {
   Replay(bool hangs, std::uint16_t window) : Shop(broker::kThree) {
     add_stream({.name = "past", .filter = "a/#"});
     publish_all(writer, "a/1", 5);
-    reader = &join(1, session, {.filter = "$replay/past/earliest/a/1", .window = window, .hangs = hangs});
+    reader = &join(1, session,
+                   {.filter = "$replay/past/earliest/a/1", .window = window, .hangs = hangs});
     pass(200 * kMillisecond);
   }
   MqttConnection& move() {

@@ -77,6 +77,13 @@ inline Micros begin_outage(Shop& shop, const ShopOptions& options, Random& rando
   return until;
 }
 
+inline void split_somewhere(Shop& shop, const ShopOptions& options, Random& random, Stats& stats) {
+  if (options.less.without[static_cast<std::size_t>(Fault::kSplit)]) return;
+  const std::uint64_t hint = random.next();
+  for (const auto& node : shop.cluster.nodes)
+    stats[Fault::kSplit] += node->split_inbox(hint, RangeId{hint});
+}
+
 inline Outcome outcome_of(const Shop& shop, Stats stats, bool loud) {
   if (loud) std::printf("%s\n", shop.stage.history.text().c_str());
   stats[Count::kSeeds] = 1;

@@ -24,7 +24,7 @@ class StreamsWorld {
     while (now() < load_until) {
       if (has_faults_ && now() >= fault_until_ && random_.one_in(300))
         fault_until_ = begin_outage(shop_, options_, random_, stats_);
-      if (has_faults_ && random_.one_in(300)) split();
+      if (has_faults_ && random_.one_in(300)) split_somewhere(shop_, options_, random_, stats_);
       if (readers_.size() < 6 && random_.one_in(100)) add_reader(draw_filter(), !random_.one_in(3));
       for (Reader& reader : readers_) disturb(reader);
       if (random_.one_in(3)) publish();
@@ -61,7 +61,9 @@ class StreamsWorld {
   }
 
   std::string draw_filter() {
-    return random_.one_in(3) ? "s/#" : random_.one_in(3) ? "s/+/1" : "s/" + std::to_string(random_.below(kKeys)) + "/#";
+    return random_.one_in(3)   ? "s/#"
+           : random_.one_in(3) ? "s/+/1"
+                               : "s/" + std::to_string(random_.below(kKeys)) + "/#";
   }
 
   static std::uint64_t property(const Message& message, std::string_view name) {
@@ -69,19 +71,24 @@ class StreamsWorld {
   }
 
   void add_reader(const std::string& topics, bool is_persistent) {
-    Reader& reader = readers_.emplace_back(
-        Reader{{shop_.new_session(is_persistent ? broker::kHour : 0), std::string(kPrefix) + topics}, topics});
+    Reader& reader = readers_.emplace_back(Reader{
+        {shop_.new_session(is_persistent ? broker::kHour : 0), std::string(kPrefix) + topics},
+        topics});
     reader.session.receive_maximum = random_.one_in(2) ? 100 : 5;
-    reader.session.takes = [this, &reader](const Message& message) { return take(reader, message); };
+    reader.session.takes = [this, &reader](const Message& message) {
+      return take(reader, message);
+    };
   }
 
   bool take(Reader& reader, const Message& message) {
     const Place place{property(message, "partition"), property(message, "offset")};
     const std::uint64_t number = std::stoull(message.payload);
     const std::string what = reader.session.client + ": message " + std::to_string(number);
-    shop_.expect(log_.try_emplace(place, number).first->second == number, "I9", what + " has the offset of another");
+    shop_.expect(log_.try_emplace(place, number).first->second == number, "I9",
+                 what + " has the offset of another");
     shop_.expect(message.topic == std::string(kPrefix) + topics_.at(number) &&
-                     topic::matches(reader.filter, message.topic), "I9", what + " has a wrong topic");
+                     topic::matches(reader.filter, message.topic),
+                 "I9", what + " has a wrong topic");
     shop_.expect(std::exchange(reader.least[place.first], place.second + 1) <= place.second, "I3",
                  what + " is out of order, or came twice");
     if (reader.is_deaf_until != 0 && message.packet_id != 0) return true;
@@ -109,7 +116,8 @@ class StreamsWorld {
         reader.connection->set_reading(true);
       }
       if (reader.is_deaf_until != 0 && now() >= reader.is_deaf_until && reader.is_open())
-        has_faults_ && random_.one_in(2) ? reader.connection->abort() : reader.connection->disconnect();
+        has_faults_&& random_.one_in(2) ? reader.connection->abort()
+                                        : reader.connection->disconnect();
       if (!reader.keep_connected(shop_, random_)) continue;
       reader.is_deaf_until = reader.stalls_until = 0;
       reader.least.clear();
@@ -125,18 +133,12 @@ class StreamsWorld {
   void publish() {
     const std::uint64_t key = random_.below(kKeys);
     Roamer& writer = writers_[key % writers_.size()];
-    for (auto left = random_.between(1, 4); left > 0 && writer.is_open() && writer.connection->room() > 0; --left) {
+    for (auto left = random_.between(1, 4);
+         left > 0 && writer.is_open() && writer.connection->room() > 0; --left) {
       const std::string topic = "s/" + std::to_string(key) + "/" + std::to_string(random_.below(2));
       writer.connection->publish(topic, static_cast<codec::QoS>(key % 3));
       topics_[shop_.stage.history.last_message()] = topic;
     }
-  }
-
-  void split() {
-    if (options_.less.without[static_cast<std::size_t>(Fault::kSplit)]) return;
-    const std::uint64_t hint = random_.next();
-    const RangeId child{1000 + ++splits_};
-    for (const auto& node : shop_.cluster.nodes) stats_[Fault::kSplit] += node->split_inbox(hint, child);
   }
 
   bool has_moved() { return !shop_.cluster.nodes.back()->ranges(StoreKind::inbox).empty(); }
@@ -162,7 +164,9 @@ class StreamsWorld {
       const auto first = firsts.find(layout.partition_of(layout.key_of(topics_.at(number))));
       return erases_ && first != firsts.end() && first->second > 0;
     };
-    const auto key_of = [this](std::uint64_t number) { return std::stoull(topics_.at(number).substr(2)); };
+    const auto key_of = [this](std::uint64_t number) {
+      return std::stoull(topics_.at(number).substr(2));
+    };
     for (const Place& place : last.had) {
       const std::uint64_t number = log_.at(place);
       const std::string what = "message " + std::to_string(number);
@@ -179,8 +183,8 @@ class StreamsWorld {
     for (const auto& [number, topic] : topics_) {
       const std::set<std::uint64_t>& of_key = kept[key_of(number)];
       const bool is_old = has_erased(number) && (of_key.empty() || number < *of_key.begin());
-      shop_.expect(of_key.contains(number) || is_old || (has_faults_ && !acked.contains(number)), "I1",
-                   "message " + std::to_string(number) + " is not in the stream");
+      shop_.expect(of_key.contains(number) || is_old || (has_faults_ && !acked.contains(number)),
+                   "I1", "message " + std::to_string(number) + " is not in the stream");
     }
   }
 
@@ -188,8 +192,9 @@ class StreamsWorld {
     for (const Place& place : last.had) {
       const std::uint64_t number = log_.at(place);
       // QoS 0 may be lost with a connection.
-      const bool is_owed = topic::matches(reader.topics, topics_.at(number)) &&
-                           (reader.session.expiry_s == 0 || std::stoull(topics_.at(number).substr(2)) % 3 != 0);
+      const bool is_owed =
+          topic::matches(reader.topics, topics_.at(number)) &&
+          (reader.session.expiry_s == 0 || std::stoull(topics_.at(number).substr(2)) % 3 != 0);
       shop_.expect(!is_owed || reader.had.contains(place), "I9",
                    reader.session.client + " lacks message " + std::to_string(number));
     }
@@ -213,12 +218,13 @@ class StreamsWorld {
   std::map<std::uint64_t, std::string> topics_;  // by the number of the message
   std::map<Place, std::uint64_t> log_;           // what any reader has seen
   Micros fault_until_ = 0;
-  std::uint64_t splits_ = 0;
   Stats stats_;
 };
 
 }  // namespace
 
-Outcome run_streams(const ShopOptions& options, bool loud) { return StreamsWorld(options).run(loud); }
+Outcome run_streams(const ShopOptions& options, bool loud) {
+  return StreamsWorld(options).run(loud);
+}
 
 }  // namespace skald::sim

@@ -11,7 +11,7 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main
 from tests.wire.tenants.helpers import publish_many
 from tools.testbed import check, equal, free_ports, until
-from tools.testbed.packets import prop, publish, suback, subscribe
+from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 OWN = brokers(None)
 HOSTILE = "<img src=x onerror=document.title='owned'>"
@@ -186,6 +186,37 @@ def test_a_topic_shows_its_past_as_a_list_and_a_chart():
         page.until("document.querySelector('.history').innerText.includes('5 messages')")
         page.until("document.documentElement.scrollWidth <= 400")
         equal(page.run("document.title"), "Skald")
+
+
+@OWN
+def test_a_command_is_sent_cancelled_and_answered():
+    def send(payload):
+        for name, value in (("topic", "alarm/test"), ("payload", payload), ("response", "done")):
+            page.run(f"document.querySelector('#send-{name}').value = {value!r}")
+        page.run("document.querySelector('.receipts form button').click()")
+
+    def shows(text):
+        page.until(f"document.querySelector('.receipts').innerText.includes({text!r})")
+
+    with Served() as broker, Chromium() as page:
+        fill(broker)
+        log_in(page, broker, broker.token)
+        page.run("location.hash = '#/client?tenant=default&id=pager'")
+        page.until("document.querySelector('#send-topic')")
+        send("first")
+        shows("queued")
+        page.run("document.querySelector('.receipts tbody button').click()")
+        shows("cancelled")
+        pager = broker.client("pager", clean=False, properties=prop(0x11, 3600))
+        pager.next()
+        send("second")
+        message = pager.next()
+        equal(message.payload, b"second")
+        pager.send(puback(message.packet_id), publish("done", HOSTILE))
+        shows("acknowledged")
+        shows(HOSTILE)
+        keep(page, "receipts")
+        equal(page.complaints(), [], "errors of the page")
 
 
 def grown(status, count):

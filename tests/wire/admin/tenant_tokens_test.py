@@ -21,6 +21,8 @@ CONFINED = {
     "stream-set": {"name": "jobs", "max_age_s": "3600"}, "stream-purge": {"name": "jobs"},
     "stream-delete": {"name": "jobs"},
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
+    "send": {"client": "away", "topic": "news/a", "id": "a"}, "receipt": {"client": "away"},
+    "cancel": {"client": "away", "id": "a"},
     "publish": {"topic": "news/a", "payload": "x", "retain": True},
     "subscribe": {"id": "away", "filter": "more"},
     "unsubscribe": {"id": "away", "filter": "news/#"},

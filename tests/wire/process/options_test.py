@@ -64,7 +64,7 @@ ALWAYS = {
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "
-           "--key-levels "
+           "--key-levels --id --expiry-s --response-topic --wait "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "

@@ -1,0 +1,137 @@
+// Direct messages, and the changes of their receipts; see receipt.h.
+#include <utility>
+
+#include "mqtt/inbox/codec.h"
+#include "mqtt/inbox/guards.h"
+#include "mqtt/inbox/state_machine.h"
+
+namespace skald::inbox {
+namespace {
+
+constexpr std::size_t kListedReceipts = 100;
+
+}  // namespace
+
+/// While a client is connected, its range does not know which messages it has been sent.
+bool StateMachine::may_be_sent(const Session& session, Seq seq) {
+  return (session.online() || seq <= session.inbox->sent_up_to) && SKALD_GUARD(Guard::kSentIsInDoubt);
+}
+
+void StateMachine::put_receipt(Work& work, std::string_view prefix, Receipt receipt) {
+  receipt.changed_ms = work.context.stamp_us / 1000;
+  work.put(receipt_key(prefix, receipt_number(receipt.id)), kReceiptFormat.encode(kNoLevel, receipt));
+  receipts_.keep(prefix, usage_of(name_of(prefix).tenant), std::move(receipt));
+}
+
+/// Call this when a message leaves its queue. It does nothing unless that has a receipt.
+void StateMachine::settle_receipt(Work& work, const Session& session, Seq seq,
+                                  Receipt::Outcome outcome) {
+  const Receipt* const found = receipts_.find_queued(session.key(), seq);
+  if (found == nullptr) return;
+  Receipt receipt = *found;
+  // One connection may drop what an earlier one has sent.
+  const bool is_in_doubt = outcome > Receipt::Outcome::in_doubt && seq <= session.inbox->sent_up_to &&
+                           SKALD_GUARD(Guard::kSentIsInDoubt);
+  receipt.outcome = is_in_doubt ? Receipt::Outcome::in_doubt : outcome;
+  receipt.seq = 0;
+  put_receipt(work, session.key(), std::move(receipt));
+}
+
+void StateMachine::answer_with(Work& work, const Found& found, ReceiptAnswer answer) {
+  for (Receipt& one : answer.receipts) {
+    const bool is_queued = one.seq != 0 && found.session != nullptr && found.session->inbox != nullptr;
+    if (is_queued && may_be_sent(*found.session, one.seq)) one.outcome = Receipt::Outcome::in_flight;
+  }
+  work.list(Result::done).answer = kReceiptFormat.encode(kNoLevel, answer);
+}
+
+void StateMachine::run(Work& work, const SendDirect& send) {
+  Found found = find(send.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  const std::uint64_t number = receipt_number(send.id);
+  const mqtt::PublicationInfo& info = send.message->info();
+  if (work.context.level < kReceiptLevel || !has_numbers(work) || !is_direct(info) ||
+      info.sequence != number || send.message->tenant() != send.name.tenant)
+    return refuse(work, Result::invalid);
+  catch_up(work, found);
+  const Receipt* const known = receipts_.find(found.key, number);
+  if (known != nullptr && known->id != send.id) return refuse(work, Result::invalid);
+  const bool is_repeated = known != nullptr && !known->is_untaken() && SKALD_GUARD(Guard::kIdSendsOnce);
+  ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated : send_direct(work, found, send)};
+  if (answer.result <= ReceiptAnswer::Result::repeated)
+    answer.receipts = {*receipts_.find(found.key, number)};
+  answer_with(work, found, std::move(answer));
+}
+
+ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found, const SendDirect& send) {
+  using enum ReceiptAnswer::Result;
+  Session* const session = found.session;
+  const mqtt::Publication& message = *send.message;
+  const bool is_persistent = session != nullptr && session->inbox != nullptr;
+  const std::optional<Owner> owner =
+      session != nullptr && session->online() ? table_.owner_of(*session) : send.unrecorded;
+  if (!is_persistent && !owner) return no_client;
+  if (!send.has_room) return no_room;
+  if (receipts_.is_full(found.key)) return full;
+  Receipt receipt{.id = send.id,
+                  .topic = std::string(message.topic()),
+                  .outcome = is_persistent ? Receipt::Outcome::queued : Receipt::Outcome::in_flight,
+                  .created_ms = work.context.stamp_us / 1000,
+                  .expiry_ms = message.info().expiry_ms,
+                  .awaits_answer = send.awaits_answer};
+  if (is_persistent) {
+    DirectMatch match{message};
+    session->inbox->subscriptions.for_each([&match](std::string_view filter, const Subscription& one) {
+      match.add(filter, one.options, one.id);
+    });
+    if (match.qos == codec::QoS::at_most_once) return no_subscription;
+    const Traffic& traffic = session->inbox->traffic();
+    if (!send.share.exceeds(traffic.counted_bytes, traffic.counted_messages) ||
+        !make_room(work, *session, message_bytes(message)))
+      return full;
+    const Insert::Target target{{}, 0, match.qos, false, std::move(match.subscription_ids), {}, {}};
+    Content content{message};
+    receipt.seq = enqueue(work, *session, target, content, true);
+    deliver(work, *session, receipt.seq, send.message, target, false);
+  } else {
+    work.applied.effects.emplace_back(
+        range::EffectScope::leader_only,
+        Deliver{.owner = *owner, .publication = send.message, .subscription_ids = {}});
+  }
+  put_receipt(work, found.key, std::move(receipt));
+  return done;
+}
+
+void StateMachine::run(Work& work, const AskReceipt& ask) {
+  using Answer = ReceiptAnswer::Result;
+  Found found = find(ask.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  if (work.context.level < kReceiptLevel) return refuse(work, Result::invalid);
+  if (has_numbers(work)) catch_up(work, found);
+  if (ask.id.empty())
+    return answer_with(work, found, {Answer::done, receipts_.newest(found.key, kListedReceipts)});
+  const std::uint64_t number = receipt_number(ask.id);
+  const Receipt* receipt = receipts_.find(found.key, number);
+  if (receipt == nullptr || receipt->id != ask.id) return answer_with(work, found, {Answer::no_receipt});
+  if (ask.cancels && receipt->seq != 0 && !may_be_sent(*found.session, receipt->seq)) {
+    drop_message(work, *found.session, receipt->seq, Receipt::Outcome::cancelled);
+    receipt = receipts_.find(found.key, number);
+  }
+  const bool is_late = ask.cancels && receipt->outcome != Receipt::Outcome::cancelled;
+  answer_with(work, found, {is_late ? Answer::too_late : Answer::done, {*receipt}});
+}
+
+void StateMachine::run(Work& work, const ReportDirect& report) {
+  const Found found = find(report.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  const Receipt* const known = receipts_.find(found.key, report.number);
+  if (known == nullptr) return;
+  Receipt receipt = *known;
+  const bool settles = report.outcome && receipt.outcome == Receipt::Outcome::in_flight;
+  const bool answers = report.answer && receipt.awaits_answer && !receipt.answer;
+  if (settles) receipt.outcome = *report.outcome;
+  if (answers) receipt.answer = report.answer;
+  if (settles || answers) put_receipt(work, found.key, std::move(receipt));
+}
+
+}  // namespace skald::inbox
