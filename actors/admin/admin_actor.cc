@@ -51,6 +51,7 @@ caf::behavior AdminActor::make_behavior() {
     enter();
     tick();
   });
+  publishers_.emplace(loop().base());
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
         loop().base(), fd_, node_.ctl, [this](std::uint64_t requester, const std::string& bytes) {
@@ -79,15 +80,16 @@ caf::behavior AdminActor::make_behavior() {
         gatherings_.heard(info.question, info.actor, std::move(info.part));
         carry_out_gatherings();
       },
-      [this](const ApiAsked& asked) {
+      [this](ApiAsked& asked) {
         const auto who = caf::actor_cast<caf::actor>(current_sender());
         const auto reply = [this, who, number = asked.number](admin::Answer answer) {
           send(who, ApiAnswered{number, std::move(answer)});
         };
         const std::uint64_t requester = add(reply);
         requesters_.at(requester).tenant = asked.tenant;
+        requesters_.at(requester).by_http = true;
         audit(requester, asked.question, asked.by);
-        carry_out(requester, asked.question);
+        carry_out(requester, std::move(asked.question));
       },
       [this](OperatorCommand& hashed) { use_records(hashed.requester, std::move(hashed.command)); },
       [this](ConsoleAsked& question) {
@@ -115,6 +117,7 @@ void AdminActor::close() {
   sink_tester_.reset();
   console_.reset();
   internal_clients_.clear();
+  publishers_.reset();
   requesters_.clear();
   socket_.reset();
   ticker_.reset();
@@ -126,6 +129,7 @@ void AdminActor::tick() {
   if (awaited_ > 0 && now_us - round_us_ > kTimeoutUs) complete();
   if (!listening_) listen();
   std::erase_if(internal_clients_, [](const auto& one) { return !one->tick(); });
+  publishers_->tick();
   if (console_ && console_->ended()) {
     console_.reset();
     console_open_.reset();
@@ -230,16 +234,22 @@ void AdminActor::handle(std::uint64_t requester, admin::OpenClient&) {
 
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::Publish& command) {
-  const auto qos = static_cast<codec::QoS>(command.qos);
+  admin::Message& message = command.message;
+  const bool clears = message.retain && message.payload.empty();
   std::uint64_t any = 0;
-  const auto retained = command.retain ? node_.retained.newer(any) : nullptr;
+  const auto retained = clears ? node_.retained.newer(any) : nullptr;
   const mqtt::PublicationRef* old =
-      retained ? retained->find(command.tenant, command.topic) : nullptr;
+      retained ? retained->find(command.tenant, message.topic) : nullptr;
   const mqtt::TimeMs expiry_ms = old != nullptr ? (*old)->info().expiry_ms : 0;
   const bool replaces = old != nullptr && (expiry_ms == 0 || expiry_ms > node_.clock.now_ms());
-  run_internal_client(
-      requester, command.tenant,
-      client::OperatorTask::Publish{command.topic, command.payload, qos, command.retain, replaces});
+  publish(requester, command.tenant, {&message, 1}, [clears, replaces](const auto& outcomes) {
+    return admin::answer_to_publish(outcomes.front(), clears, replaces);
+  });
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::PublishBatch& command) {
+  publish(requester, command.tenant, command.messages, admin::answer_to_batch);
 }
 
 template <>
@@ -507,12 +517,34 @@ void AdminActor::answer(std::uint64_t requester, admin::Answer answer) {
   found.mapped().reply(std::move(answer));
 }
 
+/// True if an internal client may connect to the tenant. Otherwise refuses the request.
+bool AdminActor::admits_tenant(std::uint64_t requester, const std::string& tenant) {
+  const Status known =
+      may_be_tenant(tenant) ? check_tenant_may_exist(tenant, node_) : Error{"invalid tenant name"};
+  if (!known) answer(requester, admin::Refused{known.error().message});
+  return known.ok();
+}
+
+/// The connection lingers after a request by HTTP, because a backend soon sends the next one.
+void AdminActor::publish(
+    std::uint64_t requester, const std::string& tenant, std::span<admin::Message> messages,
+    std::function<admin::Answer(const std::vector<client::Publisher::Outcome>&)> answer_of) {
+  if (!publishers_) return answer(requester, admin::Refused{"this node is stopping"});
+  if (!admits_tenant(requester, tenant)) return;
+  std::vector<client::Publisher::Message> outgoing;
+  outgoing.reserve(messages.size());
+  for (admin::Message& one : messages) outgoing.push_back(std::move(one).outgoing());
+  publishers_->publish(node_.acceptor, tenant, std::move(outgoing),
+                       requesters_.at(requester).by_http,
+                       [this, requester, answer_of = std::move(answer_of)](const auto& outcomes) {
+                         enter();
+                         answer(requester, answer_of(outcomes));
+                       });
+}
+
 void AdminActor::run_internal_client(std::uint64_t requester, const std::string& tenant,
                                      client::OperatorTask::Request request) {
-  if (!may_be_tenant(tenant)) return answer(requester, admin::Refused{"invalid tenant name"});
-  if (const Status known = check_tenant_may_exist(tenant, node_); !known) {
-    return answer(requester, admin::Refused{known.error().message});
-  }
+  if (!admits_tenant(requester, tenant)) return;
   const auto done = [this, requester](const Result<std::string>& result) {
     enter();
     result ? answer(requester, admin::Done{*result})

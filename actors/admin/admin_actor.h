@@ -18,17 +18,20 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "actors/admin/own_parts.h"
 #include "actors/client/operator_client.h"
+#include "actors/client/publishers.h"
 #include "actors/console/console_gateway.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/operations/cluster_status.h"
 #include "actors/operations/gathering.h"
+#include "actors/operations/message.h"
 #include "actors/operations/question.h"
 #include "actors/operations/socket.h"
 #include "actors/process/background.h"
@@ -57,6 +60,7 @@ class AdminActor final : public Pinned {
     bool is_peer = false;
     std::string audit{};   // commands only: the line for the audit log
     std::string tenant{};  // ApiAsked::tenant
+    bool by_http = false;
   };
 
   void tick();
@@ -78,6 +82,10 @@ class AdminActor final : public Pinned {
   std::vector<std::string> waits() const;
   void add_epochs(const std::vector<LivenessEpoch>& epochs);
   void answer(std::uint64_t requester, admin::Answer answer);
+  bool admits_tenant(std::uint64_t requester, const std::string& tenant);
+  void publish(
+      std::uint64_t requester, const std::string& tenant, std::span<admin::Message> messages,
+      std::function<admin::Answer(const std::vector<client::Publisher::Outcome>&)> answer_of);
   void run_internal_client(std::uint64_t requester, const std::string& tenant,
                            client::OperatorTask::Request request);
   void console_opened(admin::Answer answer);
@@ -112,6 +120,7 @@ class AdminActor final : public Pinned {
   std::map<RangeId, cluster::RangeState> range_states_;
   std::vector<LivenessEpoch> epochs_;
   std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
+  std::optional<Publishers> publishers_;
   // The gateway for `skald console`. It is opened on demand and closed when idle.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;

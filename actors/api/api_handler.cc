@@ -87,10 +87,13 @@ Response unknown_token(const Request& request) {
 bool is_get(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
 
 bool is_within_topics(const config::ApiToken& token, const admin::Question& question) {
-  const auto* publish = question.get_if<admin::Publish>();
-  return publish != nullptr && std::ranges::any_of(token.topics, [publish](const auto& filter) {
-           return topic::matches(filter, publish->topic);
-         });
+  const std::span<const admin::Message> messages = admin::messages_of(question);
+  const auto is_within = [&token](const admin::Message& message) {
+    return std::ranges::any_of(
+        token.topics, [&](const auto& filter) { return topic::matches(filter, message.topic); });
+  };
+  return (!messages.empty() || question.is<admin::PublishBatch>()) &&
+         std::ranges::all_of(messages, is_within);
 }
 
 /// Clears admin::kPayloadFields in an answer, at any depth. This is generic so that answer types
@@ -167,7 +170,7 @@ bool ApiHandler::is_in_doubt(const config::ApiToken& token) const {
           std::ranges::count(tokens_, token.hash, &config::ApiToken::hash) == 0);
 }
 
-ApiHandler::Reply ApiHandler::take(const Request& request) const {
+ApiHandler::Reply ApiHandler::identify(const Request& request) const {
   const auto now = [](Response response) { return Reply{std::move(response), {}, nullptr, {}}; };
   if (request.path.substr(kRoot.size()) == "openapi.json") {
     return now(is_get(request) ? json_response(200, openapi_document()) : wrong_method("GET"));
@@ -186,7 +189,12 @@ ApiHandler::Reply ApiHandler::take(const Request& request) const {
             ? error_response(503, "no_majority", "this node cannot check the token's tenant now")
             : unauthorized("the token's tenant is disabled, or does not exist"));
   }
-  return take_with(*token, request);
+  return {{}, {}, nullptr, *token};
+}
+
+ApiHandler::Reply ApiHandler::take(const Request& request) const {
+  Reply known = identify(request);
+  return known.token ? take_with(std::move(*known.token), request) : known;
 }
 
 ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& request) const {

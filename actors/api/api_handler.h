@@ -45,6 +45,9 @@ class ApiHandler {
   /// tokens and deleted tenants, so stored tokens and tenants' tokens may at most read.
   void set_records(const records::Table& table, bool is_current);
 
+  /// Checks only the token: the reply has either that, or a response. Requires: the path begins
+  /// with kRoot.
+  Reply identify(const Request& request) const;
   /// Authorizes and parses an API request. Requires: the path begins with kRoot.
   Reply take(const Request& request) const;
   /// True if a token with this hash may see the payloads of `tenant`, or of all tenants if that is

@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/operations/message.h"
 #include "config/keys.h"
 
 namespace skald::api {
@@ -59,11 +60,62 @@ bool read(const std::string& text, Id<Tag>& id) {
 
 template <class T>
 const char* kind_of(const T&) {
+  if (std::is_same_v<T, std::string>) return "text";
   if (std::is_same_v<T, bool>) return "true or false";
   return std::is_same_v<T, std::uint64_t> ? "a number" : "an id of 16 hexadecimal digits";
 }
 
 std::string quoted(std::string_view name) { return "\"" + config::escaped(name) + "\""; }
+
+/// Reads a list of records, or a value within one. The error continues the name of the value, as in
+/// `[2].qos must be a number`.
+Status read_json(json_t* from, const admin::FieldRef& to) {
+  using Kind = admin::FieldRef::Kind;
+  if (to.kind == Kind::text) {
+    if (!json_is_string(from)) return Error{" must be text"};
+    to.text().assign(json_string_value(from), json_string_length(from));
+  } else if (to.kind == Kind::flag) {
+    if (!json_is_boolean(from)) return Error{" must be true or false"};
+    to.flag() = json_is_true(from);
+  } else if (to.kind == Kind::list) {
+    if (!json_is_array(from)) return Error{" must be a JSON array"};
+    for (std::size_t i = 0; i < json_array_size(from); ++i) {
+      if (const Status item = read_json(json_array_get(from, i), to.append()); !item)
+        return Error{"[" + std::to_string(i) + "]" + item.error().message};
+    }
+  } else if (to.kind == Kind::record) {
+    if (!json_is_object(from)) return Error{" must be an object"};
+    const std::vector<admin::FieldRef> fields = to.items();
+    const char* name = nullptr;
+    json_t* value = nullptr;
+    json_object_foreach(from, name, value) {
+      const auto known = std::ranges::find(fields, std::string_view(name), &admin::FieldRef::name);
+      if (known == fields.end()) return Error{" has the unknown member " + quoted(name)};
+      if (const Status field = read_json(value, *known); !field)
+        return Error{"." + std::string(name) + field.error().message};
+    }
+  } else {
+    if (!json_is_integer(from) || json_integer_value(from) < 0) return Error{" must be a number"};
+    to.number() = static_cast<std::uint64_t>(json_integer_value(from));
+  }
+  return {};
+}
+
+std::shared_ptr<json_t> parse(std::string_view text) {
+  return {json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, nullptr),
+          &json_decref};
+}
+
+template <class T>
+Status take(const Argument& argument, T& value) {
+  if (!argument.list && read(argument.text, value)) return {};
+  return Error{std::string(" must be ") + kind_of(value)};
+}
+/// In a query, a list is written as JSON.
+template <class T>
+Status take(const Argument& argument, std::vector<T>& list) {
+  return read_json((argument.list ? argument.list : parse(argument.text)).get(), list);
+}
 
 }  // namespace
 
@@ -82,13 +134,15 @@ Status add_query(std::string_view query, Arguments& to) {
 }
 
 Status add_json(std::string_view body, Arguments& to) {
-  const std::unique_ptr<json_t, decltype(&json_decref)> object(
-      json_loadb(body.data(), body.size(), JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, nullptr),
-      &json_decref);
+  const std::shared_ptr<json_t> object = parse(body);
   if (!json_is_object(object.get())) return Error{"the body must be a JSON object"};
   const char* name = nullptr;
   json_t* value = nullptr;
   json_object_foreach(object.get(), name, value) {
+    if (json_is_array(value)) {
+      to.insert_or_assign(name, std::shared_ptr<json_t>(object, value));
+      continue;
+    }
     std::string text;
     if (json_is_string(value)) {
       text.assign(json_string_value(value), json_string_length(value));
@@ -97,7 +151,7 @@ Status add_json(std::string_view body, Arguments& to) {
     } else if (json_is_boolean(value)) {
       text = json_is_true(value) ? "true" : "false";
     } else {
-      return Error{quoted(name) + " must be text, an integer, true or false"};
+      return Error{quoted(name) + " must be text, an integer, true, false or an array"};
     }
     to.insert_or_assign(name, std::move(text));
   }
@@ -122,11 +176,9 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
       continue;
     }
     ++known;
-    if (deletes_in_bulk && found->second.empty()) wrong = quoted(one.name) + " is empty";
-    const auto take = [&](auto* value) {
-      if (!read(found->second, *value)) wrong = quoted(one.name) + " must be " + kind_of(*value);
-    };
-    std::visit(take, one.value);
+    if (deletes_in_bulk && found->second.text.empty()) wrong = quoted(one.name) + " is empty";
+    const Status taken = std::visit([&](auto* to) { return take(found->second, *to); }, one.value);
+    if (!taken) wrong = quoted(one.name) + taken.error().message;
   }
   if (!wrong.empty()) return Error{wrong};
   if (known < arguments.size()) {

@@ -4,10 +4,12 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/app.js', 'page/api.js', 'page/clients.js', 'page/dom.js', 'page/overview.js',
           'page/queues.js', 'page/ranges.js', 'page/topics.js', 'page/words.js', 'page/bans.js',
           'page/limits.js', 'page/manage.js', 'page/nodes.js', 'page/users.js', 'page/usage.js',
+          'page/http.js',
           'page/cleaning.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 api_lib = static_library('skald_api',
-  files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc'),
+  files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc',
+        'turns.cc'),
   page_files, include_directories: root, implicit_include_directories: false,
   dependencies: [config, admin, jansson, crypto], override_options: cold_unit)
 api = declare_dependency(link_with: api_lib, dependencies: [admin])

@@ -51,9 +51,20 @@ json_t* schema_of(const admin::FieldRef& value) {
   return object_schema(properties, required);
 }
 
+/// In a request, the members of a list's records have defaults, so none is required.
+void make_optional(json_t* schema) {
+  json_t* const record = json_object_get(schema, "items");
+  if (record == nullptr) return;
+  json_object_del(record, "required");
+  const char* name = nullptr;
+  json_t* member = nullptr;
+  json_object_foreach(json_object_get(record, "properties"), name, member) make_optional(member);
+}
+
 /// The schema of a parameter, including its default.
 json_t* parameter_schema(const admin::Parameter& parameter) {
   json_t* const schema = schema_of(parameter.field());
+  make_optional(schema);
   json_object_del(schema, "nullable");
   if (auto* const* number = std::get_if<std::uint64_t*>(&parameter.value);
       number && **number != 0) {
@@ -116,8 +127,9 @@ json_t* describe(const admin::Descriptor& operation) {
                             (operation.confine ? ". A tenant's token reaches only its tenant."
                                                : ". A tenant's token is refused.");
   std::string summary(operation.help);
+  if (!operation.details.empty())
+    summary.append(summary.empty() ? "" : ". ").append(operation.details);
   summary[0] = static_cast<char>(std::toupper(summary[0]));
-  if (!operation.details.empty()) summary.append(". ").append(operation.details);
   json_t* const about =
       json_pack("{s:o,s:o,s:o,s:[s],s:o}", "operationId", text(operation.name), "summary",
                 text(summary), "description", text(needs), "tags",

@@ -1,6 +1,6 @@
 #include "actors/api/page.h"
 
-#include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -30,11 +30,16 @@ const char* type_of(std::string_view path) {
 
 std::optional<actors::http::Response> page_response(std::string_view path) {
   if (path == "/") path = "/index.html";
-  const auto found = std::ranges::find(page_files(), path, &PageFile::path);
-  if (found == page_files().end()) return std::nullopt;
-  return actors::http::Response{.type = type_of(path),
-                                .text = std::make_shared<const std::string>(found->text),
-                                .headers = kPolicy};
+  // All responses share one copy, because peers without a token may leave them unread.
+  static const auto kTexts = [] {
+    std::map<std::string_view, std::shared_ptr<const std::string>> texts;
+    for (const PageFile& file : page_files())
+      texts[file.path] = std::make_shared<const std::string>(file.text);
+    return texts;
+  }();
+  const auto found = kTexts.find(path);
+  if (found == kTexts.end()) return std::nullopt;
+  return actors::http::Response{.type = type_of(path), .text = found->second, .headers = kPolicy};
 }
 
 }  // namespace skald::api

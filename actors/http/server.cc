@@ -3,6 +3,8 @@
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <event2/bufferevent_ssl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -14,8 +16,10 @@
 #include <boost/beast/http/string_body.hpp>
 #include <cerrno>
 #include <utility>
+#include <vector>
 
 #include "config/base/assert.h"
+#include "mqtt/auth/confinement.h"
 
 namespace skald::actors::http {
 
@@ -50,6 +54,15 @@ void say_goodbye(bufferevent* events) {
 /// A connection from accept to close. Except for streams, no input is read while a response is
 /// prepared or written.
 struct Server::Connection {
+  enum class Stage : std::uint8_t {
+    idle,      // between two requests
+    head,      // reading the head of a request
+    body,      // reading a body whose head was accepted
+    asked,     // the owner prepares the response, or streams it
+    answered,  // the response is in the output buffer
+    closing,   // the response is sent, and we wait for the peer to close
+  };
+
   Server* owner = nullptr;
   std::uint64_t number = 0;
   int fd = -1;
@@ -57,12 +70,11 @@ struct Server::Connection {
   bufferevent* events = nullptr;  // used after the first byte; owns the socket
   event* deadline = nullptr;
   net::Peer peer;
-  beast::request_parser<beast::string_body> parser;
-  bool told_to_go_on = false;
-  bool trusted = false;
+  Stage stage = Stage::head;
+  std::optional<beast::request_parser<beast::string_body>> parser;
+  bool keeps_alive = false;  // the current request is trusted, and has not asked to close
   bool is_head = false;
-  bool answered = false;               // the response is in the output buffer
-  bool closing = false;                // the response is sent, and we wait for the peer to close
+  std::function<void()> sent;          // see answer()
   std::function<void()> stream_ended;  // called when the stream ends; unset if not a stream
 
   ~Connection() {
@@ -74,6 +86,31 @@ struct Server::Connection {
       bufferevent_free(events);
     }
     if (stream_ended) stream_ended();
+    if (sent) sent();
+  }
+
+  void begin_request() {
+    stage = Stage::head;
+    keeps_alive = is_head = false;
+    parser.emplace();
+    parser->header_limit(kHeadMax);
+    parser->body_limit(kBodyMax);
+    parser->eager(true);
+    evtimer_add(deadline, &kTimeout);
+  }
+  /// The request without its body. Requires: the parser has read the head.
+  Request head() const {
+    const auto& message = parser->get();
+    const auto text = [](auto view) { return std::string(view.data(), view.size()); };
+    const std::string target = text(message.target());
+    const std::size_t end = std::min(target.find('?'), target.size());
+    return {.method = text(message.method_string()),
+            .path = target.substr(0, end),
+            .query = target.substr(std::min(end + 1, target.size())),
+            .authorization = text(message[beast::field::authorization]),
+            .content_type = text(message[beast::field::content_type]),
+            .body = {},
+            .from = peer.address};
   }
 
   static void on_first_byte(evutil_socket_t, short, void* self) noexcept {
@@ -84,15 +121,9 @@ struct Server::Connection {
     auto* connection = static_cast<Connection*>(self);
     connection->owner->read(*connection);
   }
-  /// Called when all output is written. Lets the peer close first, because closing with unread
-  /// input could lose the response.
-  static void on_written(bufferevent* events, void* self) noexcept {
+  static void on_written(bufferevent*, void* self) noexcept {
     auto* connection = static_cast<Connection*>(self);
-    if (connection->stream_ended) evtimer_add(connection->deadline, &kAnswerTimeout);
-    if (!connection->answered || std::exchange(connection->closing, true)) return;
-    say_goodbye(events);
-    shutdown(bufferevent_getfd(events), SHUT_WR);
-    bufferevent_enable(events, EV_READ);
+    connection->owner->written(*connection);
   }
   static void on_end(bufferevent*, short what, void* self) noexcept {
     if ((what & BEV_EVENT_CONNECTED) != 0) return;  // the handshake is over
@@ -101,13 +132,17 @@ struct Server::Connection {
   }
   static void on_deadline(evutil_socket_t, short, void* self) noexcept {
     auto* connection = static_cast<Connection*>(self);
-    if (!connection->closing) ++connection->owner->counters_.timeouts;
+    if (connection->stage != Stage::closing && connection->stage != Stage::idle)
+      ++connection->owner->counters_.timeouts;
     connection->owner->close(connection->number);
   }
 };
 
-Server::Server(event_base* base, net::ListeningSocket socket, Asked asked)
+Server::Server(event_base* base, net::ListeningSocket socket, std::size_t connections_max,
+               Screen screen, Asked asked)
     : base_(base),
+      connections_max_(connections_max),
+      screen_(std::move(screen)),
       asked_(std::move(asked)),
       socket_(std::move(socket)),
       accept_event_(event_new(base, socket_.fd, EV_READ | EV_PERSIST, &Server::on_accept, this)) {
@@ -116,7 +151,7 @@ Server::Server(event_base* base, net::ListeningSocket socket, Asked asked)
 }
 
 Server::~Server() {
-  connections_.clear();
+  while (!connections_.empty()) close(connections_.begin()->first);
   event_free(accept_event_);
   ::close(socket_.fd);
 }
@@ -141,21 +176,21 @@ void Server::on_accept(evutil_socket_t listener, short, void* self) noexcept {
   }
 }
 
-/// At the connection limit, finds the address with the most unauthenticated connections, and closes
-/// the oldest of them. So a flood from one address evicts only its own connections.
+/// At the connection limit, finds the address with the most untrusted connections, and closes the
+/// oldest of them. So a flood from one address evicts only its own connections.
 void Server::make_room() {
-  if (connections_.size() < kConnectionsMax) return;
+  if (connections_.size() < connections_max_) return;
   ++counters_.displaced;
-  std::map<std::string_view, std::size_t> strangers;
-  for (const auto& [_, one] : connections_) strangers[one->peer.address] += one->trusted ? 0 : 1;
-  std::uint64_t victim = connections_.begin()->first;
-  std::size_t most = 0;
+  std::map<std::string_view, std::vector<std::uint64_t>> strangers;
   for (const auto& [number, one] : connections_) {
-    const std::size_t count = one->trusted ? 0 : strangers[one->peer.address];
-    if (count <= most) continue;
-    most = count;
-    victim = number;
+    if (!trusted_.contains(number)) strangers[one->peer.address].push_back(number);
   }
+  SKALD_ASSERT(!strangers.empty());
+  const auto most_and_oldest = [](const auto& one) {
+    return std::pair(one.second.size(), ~one.second.front());
+  };
+  const std::uint64_t victim =
+      std::ranges::max_element(strangers, {}, most_and_oldest)->second.front();
   close(victim);
 }
 
@@ -164,16 +199,15 @@ void Server::add(int fd, net::Peer peer) {
   auto& connection = *connections_.emplace(++last_, std::make_unique<Connection>()).first->second;
   connection.owner = this;
   connection.number = last_;
-  connection.parser.header_limit(kHeadMax);
-  connection.parser.body_limit(kBodyMax);
-  connection.parser.eager(true);
+  const int yes = 1;  // otherwise the end of a response may wait for the peer's delayed ACK
+  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
   connection.fd = fd;
   connection.peer = std::move(peer);
   connection.first_byte = event_new(base_, fd, EV_READ, &Connection::on_first_byte, &connection);
   connection.deadline = evtimer_new(base_, &Connection::on_deadline, &connection);
   SKALD_ASSERT(connection.first_byte != nullptr && connection.deadline != nullptr);
   event_add(connection.first_byte, nullptr);
-  evtimer_add(connection.deadline, &kTimeout);
+  connection.begin_request();
 }
 
 void Server::begin(Connection& connection) {
@@ -196,65 +230,80 @@ void Server::begin(Connection& connection) {
 }
 
 void Server::read(Connection& connection) {
+  using Stage = Connection::Stage;
   evbuffer* input = bufferevent_get_input(connection.events);
   const std::size_t size = evbuffer_get_length(input);
-  if (connection.closing || connection.stream_ended) {
+  if (connection.stage == Stage::closing || connection.stream_ended) {
     evbuffer_drain(input, size);
     return;
   }
+  if (size == 0 || connection.stage > Stage::body) return;
+  if (connection.stage == Stage::idle) connection.begin_request();
   boost::system::error_code error;
   const std::size_t used =
-      connection.parser.put(boost::asio::const_buffer(evbuffer_pullup(input, -1), size), error);
+      connection.parser->put(boost::asio::const_buffer(evbuffer_pullup(input, -1), size), error);
   evbuffer_drain(input, used);
-  const auto& message = connection.parser.get();
-  if (error == beast::error::need_more || (!error && !connection.parser.is_done())) {
-    // Send "100 Continue" if the request has an Expect header. Without that reply, curl waits a
-    // second before it sends a large body.
-    const bool waits = connection.parser.is_header_done() && message[beast::field::expect] != "";
-    if (waits && !std::exchange(connection.told_to_go_on, true)) {
-      evbuffer_add_printf(bufferevent_get_output(connection.events),
-                          "HTTP/1.1 100 Continue\r\n\r\n");
-    }
+  if (error == beast::error::need_more || (!error && !connection.parser->is_done())) {
+    if (connection.stage == Stage::head && connection.parser->is_header_done())
+      await_body(connection);
     return;
   }
-  bufferevent_disable(connection.events, EV_READ);
   if (!error) return requested(connection);
   ++counters_.refused;
+  connection.keeps_alive = false;
   send(connection, refusal(error));
 }
 
-void Server::requested(Connection& connection) {
-  auto message = connection.parser.release();
-  ++counters_.requests;
-  const auto text = [](auto view) { return std::string(view.data(), view.size()); };
-  const std::string target = text(message.target());
-  const std::size_t end = std::min(target.find('?'), target.size());
-  Request request;
-  request.method = text(message.method_string());
-  request.path = target.substr(0, end);
-  request.query = target.substr(std::min(end + 1, target.size()));
-  request.authorization = text(message[beast::field::authorization]);
-  request.content_type = text(message[beast::field::content_type]);
-  request.body = std::move(message.body());
-  request.from = connection.peer.address;
-  connection.is_head = request.method == "HEAD";
-  evtimer_add(connection.deadline, &kAnswerTimeout);
-  const bool in_clear = bufferevent_openssl_get_ssl(connection.events) == nullptr;
-  if (in_clear && socket_.listener->has_tls() && !connection.peer.loopback) {
-    ++counters_.refused;
-    return send(connection, plain(400, "this port speaks HTTPS: use https://\n"));
+void Server::await_body(Connection& connection) {
+  connection.stage = Connection::Stage::body;
+  std::optional<Response> refusal = refusal_in_clear(connection);
+  if (!refusal) refusal = screen_(connection.number, connection.head());
+  if (refusal) {
+    ++counters_.requests;
+    connection.keeps_alive = false;  // the body is still to come
+    return send(connection, *refusal);
   }
-  if (const auto response = asked_(connection.number, request)) send(connection, *response);
+  // Without this reply, curl waits a second before it sends a large body.
+  if (connection.parser->get()[beast::field::expect] != "")
+    evbuffer_add_printf(bufferevent_get_output(connection.events), "HTTP/1.1 100 Continue\r\n\r\n");
 }
 
-void Server::trust(std::uint64_t number) {
-  const auto found = connections_.find(number);
-  if (found != connections_.end()) found->second->trusted = true;
+std::optional<Response> Server::refusal_in_clear(const Connection& connection) {
+  const bool in_clear = bufferevent_openssl_get_ssl(connection.events) == nullptr;
+  if (!in_clear || !socket_.listener->has_tls() || connection.peer.loopback) return std::nullopt;
+  ++counters_.refused;
+  return plain(400, "this port speaks HTTPS: use https://\n");
 }
 
-void Server::answer(std::uint64_t number, const Response& response) {
+void Server::requested(Connection& connection) {
+  ++counters_.requests;
+  Request request = connection.head();
+  request.body = std::move(connection.parser->get().body());
+  connection.stage = Connection::Stage::asked;
+  connection.is_head = request.method == "HEAD";
+  bufferevent_disable(connection.events, EV_READ);
+  evtimer_add(connection.deadline, &kAnswerTimeout);
+  std::optional<Response> response = refusal_in_clear(connection);
+  if (!response) response = asked_(connection.number, request);
+  if (response) send(connection, *response);
+}
+
+void Server::trust(std::uint64_t number, const std::string& tenant) {
   const auto found = connections_.find(number);
-  if (found != connections_.end()) send(*found->second, response);
+  if (found == connections_.end()) return;
+  if (!trusted_.contains(number)) {
+    const std::size_t most = connections_max_ - connections_max_ / kUntrustedPart;
+    if (!auth::has_place_for(tenant, trusted_, most)) return;
+    trusted_[number] = {tenant};
+  }
+  found->second->keeps_alive = found->second->parser->keep_alive();
+}
+
+void Server::answer(std::uint64_t number, const Response& response, std::function<void()> sent) {
+  const auto found = connections_.find(number);
+  if (found == connections_.end()) return sent ? sent() : void();
+  found->second->sent = std::move(sent);
+  send(*found->second, response);
 }
 
 void Server::begin_stream(std::uint64_t number, const Response& response,
@@ -263,6 +312,7 @@ void Server::begin_stream(std::uint64_t number, const Response& response,
   if (found == connections_.end()) return ended();
   Connection& connection = *found->second;
   connection.stream_ended = std::move(ended);
+  connection.keeps_alive = false;
   send_head(connection, response, {});
   bufferevent_write(connection.events, response.text->data(), response.text->size());
   bufferevent_enable(connection.events, EV_READ);  // to notice when the peer closes
@@ -283,15 +333,17 @@ void Server::send_head(const Connection& connection, const Response& response,
                       "HTTP/1.1 %d %.*s\r\n"
                       "Content-Type: %s\r\n%s"
                       "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
-                      "Connection: close\r\n%s\r\n",
+                      "Connection: %s\r\n%s\r\n",
                       response.status, static_cast<int>(phrase.size()), phrase.data(),
-                      response.type.c_str(), length.c_str(), response.headers.c_str());
+                      response.type.c_str(), length.c_str(),
+                      connection.keeps_alive ? "keep-alive" : "close", response.headers.c_str());
 }
 
 void Server::send(Connection& connection, const Response& response) {
   const std::string& text = *response.text;
   send_head(connection, response, "Content-Length: " + std::to_string(text.size()) + "\r\n");
-  connection.answered = true;
+  connection.stage = Connection::Stage::answered;
+  bufferevent_disable(connection.events, EV_READ);
   evtimer_add(connection.deadline, &kTimeout);
   if (connection.is_head || text.empty()) return;
   const auto free = [](const void*, std::size_t, void* kept) {
@@ -306,9 +358,31 @@ void Server::end_stream(std::uint64_t number) {
   const auto found = connections_.find(number);
   if (found == connections_.end()) return;
   say_goodbye(found->second->events);
-  connections_.erase(found);
+  close(number);
 }
 
-void Server::close(std::uint64_t number) { connections_.erase(number); }
+/// After the last response, lets the peer close first, because closing with unread input could lose
+/// the response.
+void Server::written(Connection& connection) {
+  if (connection.stream_ended) evtimer_add(connection.deadline, &kStreamTimeout);
+  if (connection.stage != Connection::Stage::answered) return;
+  connection.stage = connection.keeps_alive ? Connection::Stage::idle : Connection::Stage::closing;
+  bufferevent_enable(connection.events, EV_READ);
+  if (connection.sent) std::exchange(connection.sent, nullptr)();
+  if (connection.keeps_alive) {
+    evtimer_add(connection.deadline, &kIdleTimeout);
+    return read(connection);  // the peer may have sent its next request already
+  }
+  say_goodbye(connection.events);
+  shutdown(connection.fd, SHUT_WR);
+  read(connection);
+}
+
+/// Takes the connection out of the map before it is destroyed, because its callbacks may use the
+/// server.
+void Server::close(std::uint64_t number) {
+  trusted_.erase(number);
+  connections_.extract(number);
+}
 
 }  // namespace skald::actors::http

@@ -1,13 +1,12 @@
 #include "actors/monitor/metrics_text.h"
 
-#include <prometheus/metric_family.h>
-#include <prometheus/text_serializer.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <limits>
 #include <utility>
 
+#include "actors/monitor/metric_families.h"
+#include "actors/monitor/operator_metrics.h"
 #include "actors/operations/queues.h"
 #include "config/base/release.h"
 #include "config/sinks.h"
@@ -15,58 +14,6 @@
 namespace skald::actors {
 
 namespace {
-
-using Label = prometheus::ClientMetric::Label;
-using Labels = std::vector<Label>;
-
-class Families {
- public:
-  void begin(std::string name, std::string help, bool counter) {
-    families_.push_back(
-        {.name = std::move(name),
-         .help = std::move(help),
-         .type = counter ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge,
-         .metric = {}});
-  }
-  void value(Labels labels, std::uint64_t value) {
-    number(std::move(labels), static_cast<double>(value));
-  }
-  void number(Labels labels, double value) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.counter.value = metric.gauge.value = value;
-    families_.back().metric.push_back(std::move(metric));
-  }
-  void counter(const char* name, const char* help, std::uint64_t count) {
-    begin(name, help, true);
-    value({}, count);
-  }
-  void gauge(const char* name, const char* help, std::uint64_t now) {
-    begin(name, help, false);
-    value({}, now);
-  }
-  void latency(std::string name, std::string help, const LogStats& log) {
-    families_.push_back({.name = std::move(name),
-                         .help = std::move(help),
-                         .type = prometheus::MetricType::Histogram,
-                         .metric = {}});
-    prometheus::ClientMetric metric;
-    for (std::size_t i = 0; i < log.syncs.size(); ++i) {
-      const bool last = i == LogStats::kBoundsUs.size();
-      metric.histogram.sample_count += log.syncs[i].load(std::memory_order_relaxed);
-      const double bound =
-          last ? std::numeric_limits<double>::infinity() : LogStats::kBoundsUs[i] / 1e6;
-      metric.histogram.bucket.push_back({metric.histogram.sample_count, bound});
-    }
-    metric.histogram.sample_sum =
-        static_cast<double>(log.sync_us.load(std::memory_order_relaxed)) / 1e6;
-    families_.back().metric.push_back(std::move(metric));
-  }
-  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
-
- private:
-  std::vector<prometheus::MetricFamily> families_;
-};
 
 struct TenantMetric {
   const char* name;
@@ -496,20 +443,7 @@ void add_process(const NodeFacts& facts, Families& out) {
   out.gauge("process_max_fds", "limit of open file descriptors", facts.process.max_fds);
   out.counter("skald_log_lines_dropped_total", "log lines dropped because the queue was full",
               facts.lines_dropped);
-  out.gauge("skald_http_connections", "open connections to this HTTP endpoint",
-            facts.http_connections);
-  out.counter("skald_http_requests_total", "HTTP requests answered", facts.http_requests);
-  out.counter("skald_http_refused_total", "invalid HTTP requests", facts.http_refused);
-  out.counter("skald_http_timeouts_total", "HTTP connections closed because they took too long",
-              facts.http_timeouts);
-  out.counter("skald_http_displaced_total", "HTTP connections closed to make room for newer ones",
-              facts.http_displaced);
-  out.counter("skald_ctl_questions_total", "requests from `skald ctl` and `skald console`",
-              facts.ctl_questions);
-  out.counter("skald_ctl_displaced_total",
-              "connections to the socket of `skald ctl` closed to make room for newer ones, or "
-              "because they took too long",
-              facts.ctl_displaced);
+  add_operator_metrics(facts, out);
   out.begin("skald_records", "users, bans and other records that operators have stored", false);
   for (std::size_t kind = 1; facts.records && kind < records::kKinds.size(); ++kind) {
     out.value({{"kind", records::kKinds[kind].name}},

@@ -91,6 +91,8 @@ struct NodeFacts {
   std::uint64_t http_refused = 0;
   std::uint64_t http_timeouts = 0;
   std::uint64_t http_displaced = 0;
+  std::uint64_t api_waiting = 0;
+  std::uint64_t api_busy = 0;
   records::TableRef records;
   std::uint64_t ctl_questions = 0;
   std::uint64_t ctl_displaced = 0;

@@ -19,7 +19,6 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kUsPerSecond = 1'000'000;
-constexpr std::uint64_t kQuestionUs = 60 * kUsPerSecond;
 
 /// Returns the process's CPU time, memory use and thread count. Reading /proc/self never waits for
 /// a disk, so this is safe on a loop.
@@ -77,7 +76,9 @@ caf::behavior Monitor::make_behavior() {
   });
   if (socket_) {
     http_ = std::make_unique<http::Server>(
-        loop().base(), *socket_, [this](std::uint64_t number, const http::Request& request) {
+        loop().base(), *socket_, node_.http_connections_max,
+        [this](std::uint64_t number, const http::Request& head) { return screen(number, head); },
+        [this](std::uint64_t number, const http::Request& request) {
           enter();
           return answer(number, request);
         });
@@ -95,13 +96,7 @@ caf::behavior Monitor::make_behavior() {
             stores_[report.store - 1] = report;
             if (--awaited_ == 0) complete();
           },
-          [this](ApiAnswered& answered) {
-            const auto question = questions_.extract(answered.number);
-            if (question.empty() || !http_) return;
-            http::Response response =
-                api::response_to(std::move(answered.answer), question.mapped());
-            http_->answer(answered.number, response);
-          },
+          [this](ApiAnswered& one) { answered(one); },
           [this](const NewRules& rules) { set_tokens(rules.options->admin.tokens); },
           [this](Stop) {
             close();
@@ -119,10 +114,7 @@ void Monitor::tick() {
   if (http_) http_->tick();
   follow_stored_tokens();
   if (live_) live_->tick();
-  // Drop timed-out questions. Their connections have ended, and the admin actor has forgotten them.
-  std::erase_if(questions_, [now_us = Clock::monotonic_us()](const auto& one) {
-    return now_us - one.second.since_us > kQuestionUs;
-  });
+  if (http_) drop_overdue_questions();
   if (awaited_ > 0 || !node_.state().has_loops()) return;
   ++round_;
   awaited_ = loops_.size() + stores_.size();
@@ -206,6 +198,13 @@ void Monitor::publish_stats() {
       summary_.events[static_cast<std::size_t>(EventKind::pub_action_disallow)];
   stats->denied_subscriptions =
       summary_.events[static_cast<std::size_t>(EventKind::sub_action_disallow)];
+  if (http_) {
+    stats->http_connections = http_->connections();
+    stats->http_requests = http_->counters().requests;
+    stats->http_displaced = http_->counters().displaced;
+    stats->api_waiting = question_turns_.waiting() + publish_turns_.waiting();
+    stats->api_busy = busy_;
+  }
   admin::NodeStats before;
   for (const admin::NodeStats& one : history_) {
     if (one.uptime_s + admin::kDenialsShownS <= stats->uptime_s) before = one;
@@ -444,6 +443,8 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.http_requests = http_->counters().requests;
   facts.http_refused = http_->counters().refused;
   facts.http_timeouts = http_->counters().timeouts;
+  facts.api_waiting = question_turns_.waiting() + publish_turns_.waiting();
+  facts.api_busy = busy_;
   facts.http_displaced = http_->counters().displaced;
   facts.records = node_.records.newest();
   facts.ctl_questions = node_.ctl.questions;

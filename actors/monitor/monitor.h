@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "actors/api/api_handler.h"
+#include "actors/api/turns.h"
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
@@ -32,8 +33,10 @@ namespace skald::actors {
 
 class Monitor final : public Pinned {
  public:
-  /// The maximum number of API requests that may wait for an answer from the admin actor.
+  /// The number of API requests that the admin actor gets at a time; further ones wait. Publishes
+  /// have more places, and their own, because they are cheap and their answers are small.
   static constexpr std::size_t kQuestionsMax = 16;
+  static constexpr std::size_t kPublishesMax = 512;
 
   /// `http` is the listening socket of the admin port. If it is nullopt, no HTTP is served.
   Monitor(caf::actor_config& config, NodeState& node, std::optional<net::ListeningSocket> http);
@@ -48,8 +51,10 @@ class Monitor final : public Pinned {
     std::map<std::string, std::string> told;  // values that subscribers already have, by topic
   };
 
-  /// The token of a request, and when the request came.
-  struct OpenQuestion : config::ApiToken {
+  struct OpenQuestion {
+    config::ApiToken token;
+    api::Turns* turns = nullptr;
+    ApiAsked asked;  // moved out when its turn comes
     std::uint64_t since_us = 0;
   };
 
@@ -66,7 +71,11 @@ class Monitor final : public Pinned {
   void publish_stats();
   void publish_outlook();
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
+  std::optional<http::Response> screen(std::uint64_t number, const http::Request& head);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
+  void begin_turns(api::Turns& turns);
+  void answered(ApiAnswered& answered);
+  void drop_overdue_questions();
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,
                                        const config::ApiToken& token);
   void follow_stored_tokens();
@@ -84,6 +93,9 @@ class Monitor final : public Pinned {
   std::unique_ptr<LiveMessages> live_;
   api::ApiHandler api_handler_;
   std::map<std::uint64_t, OpenQuestion> questions_;  // open API questions
+  api::Turns question_turns_{kQuestionsMax};
+  api::Turns publish_turns_{kPublishesMax};
+  std::uint64_t busy_ = 0;  // API requests that have waited in vain
   std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;
   std::size_t awaited_ = 0;

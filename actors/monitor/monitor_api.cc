@@ -9,17 +9,35 @@
 #include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
-#include "mqtt/auth/confinement.h"
 
 namespace skald::actors {
 
+namespace {
+
+/// After this time, the connection of a question has ended, and the admin actor has forgotten it.
+constexpr std::uint64_t kQuestionUs = 60'000'000 + api::Turns::kWaitUs;
+
+std::optional<http::Response> refusal_of_method(const http::Request& request) {
+  if (request.method == "GET" || request.method == "HEAD") return std::nullopt;
+  return http::Response{.status = 405,
+                        .text = std::make_shared<const std::string>("GET and HEAD only\n"),
+                        .headers = "Allow: GET, HEAD\r\n"};
+}
+
+}  // namespace
+
+/// Only requests with a valid token have use for a body.
+std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::Request& head) {
+  if (!head.path.starts_with(api::kRoot)) return answer(number, head);
+  follow_stored_tokens();
+  const api::ApiHandler::Reply reply = api_handler_.identify(head);
+  if (reply.token) http_->trust(number, reply.token->tenant);
+  return reply.response;
+}
+
 std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::Request& request) {
   if (request.path.starts_with(api::kRoot)) return ask(number, request);
-  if (request.method != "GET" && request.method != "HEAD") {
-    return http::Response{.status = 405,
-                          .text = std::make_shared<const std::string>("GET and HEAD only\n"),
-                          .headers = "Allow: GET, HEAD\r\n"};
-  }
+  if (auto refusal = refusal_of_method(request)) return refusal;
   if (auto file = api::page_response(request.path)) return file;
   if (request.path == "/metrics" && !node_.options.admin.public_metrics) {
     follow_stored_tokens();
@@ -33,12 +51,9 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
   follow_stored_tokens();
   api::ApiHandler::Reply reply = api_handler_.take(request);
-  if (reply.token) http_->trust(number);
+  if (reply.token) http_->trust(number, reply.token->tenant);
   if (reply.response) return reply.response;
   const std::string& tenant = reply.token->tenant;
-  if (!auth::has_place_for(tenant, questions_, kQuestionsMax)) {
-    return api::error_response(503, "busy", "this node is busy with other requests; try again");
-  }
   const std::string by = "the token \"" + reply.token->name + "\"" +
                          (tenant.empty() ? "" : " of the tenant " + tenant) + " from " +
                          request.from;
@@ -47,9 +62,54 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
     return this->follow(number, *follow, *reply.token);
   }
-  questions_[number] = {*reply.token, Clock::monotonic_us()};
-  send(node_.admin, ApiAsked{number, std::move(*reply.question), by, tenant});
+  api::Turns& turns =
+      admin::messages_of(*reply.question).empty() ? question_turns_ : publish_turns_;
+  const std::uint64_t now_us = Clock::monotonic_us();
+  questions_[number] = {
+      *reply.token, &turns, {number, std::move(*reply.question), by, tenant}, now_us};
+  turns.add(number, tenant, now_us);
+  begin_turns(turns);
   return std::nullopt;
+}
+
+void Monitor::begin_turns(api::Turns& turns) {
+  enter();
+  while (const std::optional<std::uint64_t> number = turns.next())
+    send(node_.admin, std::move(questions_.at(*number).asked));
+}
+
+/// The request keeps its place until its response has left. That bounds the memory of the responses
+/// that peers do not read.
+void Monitor::answered(ApiAnswered& answered) {
+  const auto found = questions_.extract(answered.number);
+  if (found.empty() || !http_) return;
+  const OpenQuestion& question = found.mapped();
+  http_->answer(answered.number, api::response_to(std::move(answered.answer), question.token),
+                [this, turns = question.turns, tenant = question.token.tenant] {
+                  turns->finish(tenant);
+                  if (http_) begin_turns(*turns);
+                });
+}
+
+void Monitor::drop_overdue_questions() {
+  const std::uint64_t now_us = Clock::monotonic_us();
+  for (api::Turns* turns : {&question_turns_, &publish_turns_}) {
+    for (const std::uint64_t number : turns->take_overdue(now_us)) {
+      ++busy_;
+      questions_.erase(number);
+      http_->answer(number, api::error_response(503, "busy",
+                                                "this node is busy with other requests, and has "
+                                                "not begun this one; try again"));
+    }
+  }
+  std::erase_if(questions_, [now_us](const auto& one) {
+    const OpenQuestion& question = one.second;
+    if (now_us - question.since_us <= kQuestionUs) return false;
+    question.turns->finish(question.token.tenant);
+    return true;
+  });
+  begin_turns(question_turns_);
+  begin_turns(publish_turns_);
 }
 
 std::optional<http::Response> Monitor::follow(std::uint64_t number,

@@ -89,6 +89,7 @@ class Node {
     state_.queue_memory_bytes = capacity_.queue_bytes_max;
     state_.hash_threads = capacity_.hashers;
     state_.connections_max = capacity_.connections_max;
+    state_.http_connections_max = capacity_.http_connections_max;
     state_.usage.set_connections_max(capacity_.connections_max);
   }
 

@@ -2,6 +2,7 @@
 
 #include "actors/operations/descriptor.h"
 #include "actors/operations/maintenance.h"
+#include "actors/operations/message.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
 
@@ -25,6 +26,8 @@ std::string audit_text(Question question) {
         return *value ? "true" : "false";
       } else if constexpr (std::is_same_v<T, std::uint64_t>) {
         return std::to_string(*value);
+      } else if constexpr (requires { value->size(); }) {
+        return value->empty() ? "" : "(" + std::to_string(value->size()) + ")";
       } else {
         return hex_id(value->value);
       }

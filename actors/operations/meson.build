@@ -5,7 +5,7 @@ admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependenci
   override_options: ['werror=false', 'warning_level=0'], cpp_args: '-w')
 admin_lib = static_library('skald_operations', admin_schema[0],
   files('admin_codec.cc', 'descriptor.cc',
-        'gathering.cc', 'json.cc', 'recovery.cc',
+        'gathering.cc', 'json.cc', 'message.cc', 'recovery.cc',
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'usage.cc', 'views.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,

@@ -30,10 +30,15 @@
 
 namespace skald::admin {
 
+struct Message;
+struct UserProperty;
+
 /// A field of a question.
 struct Parameter {
   const char* name;  ///< used in the HTTP API and between nodes
-  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*> value;
+  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*, std::vector<Message>*,
+               std::vector<UserProperty>*>
+      value;
   /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
   /// Empty: not on the command line.
   std::string_view word{};
@@ -98,7 +103,7 @@ enum class Confinement : std::uint8_t {
 struct OperationInfo {
   /// The name on the command line, in the HTTP path after "/api/", and between nodes.
   const char* name;
-  /// One line of help. It is empty for internal questions, which are not offered to operators.
+  /// One line of help. It is empty for questions that the command line does not offer.
   std::string_view help{};
   std::string_view details{};  ///< sentences for the OpenAPI document
   /// The role that an API token's role must include. Questions that need `operate` or `publish` use

@@ -64,9 +64,15 @@ struct NodeStats {
   std::uint64_t failed_logins = 0;
   std::uint64_t denied_publishes = 0;
   std::uint64_t denied_subscriptions = 0;
+  std::uint64_t http_connections = 0;
+  std::uint64_t http_requests = 0;
+  std::uint64_t http_displaced = 0;  ///< HTTP connections closed to make room for newer ones
+  std::uint64_t api_waiting = 0;     ///< API requests that wait for their turn
+  std::uint64_t api_busy = 0;        ///< API requests that have waited in vain
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, in_queues, retained,
                received, sent, dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes,
-               failed_logins, denied_publishes, denied_subscriptions)
+               failed_logins, denied_publishes, denied_subscriptions, http_connections,
+               http_requests, http_displaced, api_waiting, api_busy)
 };
 
 struct Stats {

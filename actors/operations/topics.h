@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
 
 #include "actors/operations/cleaning.h"
+#include "actors/operations/message.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/trace_marks.h"
 #include "actors/operations/views.h"
@@ -36,23 +38,53 @@ struct Publish {
       .confinement = Confinement::by_tenant};
 
   std::string tenant;
-  std::string topic;
-  std::string payload;
-  std::uint64_t qos = 1;
-  bool retain = false;
+  Message message;
+
+  Parameters parameters() {
+    Parameters all = message.parameters();
+    all.insert(all.begin(), tenant_parameter(tenant));
+    return all;
+  }
+  Status check() { return message.check(); }
+};
+
+/// This command has no line of help, so only the HTTP API offers it.
+struct PublishBatch {
+  using Answer = BatchPublished;
+  static constexpr std::size_t kMessagesMax = 1000;
+  static constexpr OperationInfo kInfo{
+      .name = "publish-batch",
+      .details =
+          "Publishes up to 1000 messages in order, and returns when all are acknowledged. If one "
+          "is "
+          "invalid, none is published. The node may still refuse single ones, so check `failed`.",
+      .role = config::Role::publish,
+      .confinement = Confinement::by_tenant};
+
+  std::string tenant;
+  std::vector<Message> messages;
 
   Parameters parameters() {
     return {tenant_parameter(tenant),
-            topic_parameter(topic),
-            {"payload", &payload, "payload", "text"},
-            {"qos", &qos, "--qos", "0, 1 or 2", !kRequired, {}, {0, 2}},
-            {"retain", &retain, "--retain", "retain the message for later subscribers"}};
+            {"messages", &messages, {}, "each with the parameters of `publish`", kRequired}};
   }
-  Status check() const {
-    const bool fits = topic::check_name(topic) == topic::Refusal::none && qos <= 2;
-    return fits ? Status() : Error{"invalid topic name or QoS"};
+  Status check() {
+    if (messages.empty() || messages.size() > kMessagesMax)
+      return Error{"a batch has 1 to 1000 messages"};
+    for (std::size_t i = 0; i < messages.size(); ++i) {
+      if (const Status fits = messages[i].check(); !fits)
+        return Error{"messages[" + std::to_string(i) + "]: " + fits.error().message};
+    }
+    return {};
   }
 };
+
+/// The messages that the question publishes, if any.
+inline std::span<const Message> messages_of(const Question& question) {
+  if (const auto* one = question.get_if<Publish>()) return {&one->message, 1};
+  if (const auto* batch = question.get_if<PublishBatch>()) return batch->messages;
+  return {};
+}
 
 /// One line of a trace: a packet that was sent or received, or what the broker did with a message.
 struct TraceLine {
@@ -259,7 +291,8 @@ struct FollowTopic {
   }
 };
 
-inline constexpr Task<Publish, ReadTrace, ShowRoute, ListRetained, FollowTopic, ClearRetained>
+inline constexpr Task<Publish, PublishBatch, ReadTrace, ShowRoute, ListRetained, FollowTopic,
+                      ClearRetained>
     kTopicsTask{"Topics and messages"};
 
 }  // namespace skald::admin

@@ -18,6 +18,11 @@ namespace {
 
 /// File descriptors reserved for files, listeners and peers.
 constexpr std::uint64_t kReservedDescriptors = 200;
+/// The reserve includes kHttpLeast connections to the HTTP endpoint. That gets more of them, up to
+/// kHttpMost, from an eighth of the descriptors beyond the usual limit.
+constexpr std::uint64_t kHttpLeast = 32;
+constexpr std::uint64_t kHttpMost = 1024;
+constexpr std::uint64_t kUsualDescriptors = 1024;
 
 /// Raises the soft limit on open file descriptors to the hard limit, and returns the new limit.
 std::uint64_t raise_descriptor_limit() {
@@ -90,6 +95,10 @@ Capacity capacity_for(const config::Options& options) {
   capacity.connections_max = capacity.descriptors > 2 * kReservedDescriptors
                                  ? capacity.descriptors - kReservedDescriptors
                                  : 32;
+  const std::uint64_t spare = std::max(capacity.descriptors, kUsualDescriptors) - kUsualDescriptors;
+  capacity.http_connections_max = std::clamp(spare / 8, kHttpLeast, kHttpMost);
+  if (options.admin.port != 0)
+    capacity.connections_max -= capacity.http_connections_max - kHttpLeast;
   capacity.queue_bytes_max =
       node.queue_memory_bytes != 0 ? node.queue_memory_bytes : usable_memory() / 4;
   return capacity;

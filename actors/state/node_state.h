@@ -115,6 +115,7 @@ struct NodeState {
   std::uint64_t seed = 0;
   // Maximum number of client connections, derived from the file descriptor limit.
   std::uint64_t connections_max = 0;
+  std::uint64_t http_connections_max = 0;
   std::size_t hash_threads = 1;
   /// The users that were configured at startup. A reload does not change this member, but sends a
   /// new auth::Directory to each loop.

@@ -27,14 +27,19 @@ inline Status confine_login(std::string& login, const std::string& tenant) {
   return {};
 }
 
-/// True if a token may add an entry to `open`, a map of at most `most` requests whose values have a
-/// `tenant`. One tenant gets at most half of the places, and never the last one. An empty `tenant`
+/// True if a token may take one of `most` places, of which `open` are taken, and `own` by its
+/// tenant. One tenant gets at most half of the places, and never the last one. An empty `tenant`
 /// means a token that is not confined.
+constexpr bool has_place(std::string_view tenant, std::size_t own, std::size_t open,
+                         std::size_t most) {
+  return (tenant.empty() ? open : open + own + 1) < most;
+}
+
+/// Like has_place(), for a map of the open requests, whose values have a `tenant`.
 bool has_place_for(std::string_view tenant, const auto& open, std::size_t most) {
-  if (tenant.empty()) return open.size() < most;
   std::size_t own = 0;
   for (const auto& one : open) own += one.second.tenant == tenant ? 1 : 0;
-  return open.size() + own + 1 < most;
+  return has_place(tenant, own, open.size(), most);
 }
 
 }  // namespace skald::auth

@@ -144,9 +144,10 @@ std::uint16_t Client::begin_request() {
   return last_id_ = static_cast<std::uint16_t>(last_id_ % 0xFFFF + 1);
 }
 
-void Client::request(codec::PublishHead head, std::string_view payload) {
+std::uint16_t Client::request(codec::PublishHead head, std::string_view payload) {
   if (head.qos != codec::QoS::at_most_once) head.packet_id = begin_request();
   send(head, payload);
+  return head.packet_id;
 }
 
 void Client::request(codec::Subscribe packet) {

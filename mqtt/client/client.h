@@ -85,7 +85,8 @@ class Client {
 
   /// Sends a packet, chooses its packet id, and handles its acks. Do not mix this with ids that the
   /// caller chooses on the same connection.
-  void request(codec::PublishHead head, std::string_view payload);
+  /// Returns that id, which is 0 for QoS 0.
+  std::uint16_t request(codec::PublishHead head, std::string_view payload);
   void request(codec::Subscribe packet);
   /// The number of requests in flight. The caller keeps this within Link::receive_maximum.
   std::size_t open() const { return open_; }

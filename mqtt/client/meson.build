@@ -1,3 +1,4 @@
-client_lib = static_library('skald_client', files('client.cc', 'operator_task.cc'),
+client_lib = static_library('skald_client',
+  files('client.cc', 'operator_task.cc', 'publisher.cc'),
   include_directories: root, implicit_include_directories: false, dependencies: [codec, config])
 client = declare_dependency(link_with: client_lib, dependencies: [codec, config])

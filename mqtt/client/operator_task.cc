@@ -38,14 +38,7 @@ bool OperatorTask::tick(std::uint64_t now_ms) {
 }
 
 void OperatorTask::begin() {
-  if (const auto* publish = std::get_if<Publish>(&request_)) {
-    codec::PublishHead head;
-    head.topic = publish->topic;
-    head.qos = publish->qos;
-    head.retain = publish->retain;
-    client_.request(head, publish->payload);
-    if (client_.open() == 0) finish(std::string("published; QoS 0 has no acknowledgement"));
-  } else if (const auto* follow = std::get_if<Follow>(&request_)) {
+  if (const auto* follow = std::get_if<Follow>(&request_)) {
     codec::Subscribe packet;
     packet.entries = {{follow->filter, {.retain_handling = codec::RetainHandling::do_not_send}}};
     client_.request(std::move(packet));
@@ -58,14 +51,7 @@ void OperatorTask::on_done(codec::ReasonCode reason) {
   if (codec::is_error(reason)) {
     return finish(Error{std::string("the node refuses it: ") + codec::name(reason)});
   }
-  const auto* publish = std::get_if<Publish>(&request_);
-  if (publish == nullptr) return deadline_ms_.reset();
-  const bool nobody = reason == codec::ReasonCode::no_matching_subscribers;
-  if (publish->retain && publish->payload.empty()) {
-    return finish(std::string(publish->replaces ? "the retained message is cleared"
-                                                : "the topic had no retained message"));
-  }
-  finish(std::string(nobody ? "published; nobody has subscribed to the topic" : "published"));
+  deadline_ms_.reset();
 }
 
 void OperatorTask::on_message(const Event& event, std::uint64_t now_ms) {

@@ -25,15 +25,6 @@ class OperatorTask {
   /// Our Maximum Packet Size in bytes. The node does not send us larger messages.
   static constexpr std::uint32_t kPacketMax = 1 << 20;
 
-  struct Publish {
-    std::string topic;
-    std::string payload;
-    codec::QoS qos = codec::QoS::at_most_once;
-    bool retain = false;
-    /// True if the topic already has a retained message. Affects only the text shown to the
-    /// operator.
-    bool replaces = false;
-  };
   /// Ends a session by connecting under its client id with a clean start, and leaves no session
   /// behind.
   struct EndSession {
@@ -45,7 +36,7 @@ class OperatorTask {
     std::string filter;
     std::function<void(const codec::PublishView&)> show;
   };
-  using Request = std::variant<Publish, EndSession, Follow>;
+  using Request = std::variant<EndSession, Follow>;
 
   OperatorTask(Request request, std::uint64_t now_ms);
 

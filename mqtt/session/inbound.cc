@@ -60,6 +60,10 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
       tell_tracer(
           {.what = trace::What::refused, .message = publish, .reason = codec::name(refusal)});
     }
+    if (limits_->refuses_by_ack) {
+      acknowledge(refusal);
+      return {Event::handled, 0};
+    }
     if (refusal == ReasonCode::retain_not_supported) {
       return fail(refusal, "retained messages are not available");  // [MQTT-3.2.2-14]
     }

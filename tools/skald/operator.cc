@@ -67,6 +67,20 @@ struct Command {
   admin::EndSessions sessions{};  // for `end` without a client id
 };
 
+CLI::Option* add_list(CLI::App& line, const std::string& word,
+                      std::vector<admin::UserProperty>& properties) {
+  const auto take = [&properties](const std::vector<std::string>& pairs) {
+    for (const std::string& one : pairs)
+      properties.push_back({one.substr(0, one.find('=')), one.substr(one.find('=') + 1)});
+  };
+  return line
+      .add_option_function<std::vector<std::string>>(word, take, "NAME=VALUE; may be repeated")
+      ->allow_extra_args(false)
+      ->check([](const std::string& one) {
+        return std::string(one.find('=') == std::string::npos ? "it must be NAME=VALUE" : "");
+      });
+}
+
 void add_parameter(Command& command, const admin::Parameter& parameter) {
   const bool is_option = parameter.word.starts_with('-');
   const bool may_lack = parameter.word.starts_with('[');
@@ -74,7 +88,7 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
                                   : parameter.word);
   const std::string help = parameter.help;
   CLI::App& line = command.line;
-  const auto add = [&]<class T>(T* value) {
+  const auto add = [&]<class T>(T* value) -> CLI::Option* {
     if constexpr (std::is_same_v<T, NodeId>) {
       return line.add_option(word, command.node_word, help + ": its name, address or id");
     } else if constexpr (std::is_same_v<T, RangeId>) {
@@ -82,6 +96,10 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
     } else if constexpr (std::is_same_v<T, bool>) {
       return is_option ? line.add_flag(word, *value, help)
                        : line.add_option(word, *value, help)->check(CLI::IsMember({"on", "off"}));
+    } else if constexpr (std::is_same_v<T, std::vector<admin::UserProperty>>) {
+      return add_list(line, word, *value);
+    } else if constexpr (std::is_same_v<T, std::vector<admin::Message>>) {
+      return nullptr;  // only the HTTP API has such a parameter
     } else {
       return line.add_option(word, *value, help);
     }
@@ -272,6 +290,13 @@ int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
   return call.show(admin::SkipEntry{range.store, range.id, range.applied + 1});
 }
 
+/// A node of 1.0.0 would ignore the properties.
+int perform(const Command&, admin::Publish& publish, const Invocation& call) {
+  if (call.status.supported_level < 2 && publish.message.has_options())
+    return call.fail("the node's release knows only --qos and --retain; upgrade it");
+  return call.show(publish);
+}
+
 void add_words(Command& command, admin::ListClients&) {
   command.line.get_option("--after-tenant")->needs("--after");
 }
@@ -444,7 +469,7 @@ int perform(const Command& command, admin::ClearRetained& clear, const Invocatio
   if (clear.dry_run || !clear.older.empty() ||
       clear.filter.find_first_of("+#") != std::string::npos)
     return delete_in_bulk(command, clear, call);
-  return call.show(admin::Publish{clear.tenant, clear.filter, {}, 1, true});
+  return call.show(admin::Publish{clear.tenant, {.topic = clear.filter, .retain = true}});
 }
 
 int perform(const Command& command, admin::PurgeTenant& purge, const Invocation& call) {

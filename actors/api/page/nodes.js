@@ -2,6 +2,7 @@
 import {ask} from "./api.js";
 import {missing} from "./clients.js";
 import {el, empty, table} from "./dom.js";
+import {apiSection} from "./http.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
 import {count, duration, nodeName, time, withRemoteText} from "./words.js";
 
@@ -29,8 +30,8 @@ function certificate({certificate_ends_ms: ends}) {
 export function show(page, _, signal) {
   page.append(el("h1", "Nodes"));
   reloading(page, signal, async (reload) => {
-    const [status, versions, {listeners}, {bridges}, {sinks}] =
-      await Promise.all(["status", "versions", "listeners", "bridges", "sinks"].map((name) => ask(name, {}, signal)));
+    const [status, versions, {listeners}, {bridges}, {sinks}, stats] =
+      await Promise.all(["status", "versions", "listeners", "bridges", "sinks", "stats"].map((name) => ask(name, {}, signal)));
     const node = ["Node", (one) => nodeName(status, one.node)];
     return [missing(versions.scope, status), table([
       ["Node", (one) => nodeName(status, one.id) + (one.edge ? " (edge)" : "")], ["State", nodeState],
@@ -44,6 +45,7 @@ export function show(page, _, signal) {
       ["Protocol", (one) => one.protocol + (one.tls ? " over TLS" : "") + (one.proxy ? ", behind a proxy" : "")],
       ["Certificate", certificate],
     ], listeners.sort((a, b) => node[1](a).localeCompare(node[1](b))), {label: "Listeners"}),
+    apiSection(stats, status),
     el("h2", "Bridges"), !bridges.length ? empty("No bridge is configured.") : table([
       ["Bridge", (one) => one.name], node,
       ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],

@@ -27,6 +27,19 @@ constexpr session::Limits kSinkLimits{.max_packet_size = codec::kMaxVarint,
                                       .max_topic_levels = config::kMaxTopicLevels + 2,
                                       .output_high_water_bytes = 1 << 20};
 
+/// The publishes of all operators share a connection. So the rates of one client do not apply to
+/// it, no publish may end it, and it obeys a changed limit at once.
+session::Limits for_operators(session::Limits limits, const session::Limits& of_tenant) {
+  limits.refuses_by_ack = true;
+  limits.publishes_per_second = 0;
+  limits.bytes_in_per_second = 0;
+  limits.max_packet_size = codec::kMaxVarint;
+  limits.max_payload_bytes = std::min(of_tenant.max_payload_bytes, of_tenant.max_packet_size);
+  limits.maximum_qos = of_tenant.maximum_qos;
+  limits.retain_available = of_tenant.retain_available;
+  return limits;
+}
+
 }  // namespace
 
 /// Interns the limits. They are never freed, because sessions keep pointers to them.
@@ -94,6 +107,8 @@ void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
   if (&before == &kSinkLimits) return;
   const session::Limits& now = of(session.tenant());
+  if (Connection::of(session).identity()->kind == auth::ClientKind::operator_)
+    return session.renew_limits(*keep(for_operators(session::limits_after(before, now), now)));
   const session::Limits*& renewed = renewed_[{&before, &now}];
   if (renewed == nullptr) renewed = keep(session::limits_after(before, now));
   session.renew_limits(*renewed);

@@ -62,7 +62,7 @@ class TenantLimits final : private dispatch::FanOutLimits {
   // True once a token or a login service may have named a tenant. More can then come at any time.
   bool has_vouched_ = false;
   // The interned session limits. Sessions point to them, so they are never freed. Grows by at most
-  // one entry per tenant and reload.
+  // two entries per tenant and reload.
   std::deque<session::Limits> kept_;
   const session::Limits* node_limits_ = nullptr;
   absl::flat_hash_map<std::string, const session::Limits*> tenants_;

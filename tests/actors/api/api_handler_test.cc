@@ -47,6 +47,7 @@ std::string arguments_of(const admin::Descriptor& operation) {
   for (const admin::Parameter& one : operation.parameters(question)) {
     // The string of digits is valid as an id, as a number and as text.
     const char* sample = std::holds_alternative<bool*>(one.value) ? "true" : "0000000000000001";
+    if (one.name == std::string_view("messages")) sample = R"([{"topic":"a"}])";
     if (one.required) query += std::string(one.name) + "=" + sample + "&";
   }
   return query;
@@ -114,7 +115,7 @@ BOOST_AUTO_TEST_CASE(restricted_tokens_gain_nothing_without_a_majority) {
         return status_of(handler.take(full));
       };
       const int allowed = is_current || one.role == config::Role::read ? 0 : 503;
-      BOOST_TEST(status("till") == (one.question.is<admin::Publish>() ? allowed : 403), one.name);
+      BOOST_TEST(status("till") == (one.role == config::Role::publish ? allowed : 403), one.name);
       BOOST_TEST(
           status(kOperator) == (one.confinement == admin::Confinement::forbidden ? 403 : allowed),
           one.name);
@@ -143,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_body_of_bytes_is_the_payload) {
   publish.body = std::string("\0\xff", 2);
   const ApiHandler::Reply reply = handler_with_tokens().take(publish);
   BOOST_REQUIRE(reply.question.has_value());
-  BOOST_TEST(reply.question->get<admin::Publish>().payload == publish.body);
+  BOOST_TEST(reply.question->get<admin::Publish>().message.payload == publish.body);
 }
 
 BOOST_AUTO_TEST_CASE(answers_become_responses) {
@@ -166,9 +167,9 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Five payload fields are in answers (queue, two of peek, retained, messages). The sixth is a
-  // parameter of publish.
-  BOOST_TEST(payloads == 6U);
+  // Five payload fields are in answers (queue, two of peek, retained, messages). The others are
+  // parameters of publish and publish-batch.
+  BOOST_TEST(payloads == 7U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "actors/operations/clients.h"
+#include "actors/operations/topics.h"
 
 namespace skald::api::arguments_test {
 namespace {
@@ -24,9 +25,9 @@ BOOST_AUTO_TEST_SUITE(arguments)
 
 BOOST_AUTO_TEST_CASE(queries_are_decoded) {
   const Arguments found = of_query("id=a%2Fb+c%26&tenant=&&x");
-  BOOST_TEST(found.at("id") == "a/b c&");
-  BOOST_TEST(found.at("tenant").empty());
-  BOOST_TEST(found.at("x").empty());
+  BOOST_TEST(found.at("id").text == "a/b c&");
+  BOOST_TEST(found.at("tenant").text.empty());
+  BOOST_TEST(found.at("x").text.empty());
   Arguments other;
   for (const char* wrong : {"id=%", "id=%4", "id=%zz", "%g0=1"}) {
     BOOST_TEST(!add_query(wrong, other).ok(), wrong);
@@ -36,9 +37,9 @@ BOOST_AUTO_TEST_CASE(queries_are_decoded) {
 BOOST_AUTO_TEST_CASE(bodies_are_objects_of_plain_values) {
   Arguments found;
   BOOST_REQUIRE(add_json(R"({"topic": "a\u0000b", "qos": 2, "retain": true})", found));
-  BOOST_TEST(found.at("topic") == std::string("a\0b", 3));
-  BOOST_TEST(found.at("qos") == "2");
-  BOOST_TEST(found.at("retain") == "true");
+  BOOST_TEST(found.at("topic").text == std::string("a\0b", 3));
+  BOOST_TEST(found.at("qos").text == "2");
+  BOOST_TEST(found.at("retain").text == "true");
   for (const char* wrong : {"", "[]", "{", "{\"a\": {}}", "{\"a\": null}", "{\"a\": 1.5}",
                             "{\"a\": 1, \"a\": 2}", "\xff"}) {
     BOOST_TEST(!add_json(wrong, found).ok(), wrong);
@@ -74,6 +75,26 @@ BOOST_AUTO_TEST_CASE(what_does_not_fit_is_named) {
   BOOST_TEST(refusal("end-sessions", {{"tenant", "a"}, {"prefix", ""}}) == "\"prefix\" is empty");
   BOOST_TEST(refusal("waits", {{"prefix", "a"}}) == "unknown parameter; valid ones are: limit");
   BOOST_TEST(refusal("status", {{"prefix", "a"}}) == "this operation has no parameters");
+}
+
+BOOST_AUTO_TEST_CASE(lists_hold_records) {
+  Arguments found;
+  BOOST_REQUIRE(add_json(R"({"messages": [{"topic": "a"}, {"topic": "b", "qos": 2,
+                             "user_properties": [{"name": "n", "value": "v"}]}]})",
+                         found));
+  const auto batch = question_of(*admin::find_descriptor("publish-batch"), found);
+  BOOST_REQUIRE(batch.ok());
+  const auto messages = admin::messages_of(*batch);
+  BOOST_REQUIRE(messages.size() == 2U);
+  BOOST_TEST(messages[0].qos == 1U);
+  BOOST_TEST(messages[1].user_properties.at(0).value == "v");
+  BOOST_TEST(refusal("publish-batch", {{"messages", R"([{}, {"qos": -1}])"}}) ==
+             "\"messages\"[1].qos must be a number");
+  BOOST_TEST(refusal("publish-batch", {{"messages", R"([{"tenant": "a"}])"}}) ==
+             "\"messages\"[0] has the unknown member \"tenant\"");
+  BOOST_TEST(refusal("publish-batch", {{"messages", "{"}}) == "\"messages\" must be a JSON array");
+  BOOST_REQUIRE(add_json(R"({"id": []})", found = {}));
+  BOOST_TEST(refusal("client", found) == "\"id\" must be text");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

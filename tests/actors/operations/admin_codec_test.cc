@@ -8,6 +8,7 @@
 #include "actors/operations/descriptor.h"
 #include "actors/operations/json.h"
 #include "actors/operations/maintenance.h"
+#include "actors/operations/message.h"
 #include "actors/operations/overview.h"
 #include "actors/operations/ranges.h"
 #include "kv/wire/capnp_bytes_codec.h"
@@ -81,6 +82,8 @@ BOOST_AUTO_TEST_CASE(each_question_comes_back_with_all_its_parameters) {
         *value = std::string("\0\xff", 2) + std::to_string(++next);
       } else if constexpr (std::is_same_v<T, bool>) {
         *value = !*value;
+      } else if constexpr (requires { value->emplace_back(); }) {
+        value->push_back({std::to_string(++next), "x"});
       } else {
         *value = T{++next};
       }

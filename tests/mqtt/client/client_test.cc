@@ -64,8 +64,6 @@ struct Run {
   std::string in;
 };
 
-OperatorTask::Publish publish(QoS qos) { return {"a/b", "hello", qos, false}; }
-
 OperatorTask::Follow follow(std::vector<std::string>& shown) {
   return {"a/#", [&shown](const codec::PublishView& one) { shown.emplace_back(one.payload); }};
 }
@@ -80,36 +78,19 @@ Client accepted() {
   return client;
 }
 
-BOOST_AUTO_TEST_CASE(a_publish_is_done_when_it_is_acknowledged) {
-  Run run(publish(QoS::at_least_once));
+BOOST_AUTO_TEST_CASE(a_session_has_ended_when_the_client_is_accepted) {
+  Run run(OperatorTask::EndSession{"a"});
   BOOST_TEST(run.sent(PacketType::connect));
   for (const char byte : connack()) run.receive(std::string(1, byte));  // one byte at a time
-  BOOST_TEST(run.sent(PacketType::publish));
-  BOOST_TEST(run.result() == "none");
-  run.receive(ack(PacketType::puback, ReasonCode::no_matching_subscribers));
   BOOST_TEST(run.sent(PacketType::disconnect));
   run.task.closed("has closed the connection");
-  BOOST_TEST(run.result() == "published; nobody has subscribed to the topic");
-}
-
-BOOST_AUTO_TEST_CASE(exactly_once_takes_two_steps) {
-  Run run(publish(QoS::exactly_once));
-  run.receive(connack());
-  run.task.output().clear();
-  run.receive(ack(PacketType::pubrec));
-  BOOST_TEST(run.sent(PacketType::pubrel));
-  BOOST_TEST(run.result() == "none");
-  run.receive(ack(PacketType::pubcomp));
-  BOOST_TEST(run.result() == "published");
+  BOOST_TEST(run.result() == "client a has no session any more");
 }
 
 BOOST_AUTO_TEST_CASE(refusals_ends_and_silence_are_told) {
-  Run login(publish(QoS::at_least_once));
+  Run login(OperatorTask::EndSession{"a"});
   login.receive(connack(ReasonCode::quota_exceeded));
   BOOST_TEST(login.result() == "error: the node refuses it: quota_exceeded");
-  Run rights(publish(QoS::exactly_once));
-  rights.receive(connack() + ack(PacketType::pubrec, ReasonCode::not_authorized));
-  BOOST_TEST(rights.result() == "error: the node refuses it: not_authorized");
   std::vector<std::string> shown;
   Run filter(follow(shown));
   filter.receive(connack() + suback(ReasonCode::topic_filter_invalid));

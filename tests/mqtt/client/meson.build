@@ -1,2 +1,2 @@
-test('client', executable('client_test', files('client_test.cc'),
+test('client', executable('client_test', files('client_test.cc', 'publisher_test.cc'),
   include_directories: root, dependencies: [client, boost_test]))

@@ -130,6 +130,7 @@ SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "ba
            "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
            "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
            "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
+           "messages": [{"topic": "a/b"}],
            "number": 1}
 
 
@@ -322,7 +323,7 @@ def test_requests_that_are_none():
     with Served() as broker:
         bystander = Bystander(broker)
         operator = f"Authorization: Bearer {broker.token}\r\n".encode()
-        post = b"POST /api/publish HTTP/1.1\r\nHost: x\r\n" + operator
+        post = b"POST /api/publish HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + operator
         for what, data, status in (
                 ("a long head", b"GET / HTTP/1.1\r\nA: " + b"a" * 20_000, b"431"),
                 ("many headers", b"GET / HTTP/1.1\r\n" + b"A: b\r\n" * 5000, b"431"),

@@ -162,7 +162,7 @@ def test_configurations_that_cannot_serve():
 
 @OWN
 def test_handshakes_that_stop():
-    """Each keeps one of 32 places for ten seconds at most."""
+    """Each keeps its place for ten seconds at most."""
     with Secure() as broker:
         bystander, at_rest = Bystander(broker), broker.sockets()
         links = []

@@ -186,7 +186,7 @@ def test_http_health_and_what_it_refuses():
 def test_http_clients_that_are_slow_or_many():
     """They are closed after 10 s however they trickle, and never keep out who asks at once; clients
     of the broker notice nothing."""
-    with Seen() as broker:
+    with Seen(descriptors=1024) as broker:  # which leaves 32 places
         until(lambda: broker.http("/readyz") == (200, "ok\n"), "ready")
         bystander = Bystander(broker)
         before = broker.sockets()

@@ -146,6 +146,8 @@ def manage(api):
 def steer(api, cluster):
     """Each command. Healthy ranges have nothing to skip: the refusal is typed, too."""
     api.command("publish", topic="home/b", payload="more", qos=1)
+    batch = [api.models.PublishBatchBodyMessagesItem(topic="home/b", payload="more")]
+    equal(api.call("publish_batch", messages=batch).published, 1)
     api.command("declare", name="jobs", filter_="jobs", max_bytes=2 << 30)
     api.command("publish", topic="jobs", payload="one", qos=1)
     until(lambda: [one.waiting for one in api.call("queues").queues] == [1], "it is listed")

@@ -19,6 +19,7 @@ CONFINED = {
     "peek": {"name": "jobs"}, "users": {}, "bans": {}, "tenants": {}, "limits": {},
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
     "publish": {"topic": "news/a", "payload": "x", "retain": True},
+    "publish-batch": {"messages": [{"topic": "news/b", "retain": True, "payload": "x"}]},
     "subscribe": {"id": "away", "filter": "more"},
     "unsubscribe": {"id": "away", "filter": "news/#"},
     "declare": {"name": "jobs", "max_age_s": 3600, "dead_letters": "mine"},
@@ -215,7 +216,8 @@ def test_the_role_publish():
         till = site.add("token", "till", "--role", "publish", "--tenant", "shop",
                         "--topics", "orders/#,big sale/+")
         for name, method, sample in operations(site.api.document()):
-            equal(attempt(site, method, name, filed, sample)[0], 200 if name == "publish" else 403)
+            equal(attempt(site, method, name, filed, sample)[0],
+                  200 if name.startswith("publish") else 403)
         check("topics" in site.ctl("token", "change", "till", "operate", fails=True), "why")
         for role in ("disabled", "publish"):
             site.ctl("token", "change", "till", role)
@@ -225,6 +227,8 @@ def test_the_role_publish():
                 (till, "", "", 403), (filed, "shop", "other", 200), (filed, "", "$SYS/a", 403)):
             equal(site.api.call("POST", "publish", token, tenant=tenant, topic=topic, payload="x",
                                 retain=True)[0], status, topic)
+        mixed = [{"topic": topic, "payload": "x", "retain": True} for topic in ("orders/2", "b")]
+        equal(site.api.call("POST", "publish-batch", till, messages=mixed)[0], 403)
         until(lambda: [one["topic"] for one in site.ask("retained", tenant="shop")["messages"]]
               == ["big sale/a", "orders/1", "other"], "the messages")
 

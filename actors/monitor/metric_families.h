@@ -1,0 +1,68 @@
+// Collects metrics, and formats them in the Prometheus text format.
+#pragma once
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include <limits>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "actors/state/log_stats.h"
+
+namespace skald::actors {
+
+using Label = prometheus::ClientMetric::Label;
+using Labels = std::vector<Label>;
+
+class Families {
+ public:
+  void begin(std::string name, std::string help, bool counter) {
+    families_.push_back(
+        {.name = std::move(name),
+         .help = std::move(help),
+         .type = counter ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge,
+         .metric = {}});
+  }
+  void value(Labels labels, std::uint64_t value) {
+    number(std::move(labels), static_cast<double>(value));
+  }
+  void number(Labels labels, double value) {
+    prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
+    metric.counter.value = metric.gauge.value = value;
+    families_.back().metric.push_back(std::move(metric));
+  }
+  void counter(const char* name, const char* help, std::uint64_t count) {
+    begin(name, help, true);
+    value({}, count);
+  }
+  void gauge(const char* name, const char* help, std::uint64_t now) {
+    begin(name, help, false);
+    value({}, now);
+  }
+  void latency(std::string name, std::string help, const LogStats& log) {
+    families_.push_back({.name = std::move(name),
+                         .help = std::move(help),
+                         .type = prometheus::MetricType::Histogram,
+                         .metric = {}});
+    prometheus::ClientMetric metric;
+    for (std::size_t i = 0; i < log.syncs.size(); ++i) {
+      const bool last = i == LogStats::kBoundsUs.size();
+      metric.histogram.sample_count += log.syncs[i].load(std::memory_order_relaxed);
+      const double bound =
+          last ? std::numeric_limits<double>::infinity() : LogStats::kBoundsUs[i] / 1e6;
+      metric.histogram.bucket.push_back({metric.histogram.sample_count, bound});
+    }
+    metric.histogram.sample_sum =
+        static_cast<double>(log.sync_us.load(std::memory_order_relaxed)) / 1e6;
+    families_.back().metric.push_back(std::move(metric));
+  }
+  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,26 @@
+#include "actors/monitor/operator_metrics.h"
+
+namespace skald::actors {
+
+void add_operator_metrics(const NodeFacts& facts, Families& out) {
+  out.gauge("skald_http_connections", "open connections to this HTTP endpoint",
+            facts.http_connections);
+  out.counter("skald_http_requests_total", "HTTP requests answered", facts.http_requests);
+  out.counter("skald_http_refused_total", "invalid HTTP requests", facts.http_refused);
+  out.counter("skald_http_timeouts_total", "HTTP connections closed because they took too long",
+              facts.http_timeouts);
+  out.counter("skald_http_displaced_total", "HTTP connections closed to make room for newer ones",
+              facts.http_displaced);
+  out.gauge("skald_api_requests_waiting", "requests to the HTTP API that wait for their turn",
+            facts.api_waiting);
+  out.counter("skald_api_requests_busy_total",
+              "requests to the HTTP API refused after waiting 10 s for their turn", facts.api_busy);
+  out.counter("skald_ctl_questions_total", "requests from `skald ctl` and `skald console`",
+              facts.ctl_questions);
+  out.counter("skald_ctl_displaced_total",
+              "connections to the socket of `skald ctl` closed to make room for newer ones, or "
+              "because they took too long",
+              facts.ctl_displaced);
+}
+
+}  // namespace skald::actors
