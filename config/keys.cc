@@ -5,7 +5,6 @@
 
 #include "config/accounts.h"
 #include "config/base/release.h"
-#include "config/base/utf8.h"
 #include "config/limits.h"
 #include "config/queues.h"
 #include "config/sinks.h"
@@ -353,6 +352,17 @@ constexpr Key kKeys[] = {
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",
    "tenant of the operators: its clients see the stats of all tenants in `$SYS/broker/...`; "
    "empty = none", {}},
+
+  {"backup", "directory", in<&Options::backup, &BackupOptions::directory>, 0, kMaxPath, "",
+   "directory into which this node writes backups of the whole cluster; empty = none", {}, kReload},
+  {"backup", "interval_s", in<&Options::backup, &BackupOptions::interval_s>, 1, 31 * 86'400, "s",
+   "time from one backup to the next", {}, kReload},
+  {"backup", "at", in<&Options::backup, &BackupOptions::at>, 0, 5, "",
+   "time of day in UTC, as HH:MM, from which the intervals count", {}, kReload},
+  {"backup", "keep", in<&Options::backup, &BackupOptions::keep>, 1, 10'000, "",
+   "number of backups to keep; older ones are deleted when a new one is verified", {}, kReload},
+  {"backup", "rate", in<&Options::backup, &BackupOptions::rate>, 1, 10'000, "MB/s",
+   "speed limit of a backup", {}, kReload},
 
   {"cluster", "env", in<kCluster, &C::env>, 1, 32, "",
    "name of the environment, such as Prod or Test; nodes of different environments never form one "
@@ -718,46 +728,6 @@ std::string allowed(const Key& key) {
   std::string text = key.min == key.max ? std::to_string(key.min) : "an integer from " + range;
   if (!key.unit.empty()) text.append(" (").append(key.unit).append(")");
   return text;
-}
-
-std::string escaped(std::string_view text) {
-  std::string out;
-  const auto append_hex = [&out](std::uint32_t number, int digits) {
-    while (digits-- > 0) out.push_back("0123456789ABCDEF"[(number >> (4 * digits)) & 15]);
-  };
-  while (!text.empty()) {
-    const Character next = character_at(text);
-    if (next.size == 0) {
-      out.append("\\x");
-      append_hex(static_cast<unsigned char>(text.front()), 2);
-    } else if (steers_display(next.code)) {
-      out.append("\\u");
-      append_hex(next.code, 4);
-    } else {
-      out.append(text.substr(0, next.size));
-    }
-    text.remove_prefix(std::max<std::size_t>(next.size, 1));
-  }
-  return out;
-}
-
-std::string escaped_lines(std::string_view text) {
-  std::string out;
-  for (std::size_t end; (end = text.find('\n')) != std::string_view::npos;) {
-    out.append(escaped(text.substr(0, end))).push_back('\n');
-    text.remove_prefix(end + 1);
-  }
-  return out + escaped(text);
-}
-
-std::string quoted(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out.push_back('\\');
-    out.push_back(c);
-  }
-  out.push_back('"');
-  return escaped(out);
 }
 
 std::string list_text(const std::vector<std::string>& list) {

@@ -6,6 +6,7 @@
 #include "config/accounts.h"
 #include "config/api_token.h"
 #include "config/auth_check.h"
+#include "config/backup.h"
 #include "config/base/text.h"
 #include "config/base/utf8.h"
 #include "config/bifromq_names.h"
@@ -250,6 +251,7 @@ class Loader {
     if (errors_.empty()) check_bridges();
     if (errors_.empty()) check_queues();
     if (errors_.empty()) check_admin();
+    if (errors_.empty()) check_backup();
     if (errors_.empty()) check_buffers();
     if (errors_.empty()) check_auth(loaded_, errors_);
     if (errors_.empty()) check_cluster(loaded_, errors_);
@@ -279,6 +281,7 @@ class Loader {
                                        &options.cluster.key_file,
                                        &options.admin.certificate_file,
                                        &options.admin.key_file,
+                                       &options.backup.directory,
                                        &options.log.file};
     for (Listener& listener : options.listeners) {
       texts.push_back(&listener.certificate_file);
@@ -449,6 +452,16 @@ class Loader {
                                    kMetricsArePublic);
       }
     }
+  }
+
+  void check_backup() {
+    const BackupOptions& backup = loaded_.options.backup;
+    if (!second_of_day(backup.at)) {
+      errors_.push_back(origin_of("backup", "at") + ": [backup] at = " + quoted(backup.at) +
+                        ": must be a time of day, such as \"02:30\"");
+    }
+    if (backup.directory.empty() && backup != BackupOptions{})
+      loaded_.warnings.emplace_back("[backup] has no directory, so this node makes no backups");
   }
 
   void check_buffers() {

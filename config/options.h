@@ -338,6 +338,17 @@ struct AdminOptions {
   bool operator==(const AdminOptions&) const = default;
 };
 
+/// `[backup]`: the backups that this node makes by itself.
+struct BackupOptions {
+  std::string directory;  // empty: none
+  std::uint32_t interval_s = 86'400;
+  std::string at = "00:00";  // see config/backup.h
+  std::uint32_t keep = 7;
+  std::uint32_t rate = 32;
+
+  bool operator==(const BackupOptions&) const = default;
+};
+
 /// `[cluster]`: how the nodes find each other.
 struct ClusterOptions {
   std::string env = "Test";
@@ -394,6 +405,7 @@ struct Options {
   MqttOptions mqtt;
   AuthOptions auth;
   AdminOptions admin;
+  BackupOptions backup;
   ClusterOptions cluster;
   AllStoresOptions store;
   StoreOptions dist_store;

@@ -52,6 +52,10 @@ caf::behavior AdminActor::make_behavior() {
     tick();
   });
   publishers_.emplace(loop().base());
+  backups_.emplace(node_, [self = address()](std::string question, auto answer) {
+    caf::anon_send(caf::actor_cast<caf::actor>(self),
+                   ConsoleAsked{std::move(question), std::move(answer)});
+  });
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
         loop().base(), fd_, node_.ctl, [this](std::uint64_t requester, const std::string& bytes) {
@@ -118,6 +122,7 @@ void AdminActor::close() {
   console_.reset();
   internal_clients_.clear();
   publishers_.reset();
+  backups_.reset();
   requesters_.clear();
   socket_.reset();
   ticker_.reset();
@@ -130,6 +135,7 @@ void AdminActor::tick() {
   if (!listening_) listen();
   std::erase_if(internal_clients_, [](const auto& one) { return !one->tick(); });
   publishers_->tick();
+  backups_->tick();
   if (console_ && console_->ended()) {
     console_.reset();
     console_open_.reset();

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "actors/admin/own_parts.h"
+#include "actors/backup/scheduled_backups.h"
 #include "actors/client/operator_client.h"
 #include "actors/client/publishers.h"
 #include "actors/console/console_gateway.h"
@@ -121,6 +122,7 @@ class AdminActor final : public Pinned {
   std::vector<LivenessEpoch> epochs_;
   std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
   std::optional<Publishers> publishers_;
+  std::optional<ScheduledBackups> backups_;
   // The gateway for `skald console`. It is opened on demand and closed when idle.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;

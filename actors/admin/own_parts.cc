@@ -189,6 +189,14 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
 }
 
 template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::ListBackups&) {
+  admin::Backups found;
+  if (const auto own = node_.backups.newest())
+    found.backups.emplace_back(*own).node = node_.epoch.node;
+  return {std::move(found), {}};
+}
+
+template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListVersions&) {
   return {admin::Versions{{}, {{node_.epoch.node, kRelease.version}}}, {}};
 }

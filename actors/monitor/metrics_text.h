@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/backups.h"
 #include "actors/operations/integrations.h"
 #include "actors/operations/stats.h"
 #include "actors/state/bridge_status.h"
@@ -91,6 +92,7 @@ struct NodeFacts {
   std::uint64_t http_refused = 0;
   std::uint64_t http_timeouts = 0;
   std::uint64_t http_displaced = 0;
+  admin::BackupInfo backups;
   std::uint64_t api_waiting = 0;
   std::uint64_t api_busy = 0;
   records::TableRef records;

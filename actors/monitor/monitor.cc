@@ -445,6 +445,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.http_timeouts = http_->counters().timeouts;
   facts.api_waiting = question_turns_.waiting() + publish_turns_.waiting();
   facts.api_busy = busy_;
+  if (const auto backups = node_.backups.newest()) facts.backups = *backups;
   facts.http_displaced = http_->counters().displaced;
   facts.records = node_.records.newest();
   facts.ctl_questions = node_.ctl.questions;

@@ -21,6 +21,14 @@ void add_operator_metrics(const NodeFacts& facts, Families& out) {
               "connections to the socket of `skald ctl` closed to make room for newer ones, or "
               "because they took too long",
               facts.ctl_displaced);
+  out.gauge("skald_backup_interval_seconds", "time between scheduled backups; 0 without a schedule",
+            facts.backups.interval_s);
+  out.gauge("skald_backup_last_success_timestamp_seconds",
+            "start of the newest verified scheduled backup, since 1970; 0 if there is none",
+            facts.backups.last_ms / 1000);
+  out.gauge("skald_backup_bytes", "size of that backup", facts.backups.bytes);
+  out.counter("skald_backup_failures_total", "tries of scheduled backups that have failed",
+              facts.backups.failures);
 }
 
 }  // namespace skald::actors

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/backups.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/views.h"
 #include "config/endpoint.h"
@@ -136,7 +137,7 @@ struct MoveClients {
 };
 
 inline constexpr Task<ReloadFiles, SetLogLevel, MayStop, DrainNode, RemoveNode, RaiseLevel,
-                      MoveClients>
+                      MoveClients, ListBackups>
     kMaintenanceTask{"Maintenance"};
 
 }  // namespace skald::admin

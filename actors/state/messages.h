@@ -263,7 +263,7 @@ struct PartInfo {
   std::size_t actor = 0;
   admin::Part part;
 };
-/// Console gateway -> admin: an encoded question from `skald console`. The admin actor passes the
+/// Console gateway or scheduled backups -> admin: an encoded question. The admin actor passes the
 /// encoded answer to `answer`, which may be called on any thread.
 struct ConsoleAsked {
   std::string question;

@@ -21,6 +21,7 @@
 
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
+#include "actors/operations/backups.h"
 #include "actors/operations/overview.h"
 #include "actors/operations/socket.h"
 #include "actors/process/clock.h"
@@ -132,6 +133,7 @@ struct NodeState {
   Published<std::string> sinks_elsewhere;  // sink::list_of_others(); null without a cluster
   BalancerStatus balancers;
   ReloadStatus reloads;
+  Published<admin::BackupInfo> backups;  // by ScheduledBackups; null without a schedule
   // The node's stats over the last hour, oldest first and ending with the current values. Published
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;

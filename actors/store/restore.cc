@@ -81,10 +81,10 @@ class Restoring {
   explicit Restoring(BackupFile& backup) : backup_(backup) {}
 
   /// Reads and validates the whole file, before anything is written.
-  Status check(std::uint64_t wall_ms) {
-    std::uint64_t newest_us = 0;
+  Status check(std::uint64_t wall_ms, const std::function<bool()>& is_interrupted = {}) {
     std::map<StoreKind, std::vector<range::Boundary>> boundaries;
     Status read = backup_.each([&](const range::BackupBlock& block) -> Status {
+      if (is_interrupted && is_interrupted()) return Error{"interrupted"};
       if (const auto* records = std::get_if<range::BackupRecords>(&block)) {
         if (!ranges_.contains(records->range)) return Error{"it has records of an unknown range"};
         return check_records(*records);
@@ -100,7 +100,7 @@ class Restoring {
       }
       const StoreKind kind = *known;
       if (kind == StoreKind::dist) dist_ = range.number;
-      newest_us = std::max(newest_us, range.stamp_us);
+      newest_us_ = std::max(newest_us_, range.stamp_us);
       queues_.level = std::max(queues_.level, range.level);
       boundaries[kind].push_back(range.boundary);
       return add(range.number, kind, range.boundary, range.level);
@@ -116,7 +116,7 @@ class Restoring {
       return Error{"the backup lacks a range"};
     }
     const std::uint64_t now_us = node::ClockDifference(wall_).at_start(wall_ms) * 1000;
-    stamp_us_ = std::max(newest_us + timing::kRestoreAheadUs, now_us);
+    stamp_us_ = std::max(newest_us_ + timing::kRestoreAheadUs, now_us);
     const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
   }
@@ -149,11 +149,10 @@ class Restoring {
     return written;
   }
 
-  Restored result() const {
-    Restored all{.sessions = 0, .retained = retained_};
-    for (const auto& [number, range] : ranges_) {
-      if (range.sessions) all.sessions += range.sessions->persistent();
-    }
+  /// Requires: check() has passed.
+  BackupContents contents() const {
+    BackupContents all{0, retained_, queues_.level, wall_.of(newest_us_ / 1000)};
+    for (const auto& [number, sessions] : checked_) all.sessions += sessions.persistent();
     return all;
   }
 
@@ -190,6 +189,8 @@ class Restoring {
         continue;
       } else if (const auto message = retain::decode_record(record.key, record.value); !message) {
         understood = message.error();
+      } else {
+        ++retained_;
       }
       if (!understood) return understood;
     }
@@ -204,7 +205,6 @@ class Restoring {
       store::DataBatch batch;
       for (const range::Record& record : *records) {
         batch.put(range.space, std::string(record.key), std::string(record.value));
-        retained_ += range.kind == StoreKind::retain && retain::is_message_key(record.key) ? 1 : 0;
       }
       return stores_[range.kind]->write(batch);
     }
@@ -255,6 +255,7 @@ class Restoring {
   /// The number of the dist range in the backup file. The restore adds the routes, which backups
   /// do not contain, from the subscriptions and queues.
   std::uint64_t dist_ = 0;
+  std::uint64_t newest_us_ = 0;
   std::uint64_t stamp_us_ = 0;
   WallTime wall_;
   std::uint64_t retained_ = 0;
@@ -270,7 +271,17 @@ class Restoring {
 
 }  // namespace
 
-Result<Restored> restore_backup(const std::string& file, const std::string& data_dir) {
+Result<BackupContents> verify_backup(const std::string& file,
+                                     std::function<bool()> is_interrupted) {
+  store::PosixFileSystem files;
+  BackupFile backup(files, file);
+  if (Status s = backup.open(); !s) return s.error();
+  Restoring restoring(backup);
+  if (Status s = restoring.check(Clock::wall_ms(), is_interrupted); !s) return s.error();
+  return restoring.contents();
+}
+
+Result<BackupContents> restore_backup(const std::string& file, const std::string& data_dir) {
   store::PosixFileSystem files;
   const Error in_use{data_dir +
                      ": holds data already. A backup is restored into an empty data directory"};
@@ -286,7 +297,7 @@ Result<Restored> restore_backup(const std::string& file, const std::string& data
   if (Status s = (*directory)->begin_founding(cluster); !s) return s.error();
   if (Status s = restoring.write(**directory); !s) return s.error();
   if (Status s = (*directory)->join(cluster); !s) return s.error();
-  return restoring.result();
+  return restoring.contents();
 }
 
 }  // namespace skald::actors

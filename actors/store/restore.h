@@ -2,20 +2,28 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
+#include "actors/operations/record.h"
 #include "config/base/result.h"
 
 namespace skald::actors {
 
-struct Restored {
+struct BackupContents {
   std::uint64_t sessions = 0;  ///< number of persistent sessions
   std::uint64_t retained = 0;  ///< number of retained messages
+  std::uint64_t level = 0;
+  std::uint64_t changed_ms = 0;  ///< the wall time of the newest command, since 1970
+  SKALD_RECORD(sessions, retained, level, changed_ms)
 };
+
+/// Reads the whole file, and fails for all that restore_backup() would refuse in it.
+Result<BackupContents> verify_backup(const std::string& file, std::function<bool()> is_interrupted);
 
 /// Validates the whole file before it writes anything. The directory must be empty or absent. The
 /// node that then starts with it is the first of a new cluster, which others may join. If the
 /// restore is interrupted, the next start empties the directory.
-Result<Restored> restore_backup(const std::string& file, const std::string& data_dir);
+Result<BackupContents> restore_backup(const std::string& file, const std::string& data_dir);
 
 }  // namespace skald::actors

@@ -16,6 +16,7 @@ wire_tests = {
   'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
               'transport_attack_test', 'identity_attack_test'],
   'storage': ['disk_test', 'damaged_data_test', 'reopen_test', 'large_commands_test',
+              'scheduled_backups_test',
               'backup_test', 'zero_bytes_test', 'small_disks_test', 'lazy_writes_test'],
   'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',

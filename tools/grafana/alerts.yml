@@ -149,6 +149,13 @@ groups:
         annotations:
           summary: "The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind"
           description: "Its target is down or too slow, or the sink was removed and its queue was not."
+      - alert: SkaldBackupOverdue
+        expr: time() - skald_backup_last_success_timestamp_seconds > (skald_backup_interval_seconds > 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backup of {{ $labels.instance }} is an hour overdue"
+          description: "`skald ctl backups` says why. The older backups are kept."
       - alert: SkaldDenials
         expr: sum by (tenant) (increase(skald_refused_by_rights_total[10m])) > 0
         labels: {severity: warning}

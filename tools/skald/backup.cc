@@ -2,274 +2,33 @@
 
 #include <unistd.h>
 
-#include <algorithm>
-#include <chrono>
 #include <csignal>
 #include <cstdio>
-#include <map>
-#include <optional>
-#include <thread>
-#include <utility>
-#include <vector>
 
-#include "actors/operations/overview.h"
-#include "actors/operations/ranges.h"
-#include "actors/process/entropy.h"
-#include "config/base/hex.h"
-#include "kv/range/backup_file.h"
+#include "actors/backup/backup.h"
+#include "actors/operations/json.h"
+#include "actors/operations/units.h"
+#include "actors/process/new_file.h"
+#include "actors/store/restore.h"
+#include "config/keys.h"
 #include "kv/store/files.h"
-#include "mqtt/records/command.h"
-#include "tools/skald/new_file.h"
 
 namespace skald::tools {
 
 namespace {
 
-using Steady = std::chrono::steady_clock;
-
-constexpr std::chrono::seconds kOpenTimeout{30};
-constexpr std::chrono::milliseconds kAgain{20};
-constexpr int kPageTries = 5;
-constexpr std::uint64_t kPageBytes = 256 << 10;
-constexpr std::uint64_t kMegabyte = 1 << 20;
-
 volatile std::sig_atomic_t interrupted = 0;
 
-/// Removes the routes from a page of the dist range, because a restore rebuilds them. Keeps the
-/// records that operators have created (users, roles and so on), which sort before the routes.
-Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
-  const std::string all = std::exchange(page.records, {});
-  const auto found = range::read_records(all);
-  if (!found) return found.error();
-  for (const range::Record& one : *found) {
-    one.key.starts_with(records::kStoredPrefix) ? range::put_record(page.records, one)
-                                                : page.next.clear();
-  }
-  return page;
+Status write_to_output(std::string_view bytes) {
+  store::PosixFileSystem files;
+  const int failed = store::write_fully(files, STDOUT_FILENO, bytes);
+  return failed < 0 ? Status(store::io_error("standard output", "write", failed)) : Status();
 }
 
-class Backup {
- public:
-  /// If `file` is null, the backup goes to standard output.
-  Backup(const AskFunction& ask, NewFile* file, std::uint64_t bytes_per_second)
-      : ask_(ask), file_(file), bytes_per_second_(bytes_per_second) {}
-
-  Status run() {
-    if (Status s = open_copies(); !s) return s;
-    if (Status s = write_ranges(); !s) return s;
-    if (Status s = write_clock(); !s) return s;
-    if (Status s = write_records(); !s) return s;
-    if (Status s = write(writer_.end()); !s) return s;
-    return file_ != nullptr ? file_->finish() : Status();
-  }
-  std::size_t ranges() const { return copies_.size(); }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
-  struct Copy {
-    admin::CopyRange question;
-    range::BackupRange head;
-  };
-
-  using Marks = std::map<RangeId, std::uint64_t>;
-
-  Status write(std::string_view bytes) {
-    bytes_ += bytes.size();
-    if (file_ != nullptr) return file_->write(bytes);
-    store::PosixFileSystem files;
-    const int failed = store::write_fully(files, STDOUT_FILENO, bytes);
-    return failed < 0 ? Status(store::io_error("standard output", "write", failed)) : Status();
-  }
-
-  Result<admin::RangeCopy> ask(const admin::CopyRange& question) const {
-    return admin::expect<admin::RangeCopy>(ask_(question));
-  }
-
-  /// Opens a point-in-time copy of every range. All are opened at about the same time, so that the
-  /// backup is consistent. Retries for up to kOpenTimeout.
-  Status open_copies() {
-    const auto give_up = Steady::now() + kOpenTimeout;
-    Error why{"some ranges have no leader"};
-    while (interrupted == 0) {
-      const Result<admin::Answer> answer = ask_(admin::ShowStatus{});
-      if (!answer) return answer.error();
-      const auto* status = answer->get_if<admin::ClusterStatus>();
-      if (status != nullptr && !status->ranges.empty()) {
-        const Status opened = open_more(status->ranges);
-        if (opened) return {};
-        why = opened.error();
-      }
-      if (Steady::now() > give_up) return Error{"not all ranges can be copied: " + why.message};
-      std::this_thread::sleep_for(kAgain);
-    }
-    return Error{"interrupted"};
-  }
-
-  /// Opens the missing copies. Returns an Error until all are open and consistent.
-  Status open_more(const std::vector<admin::RangeInfo>& ranges) {
-    if (!marks_) {
-      Result<Marks> before = take_marks(ranges);
-      if (!before) return before.error();
-      marks_ = std::move(*before);
-    }
-    Status opened;
-    for (const admin::RangeInfo& range : ranges) {
-      if (copies_.contains(range.id)) continue;
-      if (Status s = open_copy(range); !s) opened = s;
-    }
-    if (!opened) return opened;
-    const Result<Marks> after = take_marks(ranges);
-    if (!after) return after.error();
-    // If a range has split after its copy was opened, that copy overlaps the copy of the new half.
-    const bool whole = is_whole();
-    if (whole && *after == *marks_) return {};
-    for (auto& [id, copy] : copies_) close(copy);
-    copies_.clear();
-    marks_.reset();
-    number_ = actors::random_u64();
-    return Error{whole ? "leaders change, or messages of queues keep moving between ranges"
-                       : "ranges are being split"};
-  }
-
-  /// Reads a change counter ("mark") from the leader of each inbox range. The caller does this
-  /// before and after opening the copies. If the marks are equal, no message finished moving
-  /// between ranges in that time (mqtt/stores/backup_pause.h).
-  Result<Marks> take_marks(const std::vector<admin::RangeInfo>& ranges) const {
-    if (std::ranges::any_of(ranges, [](const auto& one) { return !one.leader; })) {
-      return Error{"some ranges have no leader"};
-    }
-    Marks marks;
-    for (const admin::RangeInfo& range : ranges) {
-      if (range.store != "inbox") continue;
-      const Result<admin::RangeCopy> answer = ask({.node = range.leader,
-                                                   .store = range.store,
-                                                   .range = range.id,
-                                                   .from = {},
-                                                   .marks = true});
-      if (!answer) return answer.error();
-      marks[range.id] = answer->mark;
-    }
-    return marks;
-  }
-
-  /// Tells the node to close the copy. Errors are ignored, because the node closes an unused copy
-  /// after a timeout anyway.
-  void close(Copy& copy) const {
-    copy.question.closes = true;
-    static_cast<void>(ask_(copy.question));
-  }
-
-  Status open_copy(const admin::RangeInfo& range) {
-    if (!range.leader) return Error{"some ranges have no leader"};
-    const admin::CopyRange question{.node = range.leader,
-                                    .store = range.store,
-                                    .range = range.id,
-                                    .copy = number_,
-                                    .from = {},
-                                    .max_bytes = 0,
-                                    .closes = false};
-    Result<admin::RangeCopy> copy = ask(question);
-    if (!copy) return copy.error();
-    if (!copy->open) return Error{"a leader does not reach its voters"};
-    range::BackupRange head{.number = copies_.size() + 1,
-                            .store = range.store,
-                            .boundary = {std::move(copy->start), {}},
-                            .stamp_us = copy->stamp_us,
-                            .level = static_cast<std::uint32_t>(copy->level)};
-    if (copy->bounded) head.boundary.end = std::move(copy->end);
-    clock_.wall_ahead_ms = std::max(clock_.wall_ahead_ms, copy->wall_ahead_ms);
-    copies_[range.id] = {question, std::move(head)};
-    return {};
-  }
-
-  /// True if the copies cover every key exactly once. This fails if the node does not know all
-  /// ranges yet, or if a range has just been split.
-  bool is_whole() const {
-    std::map<std::string, std::vector<range::Boundary>> boundaries;
-    for (const auto& [id, copy] : copies_) {
-      boundaries[copy.head.store].push_back(copy.head.boundary);
-    }
-    return range::cover_all_keys(boundaries["inbox"]) &&
-           range::cover_all_keys(boundaries["retain"]) && range::cover_all_keys(boundaries["dist"]);
-  }
-
-  Status write_ranges() {
-    for (const auto& [id, copy] : copies_) {
-      if (Status s = write(writer_.add(copy.head)); !s) return s;
-    }
-    return {};
-  }
-
-  Status write_clock() {
-    if (clock_.wall_ahead_ms == 0) return {};
-    const auto allows = [](const auto& one) {
-      return one.second.head.level >= range::BackupClock::kLevel;
-    };
-    if (std::ranges::any_of(copies_, allows)) return write(writer_.add(clock_));
-    std::fprintf(stderr,
-                 "skald ctl: warning: the clock has been set ahead by %llu s, which a backup of "
-                 "level 1 cannot record. After a restore, sessions, messages and bans expire early "
-                 "by that much. To avoid it, run `skald ctl level 2` first\n",
-                 static_cast<unsigned long long>(clock_.wall_ahead_ms / 1000));
-    return {};
-  }
-
-  /// Writes the records of all ranges to the backup. It reads one page from each range in turn,
-  /// because a copy that is left unread times out.
-  Status write_records() {
-    const auto begun = Steady::now();
-    std::vector<Copy*> open;
-    for (auto& [id, copy] : copies_) open.push_back(&copy);
-    while (!open.empty()) {
-      for (Copy*& copy : open) {
-        if (interrupted != 0) return Error{"interrupted"};
-        auto page = read(copy->question);
-        if (!page) {
-          return Error{"range " + hex_id(copy->question.range.value) +
-                       " cannot be read to its end: " + page.error().message +
-                       ". Start the backup again"};
-        }
-        if (!page->records.empty()) {
-          const range::BackupRecords block{copy->head.number, std::move(page->records)};
-          if (Status s = write(writer_.add(block)); !s) return s;
-        }
-        copy->question.from = std::move(page->next);
-        if (copy->question.from.empty()) {
-          close(*copy);
-          copy = nullptr;
-        }
-        const std::chrono::duration<double> due(static_cast<double>(bytes_) /
-                                                static_cast<double>(bytes_per_second_));
-        std::this_thread::sleep_until(begun + std::chrono::duration_cast<Steady::duration>(due));
-      }
-      std::erase(open, nullptr);
-    }
-    return {};
-  }
-
-  /// Reads one page, with retries. An answer from another node may be lost, and it is safe to
-  /// request the same page again.
-  Result<admin::RangeCopy> read(admin::CopyRange& question) const {
-    question.max_bytes = kPageBytes;
-    for (int tried = 1;; ++tried) {
-      Result<admin::RangeCopy> page = ask(question);
-      if (page && page->open)
-        return question.store == "dist" ? without_routes(std::move(*page)) : page;
-      if (tried == kPageTries) return page ? Error{"a copy has ended"} : page.error();
-      std::this_thread::sleep_for(kAgain * tried);
-    }
-  }
-
-  const AskFunction& ask_;
-  NewFile* const file_;
-  std::uint64_t bytes_ = 0;
-  const std::uint64_t bytes_per_second_;
-  std::uint64_t number_ = actors::random_u64();
-  std::optional<Marks> marks_;  // result of take_marks() before the first copy was opened
-  std::map<RangeId, Copy> copies_;
-  range::BackupClock clock_;  // the largest difference of any leader, so that nothing expires early
-  range::BackupWriter writer_;
-};
+int report_failure(const Error& error) {
+  std::fprintf(stderr, "skald ctl: %s\n", config::escaped_lines(error.message).c_str());
+  return 1;
+}
 
 }  // namespace
 
@@ -289,21 +48,37 @@ int back_up(const std::string& file, std::uint64_t megabytes, bool json, const A
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     if (!is_piped) std::signal(signal, [](int) { interrupted = 1; });
   }
-  NewFile made(file);
-  Status done = is_piped ? Status() : made.create();
-  Backup backup(ask, is_piped ? nullptr : &made, megabytes * kMegabyte);
-  if (done) done = backup.run();
-  if (!done) {
-    std::fprintf(stderr, "skald ctl: %s\n", done.error().message.c_str());
-    return 1;
-  }
-  const auto bytes = static_cast<unsigned long long>(backup.bytes());
+  actors::NewFile target(file);
+  if (const Status created = is_piped ? Status() : target.create(); !created)
+    return report_failure(created.error());
+  const auto write = [&](std::string_view bytes) {
+    return is_piped ? write_to_output(bytes) : target.write(bytes);
+  };
+  const auto made = actors::make_backup({ask, write, [] { return interrupted != 0; }, megabytes});
+  if (!made) return report_failure(made.error());
+  if (const Status done = is_piped ? Status() : target.finish(); !done)
+    return report_failure(done.error());
+  if (!made->warning.empty())
+    std::fprintf(stderr, "skald ctl: warning: %s\n", made->warning.c_str());
+  const auto ranges = static_cast<unsigned long long>(made->ranges);
+  const auto bytes = static_cast<unsigned long long>(made->bytes);
   std::FILE* const out = is_piped ? stderr : stdout;
   if (json) {
-    std::fprintf(out, "{\"ranges\": %zu, \"bytes\": %llu}\n", backup.ranges(), bytes);
+    std::fprintf(out, "{\"ranges\": %llu, \"bytes\": %llu}\n", ranges, bytes);
   } else {
-    std::fprintf(out, "%s: %zu ranges, %llu bytes\n", file.c_str(), backup.ranges(), bytes);
+    std::fprintf(out, "%s: %llu ranges, %llu bytes\n", file.c_str(), ranges, bytes);
   }
+  return 0;
+}
+
+int verify(const std::string& file, bool json) {
+  const Result<actors::BackupContents> found = actors::verify_backup(file, [] { return false; });
+  if (!found) return report_failure(found.error());
+  const std::string words = config::escaped(file) + ": ok; " + std::to_string(found->sessions) +
+                            " sessions, " + std::to_string(found->retained) +
+                            " retained messages, level " + std::to_string(found->level) +
+                            ", last changed " + admin::time_text(found->changed_ms) + " UTC\n";
+  std::fputs((json ? admin::json_of(admin::Answer(*found)) : words).c_str(), stdout);
   return 0;
 }
 

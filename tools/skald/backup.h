@@ -1,4 +1,5 @@
 // `skald ctl backup FILE`: copies sessions and retained messages of a running cluster into a file.
+// `skald ctl verify FILE` checks such a file.
 #pragma once
 
 #include <string>
@@ -12,5 +13,8 @@ namespace skald::tools {
 /// `json` is set. If `file` is "-", the backup goes to standard output and the summary to standard
 /// error. Returns the exit code.
 int back_up(const std::string& file, std::uint64_t megabytes, bool json, const AskFunction& ask);
+
+/// Prints what the backup holds, or why it cannot be restored. Returns the exit code.
+int verify(const std::string& file, bool json);
 
 }  // namespace skald::tools

@@ -101,6 +101,12 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   backup->add_option("--rate", arguments.backup_megabytes, "speed limit in MB per second")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
+  ctl->add_subcommand("verify", "check that a backup can be restored; this needs no node")
+      ->group(admin::kMaintenanceTask.title)
+      ->add_option("file", arguments.verified, "the backup")
+      ->required()
+      ->check(
+          [](const std::string& file) { return std::string(file.empty() ? "it is empty" : ""); });
   CLI::App* even = ctl->add_subcommand("rebalance", "even out the connections of the nodes")
                        ->group(admin::kMaintenanceTask.title);
   even->add_option("--rate", arguments.rebalance_rate, "clients to move per second")
@@ -115,10 +121,11 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
 }
 
 int run_ctl(const CtlArguments& arguments) {
+  if (!arguments.verified.empty()) return verify(arguments.verified, arguments.command.json);
   const auto ask = [&arguments](admin::Question question) {
     return ask_by_socket(arguments.data, std::move(question));
   };
-  if (!arguments.command.run) {  // `backup` is the only command that does not set `run`
+  if (!arguments.command.run) {  // `backup` is the only other command that does not set `run`
     return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
   }
   return run_operator(arguments.command, ask, "skald ctl: ");

@@ -13,6 +13,7 @@ namespace skald::tools {
 
 struct CtlArguments {
   std::string data;
+  std::string verified;                 ///< the file of `verify`, which needs no node
   std::string backup;                   ///< the file that `backup` writes
   std::uint64_t backup_megabytes = 32;  ///< maximum speed of `backup`, in megabytes per second
   std::uint64_t rebalance_rate = 100;   ///< clients that `rebalance` moves per second

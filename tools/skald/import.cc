@@ -13,6 +13,7 @@
 #include <optional>
 #include <utility>
 
+#include "actors/process/new_file.h"
 #include "config/endpoint.h"
 #include "config/file.h"
 #include "config/keys.h"
@@ -26,7 +27,6 @@
 #include "tools/skald/certificate_chain.h"
 #include "tools/skald/import_state.h"
 #include "tools/skald/import_users.h"
-#include "tools/skald/new_file.h"
 #include "tools/skald/service_user.h"
 #include "tools/skald/sqlite_file.h"
 
@@ -153,7 +153,7 @@ Status write_file(const std::string& path, const std::string& text) {
   const bool replaces = stat(path.c_str(), &before) == 0;
   const std::string kept = path + ".old";
   if (replaces && !S_ISREG(before.st_mode)) return Error{path + ": is not a regular file"};
-  NewFile file(path);
+  actors::NewFile file(path);
   Status done = file.create();
   if (done && replaces) {
     done = file.share(before.st_uid, before.st_gid, before.st_mode & 0770);

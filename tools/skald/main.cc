@@ -299,7 +299,8 @@ int main(int argc, char** argv) {
   if (cert_command->parsed()) return skald::tools::run_cert(cert);
   if (token_command->parsed()) return skald::tools::run_token(token);
   if (import_command->parsed()) return skald::tools::run_import(import);
-  if (ctl_command->parsed()) return find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
+  if (ctl_command->parsed())
+    return !ctl.verified.empty() || find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
   if (console_command->parsed()) {
     return find_data(console.data) ? skald::tools::run_console(console) : 1;
   }

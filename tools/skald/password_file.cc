@@ -13,10 +13,10 @@
 #include <sstream>
 #include <vector>
 
+#include "actors/process/new_file.h"
 #include "config/file.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/mosquitto_files.h"
-#include "tools/skald/new_file.h"
 
 namespace skald::tools {
 
@@ -76,7 +76,7 @@ Result<Lines> read_lines(const std::string& path, const std::string& user) {
 Status replace_file(const std::string& path, const std::string& text) {
   struct stat old {};
   const bool existed = stat(path.c_str(), &old) == 0;
-  NewFile file(path);
+  actors::NewFile file(path);
   Status done = file.create();
   // Keep owner and permissions: the node may run as another user.
   if (done && existed) done = file.share(old.st_uid, old.st_gid, old.st_mode & 0777);

@@ -1,5 +1,6 @@
 // The nodes with their versions and drains, their listeners, bridges and sinks.
 import {ask} from "./api.js";
+import {backupsSection} from "./backups.js";
 import {missing} from "./clients.js";
 import {el, empty, table} from "./dom.js";
 import {apiSection} from "./http.js";
@@ -30,8 +31,9 @@ function certificate({certificate_ends_ms: ends}) {
 export function show(page, _, signal) {
   page.append(el("h1", "Nodes"));
   reloading(page, signal, async (reload) => {
-    const [status, versions, {listeners}, {bridges}, {sinks}, stats] =
-      await Promise.all(["status", "versions", "listeners", "bridges", "sinks", "stats"].map((name) => ask(name, {}, signal)));
+    const [status, versions, {listeners}, {bridges}, {sinks}, stats, backups] =
+      await Promise.all(["status", "versions", "listeners", "bridges", "sinks", "stats", "backups"]
+        .map((name) => ask(name, {}, signal)));
     const node = ["Node", (one) => nodeName(status, one.node)];
     return [missing(versions.scope, status), table([
       ["Node", (one) => nodeName(status, one.id) + (one.edge ? " (edge)" : "")], ["State", nodeState],
@@ -45,7 +47,7 @@ export function show(page, _, signal) {
       ["Protocol", (one) => one.protocol + (one.tls ? " over TLS" : "") + (one.proxy ? ", behind a proxy" : "")],
       ["Certificate", certificate],
     ], listeners.sort((a, b) => node[1](a).localeCompare(node[1](b))), {label: "Listeners"}),
-    apiSection(stats, status),
+    backupsSection(backups, status), apiSection(stats, status),
     el("h2", "Bridges"), !bridges.length ? empty("No bridge is configured.") : table([
       ["Bridge", (one) => one.name], node,
       ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],

@@ -11,7 +11,7 @@
 #include "config/base/result.h"
 #include "kv/store/file_system.h"
 
-namespace skald::tools {
+namespace skald::actors {
 
 /// Until finish(), the file is next to `path` under a random name that ends with ".part". It is
 /// created exclusively and with mode 0600, so no other user can redirect it with a link, or open it
@@ -33,6 +33,8 @@ class NewFile {
   Status finish();
 
   std::uint64_t bytes() const { return bytes_; }
+  /// The name of the file until finish().
+  const std::string& temporary_path() const { return part_; }
 
  private:
   store::PosixFileSystem files_;
@@ -42,4 +44,4 @@ class NewFile {
   std::uint64_t bytes_ = 0;
 };
 
-}  // namespace skald::tools
+}  // namespace skald::actors

@@ -1,4 +1,4 @@
-#include "tools/skald/new_file.h"
+#include "actors/process/new_file.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -9,7 +9,7 @@
 
 #include "kv/store/files.h"
 
-namespace skald::tools {
+namespace skald::actors {
 
 NewFile::~NewFile() {
   if (file_ < 0) return;
@@ -50,4 +50,4 @@ Status NewFile::finish() {
   return failed < 0 ? Status(store::io_error(path_, "sync directory", failed)) : Status();
 }
 
-}  // namespace skald::tools
+}  // namespace skald::actors

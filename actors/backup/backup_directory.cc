@@ -1,0 +1,60 @@
+#include "actors/backup/backup_directory.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <utility>
+#include <vector>
+
+#include "kv/store/files.h"
+
+namespace skald::actors {
+
+namespace {
+
+constexpr const char* kNameFormat = "%Y%m%dT%H%M%SZ.backup";
+
+}  // namespace
+
+BackupDirectory::BackupDirectory(std::string directory, std::string node)
+    : directory_(std::move(directory)), prefix_(std::move(node) + "-") {
+  std::ranges::replace(prefix_, '/', '_');
+}
+
+std::string BackupDirectory::name_of(std::uint64_t time_s) const {
+  const auto time = static_cast<std::time_t>(time_s);
+  std::tm parts{};
+  gmtime_r(&time, &parts);
+  char text[64];
+  return prefix_ + std::string(text, std::strftime(text, sizeof text, kNameFormat, &parts));
+}
+
+Result<std::set<std::uint64_t>> BackupDirectory::open() {
+  if (const Status made = store::ensure_directory(files_, directory_); !made) return made.error();
+  std::vector<std::string> names;
+  if (const int failed = files_.list(directory_, names); failed < 0)
+    return store::io_error(directory_, "list", failed);
+  std::set<std::uint64_t> times;
+  for (const std::string& name : names) {
+    std::tm parts{};
+    if (!name.starts_with(prefix_) || !strptime(name.c_str() + prefix_.size(), kNameFormat, &parts))
+      continue;
+    const auto time_s = static_cast<std::uint64_t>(timegm(&parts));
+    if (name == name_of(time_s)) times.insert(time_s);
+    if (name.starts_with(name_of(time_s) + ".") && name.ends_with(".part"))
+      files_.remove(directory_ + "/" + name);
+  }
+  return times;
+}
+
+std::uint64_t BackupDirectory::size_of(std::uint64_t time_s) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(0, files_.size(path_of(time_s))));
+}
+
+Status BackupDirectory::remove(std::uint64_t time_s) {
+  const int failed = files_.remove(path_of(time_s));
+  if (failed >= 0 || failed == -ENOENT) return {};
+  return store::io_error(path_of(time_s), "remove", failed);
+}
+
+}  // namespace skald::actors

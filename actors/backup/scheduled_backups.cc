@@ -1,0 +1,128 @@
+#include "actors/backup/scheduled_backups.h"
+
+#include <spdlog/spdlog.h>
+
+#include <chrono>
+#include <future>
+#include <memory>
+#include <utility>
+
+#include "actors/backup/backup.h"
+#include "actors/operations/admin_codec.h"
+#include "actors/process/new_file.h"
+#include "actors/store/restore.h"
+#include "config/keys.h"
+
+namespace skald::actors {
+
+namespace {
+
+constexpr std::chrono::milliseconds kStopNoticed{50};
+constexpr std::chrono::seconds kAdminTimeout{60};
+
+std::uint64_t wall_s() { return Clock::wall_ms() / 1000; }
+
+}  // namespace
+
+ScheduledBackups::ScheduledBackups(NodeState& node, Ask ask) : node_(node), ask_(std::move(ask)) {
+  if (const auto before = node.backups.newest()) info_.failures = before->failures;
+}
+
+void ScheduledBackups::tick() {
+  const auto rules = node_.tenant_rules.newest();
+  if (!rules) return;
+  const bool has_work = !rules->options->backup.directory.empty() || node_.backups.newest();
+  if (!has_work || is_busy_.exchange(true)) return;
+  if (!thread_) thread_.emplace().start();
+  thread_->submit([this, options = rules->options->backup] {
+    look(options);
+    is_busy_ = false;
+  });
+}
+
+void ScheduledBackups::look(const config::BackupOptions& options) {
+  if (options.directory.empty()) {
+    schedule_.reset();
+    return node_.backups.publish(nullptr);
+  }
+  if (!schedule_ || options != options_) {
+    options_ = options;
+    directory_.emplace(options.directory, node_.options.node.name);
+    schedule_.emplace(options);
+    info_.error.clear();
+  }
+  if (const std::uint64_t now_s = wall_s(); schedule_->next_s(now_s) <= now_s) {
+    Status done = open();
+    if (done && schedule_->next_s(now_s) <= now_s && node_.state().has_loops())
+      done = back_up(now_s);
+    if (is_stopping_) return;
+    info_.error = done ? "" : done.error().message;
+    if (!done) {
+      spdlog::error("backup: failed: {}", config::escaped(info_.error));
+      ++info_.failures;
+      schedule_->failed(wall_s());
+    }
+  }
+  report(false);
+}
+
+/// Reads the directory before each backup, because an operator may have moved files away.
+Status ScheduledBackups::open() {
+  Result<std::set<std::uint64_t>> made = directory_->open();
+  if (!made) return made.error();
+  schedule_->found(std::move(*made));
+  return {};
+}
+
+Status ScheduledBackups::back_up(std::uint64_t now_s) {
+  report(true);
+  const std::string path = directory_->path_of(now_s);
+  const auto is_interrupted = [this] { return is_stopping_.load(); };
+  NewFile file(path);
+  if (Status created = file.create(); !created) return created;
+  const Result<BackupMade> made =
+      make_backup({[this](const admin::Question& question) { return ask_and_wait(question); },
+                   [&file](std::string_view bytes) { return file.write(bytes); }, is_interrupted,
+                   options_.rate});
+  if (!made) return made.error();
+  if (const auto read = verify_backup(file.temporary_path(), is_interrupted); !read)
+    return read.error();
+  if (Status finished = file.finish(); !finished) return finished;
+  spdlog::info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
+  if (!made->warning.empty()) spdlog::warn("backup: {}", made->warning);
+  for (const std::uint64_t old_s : schedule_->succeeded(now_s)) {
+    if (const Status gone = directory_->remove(old_s); !gone)
+      spdlog::warn("backup: {}", config::escaped(gone.error().message));
+  }
+  return {};
+}
+
+Result<admin::Answer> ScheduledBackups::ask_and_wait(const admin::Question& question) const {
+  const auto answer = std::make_shared<std::promise<std::string>>();
+  std::future<std::string> bytes = answer->get_future();
+  ask_(admin::encode(question),
+       [answer](std::string given) { answer->set_value(std::move(given)); });
+  for (auto left = kAdminTimeout / kStopNoticed; left > 0 && !is_stopping_; --left) {
+    if (bytes.wait_for(kStopNoticed) == std::future_status::ready)
+      return admin::decode_answer(bytes.get(), question);
+  }
+  return Error{"the node does not answer"};
+}
+
+void ScheduledBackups::report(bool is_running) {
+  const std::uint64_t now_s = wall_s();
+  const std::uint64_t last_s = schedule_->last_s(now_s);
+  const std::string file = last_s == 0 ? "" : directory_->path_of(last_s);
+  if (std::exchange(info_.file, file) != file) info_.bytes = directory_->size_of(last_s);
+  info_.interval_s = options_.interval_s;
+  info_.last_ms = last_s * 1000;
+  info_.kept = schedule_->size();
+  info_.next_ms = schedule_->next_s(now_s) * 1000;
+  info_.state = is_running                      ? "running"
+                : !info_.error.empty()          ? "failed"
+                : info_.next_ms <= now_s * 1000 ? "due"
+                                                : "ok";
+  node_.backups.publish(std::make_shared<const admin::BackupInfo>(info_));
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,52 @@
+// Makes the backups that `[backup]` asks for, on a thread of its own.
+//
+// Owned by the admin actor. It follows the reloads of the configuration, and reports through
+// NodeState::backups. A file gets its name only after it has been read back and verified.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "actors/backup/backup_directory.h"
+#include "actors/operations/backups.h"
+#include "actors/process/background.h"
+#include "actors/state/node_state.h"
+#include "mqtt/node/backup_schedule.h"
+
+namespace skald::actors {
+
+class ScheduledBackups {
+ public:
+  /// Sends an encoded question to the admin actor, which calls back with the encoded answer.
+  using Ask = std::function<void(std::string, std::function<void(std::string)>)>;
+
+  ScheduledBackups(NodeState& node, Ask ask);
+  /// Interrupts a running backup.
+  ~ScheduledBackups() { is_stopping_ = true; }
+
+  /// Call about once a second. It starts no thread until the node has a schedule.
+  void tick();
+
+ private:
+  // These run on the thread.
+  void look(const config::BackupOptions& options);
+  Status open();
+  Status back_up(std::uint64_t now_s);
+  Result<admin::Answer> ask_and_wait(const admin::Question& question) const;
+  void report(bool is_running);
+
+  NodeState& node_;
+  const Ask ask_;
+  std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_busy_ = false;
+  // Only the thread uses these.
+  config::BackupOptions options_;
+  std::optional<BackupDirectory> directory_;
+  std::optional<node::BackupSchedule> schedule_;
+  admin::BackupInfo info_;
+  std::optional<Background> thread_;  // last, so that it ends first
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,116 @@
+"""Backups by schedule: rotation, failures, metrics, and `skald ctl verify`."""
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+from tests.wire.admin.api_site import Site
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import prop, puback, publish, suback, subscribe
+
+OWN = brokers(None)
+
+
+def schedule(place, more=""):
+    return f"[backup]\ndirectory = '{place}'\n{more}"
+
+
+def verify(*words):
+    return subprocess.run([Node.program, "ctl", "verify", *words], capture_output=True, text=True,
+                          check=False)
+
+
+def metric(site, name):
+    text = site.api.raw("GET", "/metrics")[2].decode()
+    return float(re.search(rf"^skald_backup_{name} (\S+)", text, re.M)[1])
+
+
+def fill(site):
+    away = site.node.client("away", properties=prop(0x11, 3600))
+    away.exchange(subscribe(1, ("news", 1)), suback(1, 1))
+    away.close()
+    site.node.client().exchange(publish("news", b"kept", 1, 1, retain=True), puback(1))
+
+
+def rows_in(site, state, count=1):
+    def rows():
+        found = site.ask("backups")["backups"]
+        return [one["state"] for one in found] == [state] * count and found
+    return until(rows, f"backups are {state}", 60)
+
+
+@OWN
+def test_nodes_share_a_directory_and_rotate_only_their_own_files():
+    with folder() as place, Site(3) as site:
+        check("No node" in site.ctl("backups"), "no schedule")
+        fill(site)
+        old = [f"node1-2020010{day}T000000Z.backup" for day in (1, 2, 3)]
+        foreign = ["node1-2-20200101T000000Z.backup", old[0] + ".gz", "notes"]
+        for name in (*old, *foreign, old[1] + ".abcdef.part"):
+            pathlib.Path(place, name).touch()
+        site.reload(schedule(place, "keep = 2\ninterval_s = 2678400\n"))
+        rows = rows_in(site, "ok", 3)
+        equal(sorted(os.listdir(place)),
+              sorted([old[2], *foreign, *(os.path.basename(one["file"]) for one in rows)]))
+        for one in rows:
+            equal(one["bytes"], os.path.getsize(one["file"]))
+            found = json.loads(verify(one["file"], "--json").stdout)
+            equal((found["sessions"], found["retained"]), (1, 1))
+        last = next(one for one in rows if "node3-" in one["file"])
+        until(lambda: metric(site, "last_success_timestamp_seconds") * 1000 == last["last_ms"],
+              "the metric")
+        check(last["file"] in site.ctl("backups"), "the command")
+
+
+@OWN
+def test_a_restart_remembers_the_last_success():
+    with folder() as place, Site(1, schedule(place, "interval_s = 2678400\n")) as site:
+        (before,) = rows_in(site, "ok")
+        site.kill(0)
+        site.start(0)
+        site.wait()
+        equal(rows_in(site, "ok")[0]["file"], before["file"])
+        equal(len(os.listdir(place)), 1)
+
+
+@OWN
+def test_a_failure_is_told_and_retried_and_a_backup_restores():
+    with folder() as place:
+        backups = os.path.join(place, "mounted", "later")
+        with Site(1, schedule(backups, "interval_s = 1\nkeep = 2\n")) as site:
+            fill(site)
+            check(backups in rows_in(site, "failed")[0]["error"], "the error names the directory")
+            until(lambda: metric(site, "failures_total") > 0, "it is counted")
+            equal(metric(site, "last_success_timestamp_seconds"), 0)
+            site.node.wait_for_log("backup: failed")
+            os.mkdir(os.path.dirname(backups))
+            until(lambda: "".join(site.node.log).count("and verified") >= 3, "three backups")
+            equal(site.ask("backups")["backups"][0]["error"], "")
+            site.reload()
+            until(lambda: not site.ask("backups")["backups"], "the schedule has ended")
+        names = sorted(os.listdir(backups))
+        equal(len(names), 2, names)
+        newest = os.path.join(backups, names[-1])
+        with Node(arguments=("--data", os.path.join(place, "data"), "--restore", newest)) as node:
+            equal(node.subscriber("news").next().payload, b"kept")
+
+
+@OWN
+def test_verify_refuses_every_damage():
+    with folder() as place, Site(1) as site:
+        fill(site)
+        file = pathlib.Path(place, "file")
+        site.ctl("backup", str(file))
+        check(": ok; 1 sessions, 1 retained messages" in verify(file).stdout, "a good one")
+        whole = file.read_bytes()
+        for damaged in (b"", whole[:-1], whole.replace(b"kept", b"lost")):
+            file.write_bytes(damaged)
+            done = verify(file)
+            check(done.returncode == 1 and str(file) in done.stderr, done.stderr)
+        equal([verify(name).returncode for name in ("", place, f"{place}/none")], [1, 1, 1])
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
