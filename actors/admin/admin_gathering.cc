@@ -57,7 +57,7 @@ void AdminActor::gather(std::uint64_t requester, const admin::Question& question
     actors = 0;
   }
   const std::string bytes = frame_of(Frame::question, requester, admin::encode(question));
-  gatherings_.begin(requester, question, actors, nodes, Clock::cluster_us());
+  gatherings_.begin(requester, question, actors, nodes, Clock::cluster_us(), is_peer(requester));
   for (const NodeId node : nodes) {
     const bool sent = node_.network->send(node, Channel::bulk, Port::admin, bytes);
     if (!sent) gatherings_.lost(node);

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/broker/traffic_queries.h"
 #include "actors/operations/catalog.h"
 #include "actors/operations/trace_marks.h"
 #include "actors/process/clock.h"
@@ -328,6 +329,16 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
                            .remote_text = std::move(line.remote_text)});
   }
   return {std::move(found), {}};
+}
+
+template <>
+admin::Part LoopQueries::part(const admin::ShowBusiest& question, const std::string& resume) {
+  return busiest_of(broker_.traffic(), question, resume, broker_.now_ms());
+}
+
+template <>
+admin::Part LoopQueries::part(const admin::ListTopics& question, const std::string&) {
+  return topics_of(broker_.traffic(), question, broker_.now_ms());
 }
 
 /// Each call lists one tenant.

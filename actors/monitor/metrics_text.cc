@@ -265,6 +265,8 @@ constexpr LoadMetric kLoads[] = {
     {"skald_clients_stalled", "clients that have acknowledged nothing for a minute", false,
      &LoopLoad::stalled},
     {"skald_sys_values", "$SYS values cached by the event loops", false, &LoopLoad::sys_values},
+    {"skald_traffic_sample_bytes", "memory of the samples behind `skald ctl busiest` and `topics`",
+     false, &LoopLoad::sample_bytes},
     {"skald_delivery_channel_bytes",
      "bytes of publications that other nodes have not acknowledged yet", false,
      &LoopLoad::delivery_channel_bytes},

@@ -25,6 +25,9 @@ void describe_answer(Descriptor& to) {
       any.get<Q>().merge(whole.get<A>(), part.get<A>());
     };
   }
+  if constexpr (requires { &Q::finish; }) {
+    to.finish = [](Answer& whole, const Question& any) { any.get<Q>().finish(whole.get<A>()); };
+  }
   if constexpr (requires { &A::scope; }) {
     to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };
   } else if constexpr (requires { &A::asked; }) {

@@ -24,6 +24,7 @@ struct Descriptor : OperationInfo {
   Status (*confine)(Question&, const std::string& tenant) = nullptr;
   /// Null if a single actor gives the whole answer.
   void (*merge)(Answer& whole, Answer& part, const Question&) = nullptr;
+  void (*finish)(Answer& whole, const Question&) = nullptr;
   /// Null if the answer does not say which nodes gave it.
   void (*set_scope)(Answer&, Scope) = nullptr;
   /// Null if the answer is Done, or is never shown; see text_of().

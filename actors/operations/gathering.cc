@@ -35,8 +35,8 @@ Answer nothing_of(const Question& question) {
 }  // namespace
 
 void Gatherings::begin(std::uint64_t number, const Question& question, std::size_t actors,
-                       std::set<NodeId> nodes, std::uint64_t now_us) {
-  Gathering fresh{question, nothing_of(question), {}, std::move(nodes), {}, now_us};
+                       std::set<NodeId> nodes, std::uint64_t now_us, bool is_part) {
+  Gathering fresh{question, nothing_of(question), {}, std::move(nodes), {}, now_us, is_part};
   for (std::size_t actor = 0; actor < actors; ++actor) {
     fresh.actors.insert(actor);
     ready_.part_requests.push_back({number, actor, {}});
@@ -100,6 +100,8 @@ void Gatherings::finish(Open::iterator one) {
   const Descriptor& descriptor = descriptor_of(gathering.question);
   if (descriptor.set_scope && gathering.answer.type() == descriptor.answer.type())
     descriptor.set_scope(gathering.answer, {self_, std::move(silent)});
+  if (descriptor.finish && !gathering.is_part)
+    descriptor.finish(gathering.answer, gathering.question);
   ready_.answers.emplace_back(one->first, std::move(gathering.answer));
   open_.erase(one);
 }

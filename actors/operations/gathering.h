@@ -47,9 +47,9 @@ class Gatherings {
 
   /// Starts collecting an answer. `actors` is the number of local actors to ask, and `nodes` are
   /// the other nodes to wait for. `number` identifies the question in later calls. The caller must
-  /// send the question to `nodes` itself.
+  /// send the question to `nodes` itself. `is_part` is set if another node has asked.
   void begin(std::uint64_t number, const Question& question, std::size_t actors,
-             std::set<NodeId> nodes, std::uint64_t now_us);
+             std::set<NodeId> nodes, std::uint64_t now_us, bool is_part = false);
   void heard(std::uint64_t number, std::size_t actor, Part part);
   void heard(std::uint64_t number, NodeId node, Answer part);
   /// Stops waiting for a node whose connection broke.
@@ -69,6 +69,7 @@ class Gatherings {
     std::set<NodeId> nodes;        // nodes that have not finished
     std::vector<NodeId> silent;    // nodes that refused the question, or whose connection broke
     std::uint64_t since_us = 0;
+    bool is_part = false;
   };
   using Open = std::map<std::uint64_t, Gathering>;
 

@@ -6,7 +6,8 @@ admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependenci
 admin_lib = static_library('skald_operations', admin_schema[0],
   files('admin_codec.cc', 'descriptor.cc',
         'gathering.cc', 'json.cc', 'message.cc', 'recovery.cc',
-        'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'units.cc', 'usage.cc', 'views.cc',
+        'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'traffic.cc', 'units.cc',
+        'usage.cc', 'views.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   dependencies: [config, auth, codec, capnp_dep, jansson, libevent], override_options: cold_unit)

@@ -10,6 +10,8 @@
 //   void merge(A& whole, A& part) const;
 //                              adds one actor's partial answer, except for its `more` flag. Without
 //                              it, a single actor gives the whole answer
+//   void finish(A& whole) const;
+//                              changes the merged answer, only on the node that the operator asked
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
 // The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the

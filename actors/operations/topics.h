@@ -11,6 +11,7 @@
 #include "actors/operations/message.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/trace_marks.h"
+#include "actors/operations/traffic.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
 #include "mqtt/topic/topic.h"
@@ -291,8 +292,8 @@ struct FollowTopic {
   }
 };
 
-inline constexpr Task<Publish, PublishBatch, ReadTrace, ShowRoute, ListRetained, FollowTopic,
-                      ClearRetained>
+inline constexpr Task<Publish, PublishBatch, ShowBusiest, ListTopics, ReadTrace, ShowRoute,
+                      ListRetained, FollowTopic, ClearRetained>
     kTopicsTask{"Topics and messages"};
 
 }  // namespace skald::admin

@@ -133,6 +133,7 @@ void Broker::tick(std::uint64_t now_us) {
   attachments_.tick();
   stalled_.tick();
   overdue_.tick();
+  traffic_.tick();
   nodes_.tick(now_us);
   remote_holds_.tick(now_us);
   send_away(drain_.due(loop_.now_ms), drain_.why());
@@ -333,6 +334,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   attachments_.limits_changed(connection, attached_with);
   session.set_restricted(loop_.rights.restricts(connection));
   loop_.dispatch.add(session, connection.session_id);
+  if (!connection.peer().own) traffic_.connected(tenant, session.client_id());
   loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
   consumers_.resume(connection);
@@ -406,6 +408,7 @@ void Broker::publish(Connection& from) {
   if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
     return appends_.add_dead_letter(session);
   mqtt::PublicationView& publication = loop_.workspace.publication;
+  traffic_.published(session.tenant(), session.client_id(), publication);
   std::string_view topic = publication.topic;
   if (topic.front() == '$' && topic.starts_with(topic::kDelayed) && !from.peer().queue)
       [[unlikely]] {
@@ -677,6 +680,7 @@ LoopLoad Broker::load() {
           .slow_receivers_total = loop_.dispatch.back_pressure().slow_receivers_total() +
                                   inbox_.throttle().slow_total(),
           .sys_values = sys_.size(),
+          .sample_bytes = traffic_.bytes(),
           .stalled = stalled_.size(),
           .delivery_channel_bytes = nodes_.waiting_bytes(),
           .delivery_channel_dropped_total = nodes_.dropped(),

@@ -23,6 +23,7 @@
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/broker/presence/presence_events.h"
 #include "mqtt/broker/publishing/held_publishes.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
@@ -190,6 +191,7 @@ class Broker {
 
   /// Accessors for the queries of operators.
   Connections& connections() { return connections_; }
+  const Traffic& traffic() const { return traffic_; }
   Subscriptions& subscriptions() { return subscriptions_; }
   StorageAccounts& accounts() { return loop_.accounts; }
   QueueCalls& queues() { return queues_; }
@@ -236,6 +238,7 @@ class Broker {
   Connections connections_;
   StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};
+  Traffic traffic_{loop_.node.seed + loop_.index, loop_.now_ms};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;
   SysFeed sys_;

@@ -9,11 +9,12 @@ import * as overview from "./overview.js";
 import * as queues from "./queues.js";
 import * as ranges from "./ranges.js";
 import * as topics from "./topics.js";
+import * as traffic from "./traffic.js";
 import * as usage from "./usage.js";
 import * as users from "./users.js";
 
-const kAllViews = {"": overview, clients, client: clients, queues, usage, ranges, topics, users, bans, nodes};
-const kTenantViews = {"": limits, clients, client: clients, queues, usage, topics, users, bans};
+const kAllViews = {"": overview, clients, client: clients, queues, usage, ranges, topics, traffic, users, bans, nodes};
+const kTenantViews = {"": limits, clients, client: clients, queues, usage, topics, traffic, users, bans};
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 let leave = () => {};  // ends what the present view has begun

@@ -109,6 +109,7 @@ def ask(api, node):
     check(api.call("actors", node=nodes["node2"]).actors, "actors of another node")
     check(len({one.node for one in api.call("balancers").balancers}) == 3, "balancers of all nodes")
     check(api.call("listeners").listeners, "listeners")
+    check(api.call("busiest").clients and api.call("topics").topics, "traffic")
     api.call("backups")
     api.call("sessions")
     api.call("waits")

@@ -332,7 +332,7 @@ def test_the_token_of_a_tenant():
         page.run("sessionStorage.clear()")
         log_in(page, broker, token, "table")
         equal(page.run("document.querySelector('nav').innerText").split(),
-              ["Overview", "Clients", "Queues", "Usage", "Topics", "Users", "Bans"])
+              ["Overview", "Clients", "Queues", "Usage", "Topics", "Traffic", "Users", "Bans"])
         for view, text in (("nodes", "TotalConnections"), ("clients", "shop / till"),
                            ("usage", "Largest holders"),
                            ("queues", "shop / jobs"), ("queues?name=jobs", "Purge"),

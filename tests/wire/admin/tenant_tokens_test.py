@@ -17,6 +17,7 @@ CONFINED = {
     "clients": {}, "client": {"id": "away"}, "queue": {"id": "away"}, "trace": {},
     "route": {"topic": "news/a"}, "retained": {}, "messages": {"filter": "#"}, "queues": {},
     "peek": {"name": "jobs"}, "users": {}, "bans": {}, "tenants": {}, "limits": {},
+    "busiest": {"last": "1h"}, "topics": {},
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
     "publish": {"topic": "news/a", "payload": "x", "retain": True},
     "publish-batch": {"messages": [{"topic": "news/b", "retain": True, "payload": "x"}]},

@@ -1,0 +1,18 @@
+// One loop's parts of the answers about its traffic (actors/operations/traffic.h).
+#pragma once
+
+#include <string>
+
+#include "actors/operations/gathering.h"
+#include "actors/operations/traffic.h"
+#include "mqtt/broker/monitoring/traffic.h"
+
+namespace skald::actors {
+
+/// Each call covers one tenant: the one after `resume`.
+admin::Part busiest_of(const broker::Traffic& traffic, const admin::ShowBusiest& question,
+                       const std::string& resume, mqtt::TimeMs now_ms);
+admin::Part topics_of(const broker::Traffic& traffic, const admin::ListTopics& question,
+                      mqtt::TimeMs now_ms);
+
+}  // namespace skald::actors

@@ -1,0 +1,92 @@
+// The recent publishes and connects of one loop's clients, from which operators learn the busiest
+// clients and topics, and which topics exist.
+//
+// A part of the loop's broker. Each tenant has samplers of its own (sampler.h), so a busy tenant
+// makes no other's numbers less exact. The tenants share kBytesMax equally, but each gets at least
+// kTenantBytesLeast. A tenant at its limit loses its oldest samples.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/broker/monitoring/sampler.h"
+
+namespace skald::broker {
+
+class Traffic {
+ public:
+  static constexpr std::size_t kBytesMax = 2 << 20;
+  static constexpr std::size_t kTenantBytesLeast = 32 << 10;
+  /// The connects get one part in this many.
+  static constexpr std::size_t kConnectsPart = 4;
+
+  struct Tenant {
+    Sampler publishes;
+    Sampler connects;
+  };
+  using ByTenant = std::map<std::string_view, Tenant>;
+
+  /// `now_ms` must outlive this object.
+  Traffic(std::uint64_t seed, const mqtt::TimeMs& now_ms)
+      : now_ms_(now_ms), start_ms_(now_ms), second_ms_(now_ms), random_(seed) {}
+
+  /// Requires: `tenant` is interned. The same holds for connected().
+  void published(std::string_view tenant, const std::string& client_id,
+                 const mqtt::PublicationView& publication) {
+    if (tenant.data() != last_name_) [[unlikely]]
+      choose(tenant);
+    if (!last_->publishes.skips(publication.payload.size())) [[unlikely]]
+      keep(client_id, publication);
+  }
+  void connected(std::string_view tenant, std::string_view client_id);
+  void tick();
+
+  const ByTenant& tenants() const { return tenants_; }
+  std::size_t bytes() const;
+
+ private:
+  void choose(std::string_view tenant);
+  void keep(std::string_view client_id, const mqtt::PublicationView& publication);
+  void trim(Tenant& tenant) const;
+
+  const char* last_name_ = nullptr;
+  Tenant* last_ = nullptr;
+  const mqtt::TimeMs& now_ms_;
+  const mqtt::TimeMs start_ms_;
+  mqtt::TimeMs second_ms_;  // the beginning of the current second
+  Random random_;
+  ByTenant tenants_;
+  std::size_t active_ = 1;  // tenants with samples, as of the last second
+};
+
+/// The estimate for one client, topic or branch of topics.
+struct Estimate {
+  std::string_view name;  ///< valid until the sampler changes
+  double events = 0;      ///< within the samples
+  double events_per_hour = 0;
+  double bytes_per_hour = 0;
+  mqtt::TimeMs last_ms = 0;
+};
+
+/// What estimate() sums up by.
+struct Grouping {
+  enum class Key : std::uint8_t {
+    client,
+    topic,
+    /// The topics that begin with `prefix`, cut after the next slash if there is one.
+    branch,
+  };
+  Key key = Key::client;
+  std::string_view prefix{};
+};
+
+/// Sums up the samples of the last `span_ms`, the most recent name first. If the samples do not
+/// reach back that far, the rates are those of the time that they cover.
+std::vector<Estimate> estimate(const Sampler& sampler, const Grouping& by, mqtt::TimeMs span_ms,
+                               mqtt::TimeMs now_ms);
+
+}  // namespace skald::broker
