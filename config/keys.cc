@@ -352,6 +352,8 @@ constexpr Key kKeys[] = {
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",
    "tenant of the operators: its clients see the stats of all tenants in `$SYS/broker/...`; "
    "empty = none", {}},
+  {"admin", "story_bytes", in<kAdmin, &D::story_bytes>, 0, 16 * kGiB, "bytes",
+   "memory for the ended and refused connections that `skald ctl client` shows; 0 = none", {}},
 
   {"backup", "directory", in<&Options::backup, &BackupOptions::directory>, 0, kMaxPath, "",
    "directory into which this node writes backups of the whole cluster; empty = none", {}, kReload},

@@ -334,6 +334,7 @@ struct AdminOptions {
   bool public_metrics = true;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant
+  std::uint64_t story_bytes = 8 << 20;
 
   bool operator==(const AdminOptions&) const = default;
 };

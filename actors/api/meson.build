@@ -5,6 +5,7 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/queues.js', 'page/ranges.js', 'page/topics.js', 'page/words.js', 'page/bans.js',
           'page/limits.js', 'page/manage.js', 'page/nodes.js', 'page/users.js', 'page/usage.js',
           'page/http.js', 'page/backups.js', 'page/traffic.js',
+          'page/story.js',
           'page/cleaning.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 api_lib = static_library('skald_api',

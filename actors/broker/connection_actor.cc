@@ -7,6 +7,7 @@
 
 #include "actors/broker/connection_log.h"
 #include "actors/broker/loop_actor.h"
+#include "actors/net/certificates.h"
 #include "actors/net/listener.h"
 #include "config/base/assert.h"
 
@@ -124,6 +125,16 @@ void ConnectionActor::introduce(broker::Peer& client, std::optional<std::string>
   client.port = known.peer.port;
   client.loopback = known.peer.loopback;
   user = std::move(known.user);
+}
+
+std::optional<broker::ClientCertificate> ConnectionActor::certificate() const {
+  net::Introduction client;
+  transport_.introduce(client);
+  const X509* const shown = client.tls == nullptr ? nullptr : SSL_get0_peer_certificate(client.tls);
+  if (shown == nullptr) return std::nullopt;
+  return broker::ClientCertificate{net::text_of_name(X509_get_subject_name(shown)),
+                                   net::text_of_name(X509_get_issuer_name(shown)),
+                                   net::expiry_of(shown)};
 }
 
 bool ConnectionActor::is_revoked() const { return listener_.revokes(transport_); }

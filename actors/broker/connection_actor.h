@@ -48,6 +48,7 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   void watch(bool reading) override;
   void probe() override { transport_.probe_when_idle(); }
   void introduce(broker::Peer& client, std::optional<std::string>& user) override;
+  std::optional<broker::ClientCertificate> certificate() const override;
   bool is_revoked() const override;
   const char* failure() const override { return transport_.failure(); }
   bool has_ended() const override { return transport_.has_ended(); }

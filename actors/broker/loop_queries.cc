@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/broker/story_queries.h"
 #include "actors/broker/traffic_queries.h"
 #include "actors/operations/catalog.h"
 #include "actors/operations/trace_marks.h"
@@ -32,10 +33,7 @@ bool is_called(const broker::Connection& connection, const admin::ClientName& na
          connection.session().tenant() == name.tenant;
 }
 
-std::string text_of(const broker::Peer& peer) {
-  const bool v6 = peer.address.find(':') != std::string::npos;
-  return (v6 ? "[" + peer.address + "]" : peer.address) + ":" + std::to_string(peer.port);
-}
+std::string text_of(const broker::Peer& peer) { return address_text(peer.address, peer.port); }
 
 /// Describes what the session is waiting for. Empty if it waits only for its client.
 std::string wait_of(const Session& session, broker::Broker& broker) {
@@ -93,7 +91,8 @@ admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) co
   info.node = node_.epoch.node;
   info.address = text_of(connection.peer());
   info.listener = connection.peer().local_port;
-  info.since_ms = Clock::wall_time().of((connection.incarnation >> inbox::kIncarnationBits) / 1000);
+  info.since_ms = Clock::wall_time().of(connection.connected_ms());
+  info.counts = counts_row(broker_.connections().counts(connection.position));
   info.version = session.is_v5() ? "5" : codec::name(session.version());
   info.keep_alive_s = session.keep_alive_s();
   info.silent_ms = now_ms - std::min(now_ms, session.last_received_ms());
@@ -116,12 +115,13 @@ template <>
 admin::Part LoopQueries::part(const admin::ListClients& question, const std::string& resume) {
   admin::Clients found;
   if (question.state == "away") return {std::move(found), {}};
+  if (resume.empty()) found.clients = remembered_clients(broker_.stories(), question);
   std::string next = each(resume, [&](const broker::Connection& connection) {
     const Session& session = connection.session();
     const bool fits =
         is_connected(connection) &&
         (question.tenant.empty() || session.tenant() == question.tenant) &&
-        session.client_id().starts_with(question.prefix) &&
+        question.fits_id(session.client_id()) &&
         connection.identity()->user.starts_with(question.user) &&
         (question.address.empty() || text_of(connection.peer()).starts_with(question.address)) &&
         std::pair(session.tenant(), std::string_view(session.client_id())) >
@@ -150,9 +150,16 @@ admin::Part LoopQueries::part(const admin::ListSessions& question, const std::st
 template <>
 admin::Part LoopQueries::part(const admin::ShowClient& question, const std::string& resume) {
   admin::ClientDetail found;
+  if (resume.empty()) found.story = story_of(broker_.stories(), question.name, node_.epoch.node);
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name)) return;
-    found.client.push_back(describe(connection));
+    const admin::ClientInfo& one = found.client.emplace_back(describe(connection));
+    found.story.push_back(
+        {one.since_ms, "connected", one.node, one.address, one.user, {}, {}, one.since_ms});
+    if (const auto shown = connection.certificate()) {
+      found.certificate.push_back(
+          {shown->subject, shown->issuer, static_cast<std::uint64_t>(shown->ends_s) * 1000});
+    }
     // A persistent session's subscriptions are reported by its inbox.
     const Session::Subscriptions* all = connection.session().subscriptions();
     if (all == nullptr || connection.session().persistent()) return;

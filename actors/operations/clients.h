@@ -9,6 +9,7 @@
 
 #include "actors/operations/cleaning.h"
 #include "actors/operations/operation.h"
+#include "actors/operations/story.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
@@ -40,9 +41,10 @@ struct ClientInfo {
   std::uint64_t since_ms = 0;
   std::string last_reason;     ///< why the last connection of a persistent session ended
   std::uint64_t listener = 0;  ///< the local port of the client's connection; 0: none
+  ClientCounts counts;         ///< of the present connection
   SKALD_RECORD(name, user, connected, node, address, version, keep_alive_s, silent_ms, unsent_bytes,
                in_flight, state, persistent, expires_s, subscriptions, queued, queued_bytes,
-               since_ms, last_reason, listener)
+               since_ms, last_reason, listener, counts)
 };
 
 inline Parameter id_parameter(std::string& id) {
@@ -56,6 +58,7 @@ inline void merge_client(ClientInfo& to, ClientInfo& from) {
       std::pair(to.connected, !to.version.empty()))
     std::swap(to, from);
   if (to.last_reason.empty()) to.last_reason = from.last_reason;
+  if (!to.connected) to.since_ms = std::max(to.since_ms, from.since_ms);
   if (to.user.empty()) to.user = from.user;
   to.persistent |= from.persistent;
   to.expires_s = std::max(to.expires_s, from.expires_s);
@@ -88,7 +91,7 @@ inline std::string full_name(const ClientName& name) {
 }
 
 inline std::string state_of(const ClientInfo& client) {
-  if (!client.connected) return "away";
+  if (!client.connected) return client.persistent ? "away" : "no session";
   return client.state.empty() ? "connected" : config::escaped(client.state);
 }
 
@@ -122,10 +125,13 @@ struct ListClients {
   std::string user{};
   std::string state{};
   std::string sort{};
+  std::string contains{};
 
   Parameters parameters() {
     return {{"tenant", &tenant, "--tenant", "only this tenant"},
             {"prefix", &prefix, "[prefix]", "beginning of the client id", !kRequired, {}, {}, true},
+            {"contains", &contains, "--contains",
+             "a part of the client id; also finds clients without a session that were seen lately"},
             {"address", &address, "--address", "beginning of the client's address"},
             {"user", &user, "--user", "beginning of the user's name"},
             {"state", &state, "--state", "connected or away"},
@@ -145,7 +151,12 @@ struct ListClients {
     after.tenant = tenant.empty() ? auth::kDefaultTenant : std::string_view(tenant);
     return {};
   }
+  bool fits_id(std::string_view id) const {
+    return id.starts_with(prefix) && id.find(contains) != std::string_view::npos;
+  }
   void merge(Clients& whole, Clients& part) const {
+    // A node of 1.0.0 ignores `contains`.
+    std::erase_if(part.clients, [this](const ClientInfo& one) { return !fits_id(one.name.id); });
     whole.more |= join_clients(whole.clients, part.clients, rows_of(limit), !sort.empty());
   }
   static std::string view(const Clients& answer, const ClusterStatus& status) {
@@ -168,19 +179,28 @@ struct SubscriptionInfo {
   SKALD_RECORD(filter, qos, id, no_local, retain_as_published)
 };
 
+struct CertificateInfo {
+  std::string subject;
+  std::string issuer;
+  std::uint64_t ends_ms = 0;  ///< since 1970
+  SKALD_RECORD(subject, issuer, ends_ms)
+};
+
 struct ClientDetail {
   Scope scope;
   std::vector<ClientInfo> client;  ///< one element, or empty if there is no such client
   std::vector<SubscriptionInfo> subscriptions;
-  bool more = false;  ///< there are more subscriptions
-  SKALD_RECORD(scope, client, subscriptions, more)
+  bool more = false;                           ///< there are more subscriptions
+  std::vector<CertificateInfo> certificate{};  ///< one element, if the client is connected with one
+  std::vector<StoryEvent> story{};  ///< the newest first; also of a client without a session
+  SKALD_RECORD(scope, client, subscriptions, more, certificate, story)
 };
 
 struct ShowClient {
   using Answer = ClientDetail;
   static constexpr OperationInfo kInfo{
       .name = "client",
-      .help = "one client, its session and its subscriptions",
+      .help = "one client: its session, its subscriptions and its last connections",
       .role = config::Role::read,
       .confinement = Confinement::by_tenant,
       .handler = {Handler::parts, Handler::loops | Handler::inbox, Handler::all}};
@@ -197,12 +217,17 @@ struct ShowClient {
   }
   void merge(ClientDetail& whole, ClientDetail& part) const {
     join_clients(whole.client, part.client, 1);
+    join_stories(whole.story, part.story);
+    if (whole.certificate.empty()) whole.certificate = std::move(part.certificate);
     whole.more |=
         join(whole.subscriptions, part.subscriptions, &SubscriptionInfo::filter, rows_of(limit));
   }
   static std::string view(const ClientDetail& answer, const ClusterStatus& status) {
-    if (answer.client.empty())
-      return "There is no such client.\n" + below_sessions(answer.scope, status, false);
+    if (answer.client.empty()) {
+      return (answer.story.empty() ? "There is no such client.\n"
+                                   : "The client is not connected, and has no session.\n") +
+             story_text(answer.story, status) + below_sessions(answer.scope, status, false);
+    }
     const ClientInfo& one = answer.client.front();
     Rows facts = {
         {"client", full_name(one.name)}, {"user", or_dash(one.user)}, {"state", state_of(one)}};
@@ -217,6 +242,11 @@ struct ShowClient {
                                      duration_text(one.silent_ms / 1000) + " ago"});
       facts.push_back({"in flight", std::to_string(one.in_flight) + " not acknowledged, " +
                                         size_text(one.unsent_bytes) + " not sent"});
+      if (one.counts.received_bytes != 0) facts.push_back({"traffic", counts_text(one.counts)});
+    }
+    for (const CertificateInfo& shown : answer.certificate) {
+      facts.push_back({"certificate", config::escaped(shown.subject + ", by " + shown.issuer) +
+                                          ", until " + time_text(shown.ends_ms) + " UTC"});
     }
     facts.push_back({"session", "ends " + expiry_of(one)});
     facts.push_back(
@@ -232,7 +262,7 @@ struct ShowClient {
       }
       text += "\n" + table(rows);
     }
-    return text + below(answer.scope, status, answer.more);
+    return text + story_text(answer.story, status) + below(answer.scope, status, answer.more);
   }
 };
 

@@ -44,7 +44,7 @@ admin::ClientInfo describe_stored(const inbox::Session& session) {
 
 bool fits(const admin::ListClients& question, const admin::ClientInfo& info) {
   return (question.tenant.empty() || info.name.tenant == question.tenant) &&
-         info.name.id.starts_with(question.prefix) && info.user.starts_with(question.user) &&
+         question.fits_id(info.name.id) && info.user.starts_with(question.user) &&
          info.name > question.after;
 }
 

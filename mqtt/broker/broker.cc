@@ -353,9 +353,38 @@ bool Broker::delays_goodbye(const Connection& connection) const {
          !lease_.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 
+/// A stranger can name any tenant, so only refusals for known tenants are remembered.
+void Broker::remember_end(const Connection& connection) {
+  const Session& session = connection.session();
+  const codec::Connect* const refused = session.refused();
+  const std::string& id = refused != nullptr ? refused->client_id : session.client_id();
+  if (!stories_.is_on() || id.empty() || connection.peer().own) return;
+  Episode episode{.began_ms = refused != nullptr ? loop_.now_ms : connection.connected_ms(),
+                  .ended_ms = loop_.now_ms,
+                  .address = connection.peer().address,
+                  .user = connection.identity() ? connection.identity()->user : "",
+                  .detail = session.end_message(),
+                  .port = connection.peer().port,
+                  .end = session.end()};
+  if (refused == nullptr) {
+    episode.counts = connections_.counts(connection.position);
+    return stories_.add(session.tenant(), id, std::move(episode));
+  }
+  const auth::Directory& users = loop_.authority.directory();
+  const std::string tenant = tenant_of_refused(connection, users);
+  const bool is_known = connection.identity() || tenant == auth::kDefaultTenant ||
+                        loop_.stats.knows(tenant) || users.has_tenant(tenant);
+  if (!is_known) return;
+  episode.refusals = 1;
+  if (!connection.identity()) episode.user = refused->user_name.value_or("");
+  if (episode.detail.empty()) episode.detail = connection.why_kept_out();
+  stories_.add(tenant, id, std::move(episode));
+}
+
 void Broker::session_over(Connection& connection) {
   Session& session = connection.session();
   loop_.node.journal.ended(loop_.now_ms, connection);
+  remember_end(connection);
   if (session.is_traced()) trace_end(connection, loop_.authority.directory());
   tenant_limits_.leave(connection);
   connections_.set_placed(connection, false);
@@ -408,6 +437,7 @@ void Broker::publish(Connection& from) {
   if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
     return appends_.add_dead_letter(session);
   mqtt::PublicationView& publication = loop_.workspace.publication;
+  ++connections_.counts(from.position).received;
   traffic_.published(session.tenant(), session.client_id(), publication);
   std::string_view topic = publication.topic;
   if (topic.front() == '$' && topic.starts_with(topic::kDelayed) && !from.peer().queue)
@@ -681,6 +711,8 @@ LoopLoad Broker::load() {
                                   inbox_.throttle().slow_total(),
           .sys_values = sys_.size(),
           .sample_bytes = traffic_.bytes(),
+          .story_bytes = stories_.bytes(),
+          .stories_forgotten_total = stories_.forgotten(),
           .stalled = stalled_.size(),
           .delivery_channel_bytes = nodes_.waiting_bytes(),
           .delivery_channel_dropped_total = nodes_.dropped(),

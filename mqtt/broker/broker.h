@@ -23,6 +23,7 @@
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/broker/presence/presence_events.h"
 #include "mqtt/broker/publishing/held_publishes.h"
@@ -191,6 +192,7 @@ class Broker {
 
   /// Accessors for the queries of operators.
   Connections& connections() { return connections_; }
+  const Stories& stories() const { return stories_; }
   const Traffic& traffic() const { return traffic_; }
   Subscriptions& subscriptions() { return subscriptions_; }
   StorageAccounts& accounts() { return loop_.accounts; }
@@ -215,6 +217,7 @@ class Broker {
   void take_options(const config::Options& options);
   void set_users(const auth::DirectoryRef& users);
   void review_clients();
+  void remember_end(const Connection& connection);
   LoopLoad load();
   bool admits_delay(Connection& from);
   void send_requests();
@@ -238,6 +241,7 @@ class Broker {
   Connections connections_;
   StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};
+  Stories stories_{loop_.node.options.admin.story_bytes / loop_.node.loops};
   Traffic traffic_{loop_.node.seed + loop_.index, loop_.now_ms};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;

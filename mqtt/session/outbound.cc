@@ -165,6 +165,7 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
 inline void Session::count_delivery(const mqtt::PublicationView& publication,
                                     const Delivery& delivery, QoS qos, std::uint16_t packet_id) {
   ++counters_->deliveries;
+  ++sent_;
   ++counters_->packets_sent;
   counters_->payload_bytes_sent += publication.payload.size();
   if (is_traced()) [[unlikely]]

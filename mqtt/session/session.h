@@ -21,6 +21,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "mqtt/codec/decoder.h"
@@ -398,6 +399,8 @@ class Session {
   bool is_traced() const { return workspace_->tracer != nullptr; }
   /// Fills in the event's tenant and client, and passes it to the tracer. Requires: is_traced().
   void tell_tracer(trace::Event event) const;
+  /// The number of messages sent since the last call.
+  std::uint32_t take_sent() { return std::exchange(sent_, 0); }
   bool has_published() const { return has_published_; }
   /// True if the client owes acks, which may be stuck in its input behind blocked publishes.
   bool awaits_acks() const;
@@ -579,6 +582,7 @@ class Session {
   std::uint16_t open_in_ = 0;  // QoS 1 and 2 publishes of the client not yet finished
   std::uint16_t alias_maximum_out_ = 0;
   std::uint32_t maximum_packet_size_ = codec::kMaxVarint + 5;
+  std::uint32_t sent_ = 0;
   Workspace* workspace_;
   Counters* counters_;
   const Limits* limits_;  // the loop's limits until use_limits(), then the tenant's

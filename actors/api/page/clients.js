@@ -3,17 +3,12 @@ import {ask, askNodes, command, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {endSessions} from "./cleaning.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
+import {countsText, reasonText, story} from "./story.js";
 import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
 const kTraceLines = 200;
-const kReasons = {
-  normal: "It said goodbye", tcp_closed: "The connection broke", keepalive_timeout: "It was silent for too long",
-  takenover: "A newer connection took its session", discarded: "A newer connection began a new session",
-  kicked: "An operator disconnected it", not_authorized: "It was no longer authorized",
-  protocol_error: "It broke a rule of MQTT", quota_exceeded: "It exceeded a limit",
-  server_shutting_down: "Its node sent it away", internal_error: "Its node could not serve it", node_down: "Its node failed",
-};
+const kSoonS = 30 * 86400;  // for the end of a certificate
 
 export function show(page, parameters, signal, name) {
   return name === "client" ? showOne(page, parameters, signal) : showAll(page, parameters, signal);
@@ -23,7 +18,7 @@ const link = (client) =>
   el("a", {href: to("client", {tenant: client.name.tenant, id: client.name.id})}, clientName(client.name));
 
 function state(client) {
-  if (!client.connected) return el("span.state", "away");
+  if (!client.connected) return el("span.state", client.persistent ? "away" : "no session");
   return client.state ? el("span.state.warn", client.state) : el("span.state.good", "connected");
 }
 
@@ -34,11 +29,12 @@ export function missing(scope, status) {
 }
 
 function showAll(page, parameters, signal) {
-  const text = (id) => el("input", {type: "search", id, value: parameters[id] ?? "", spellcheck: "false",
-    placeholder: "begins with …"});
+  const text = (id, placeholder = "begins with …") =>
+    el("input", {type: "search", id, value: parameters[id] ?? "", spellcheck: "false", placeholder});
   const choice = (id, options) => el("select", {id},
     options.map(([value, title]) => el("option", {value, selected: value === parameters[id]}, title)));
-  const fields = [["Client id", text("prefix")], ["User", text("user")], ["Address", text("address")],
+  const fields = [["Client id", text("prefix")], ["Part of the id", text("contains", "contains …")],
+    ["User", text("user")], ["Address", text("address")],
     ["State", choice("state", [["", "any"], ["connected", "connected"], ["away", "away"]])],
     ["Order", choice("sort", [["", "by client id"], ["queue", "longest queue"]])]];
   const search = el("form.filters", {role: "search", onsubmit: (event) => {
@@ -86,14 +82,20 @@ function showAll(page, parameters, signal) {
   list(true);
 }
 
-function details(client, status) {
+function certificate({subject, issuer, ends_ms: ends}) {
+  const left = (ends - Date.now()) / 1000;
+  return [["Certificate", `${subject}, by ${issuer}`], ["Certificate ends",
+    el(`span.state.${left <= 0 ? "bad" : left < kSoonS ? "warn" : "good"}`, time(ends) + (left > 0 ? `, in ${duration(left)}` : ""))]];
+}
+
+function details(client, certificates, status) {
   const ends = !client.persistent ? "with its connection" :
     client.expires_s === kNever ? "never" : `${duration(client.expires_s)} after its connection`;
   return facts([
     ["State", state(client)],
     client.since_ms && [client.connected ? "Connected since" : "Away since",
       `${time(client.since_ms)}, for ${duration((Date.now() - client.since_ms) / 1000)}`],
-    client.last_reason && ["Last connection", kReasons[client.last_reason] ?? client.last_reason],
+    client.last_reason && ["Last connection", reasonText(client.last_reason)],
     client.connected && ["Node", nodeName(status, client.node)],
     client.connected && ["Address", client.address],
     client.listener && ["Listener", `port ${client.listener}`],
@@ -103,6 +105,8 @@ function details(client, status) {
       (client.keep_alive_s ? `, expected every ${duration(client.keep_alive_s)}` : "")],
     client.connected && ["On the way", `${plural(client.in_flight, "message")} not acknowledged, ` +
       `${size(client.unsent_bytes)} not sent`],
+    client.counts.received_bytes && ["Traffic", countsText(client.counts)],
+    ...certificates.flatMap(certificate),
     ["Session ends", ends],
     ["Waiting", `${plural(client.queued, "message")}, ${size(client.queued_bytes)}`],
   ]);
@@ -197,15 +201,17 @@ function showOne(page, {tenant, id = ""}, signal) {
       ask("client", {tenant, id, limit: 200}, signal), ask("queue", {tenant, id, limit: 20}, signal),
       askNodes(signal)]);
     const [client] = answer.client;
+    const past = story({tenant, id}, answer.story, status, signal);
     if (!client) {
-      result.replaceChildren(...[missing(answer.scope, status), empty("This client is not connected and has no session.")]
+      result.replaceChildren(...[missing(answer.scope, status), empty("This client is not connected and has no session."), past]
         .filter(Boolean));
       return;
     }
     result.replaceChildren(...[
       missing(answer.scope, status),
-      details(client, status),
+      details(client, answer.certificate, status),
       mayOperate() && actions(client, status, load, fail),
+      past,
       el("h2", "Subscriptions"), subscriptions(answer),
       answer.more && el("p.count", "There are more: see skald ctl."),
       el("h2", "Waiting messages"),

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,12 @@
 #include "mqtt/session/output.h"
 
 namespace skald::broker {
+
+struct ClientCertificate {
+  std::string subject;
+  std::string issuer;
+  std::int64_t ends_s = 0;  ///< since 1970
+};
 
 class ClientTransport {
  public:
@@ -36,6 +43,8 @@ class ClientTransport {
   /// reported. If the listener takes user names from certificates and the client has one, fills in
   /// that name, which may be empty.
   virtual void introduce(Peer&, std::optional<std::string>&) {}
+  /// The certificate that the client has shown, if any.
+  virtual std::optional<ClientCertificate> certificate() const { return std::nullopt; }
   /// True if the client's certificate has been revoked since the handshake.
   virtual bool is_revoked() const { return false; }
   /// The reason for which the transport aborted the connection; empty if the connection just broke.

@@ -90,6 +90,7 @@ void Connection::received(std::size_t n) {
   if (phase_ != Phase::open) return;
   if (n == 0) return;
   session_.counters().bytes_received += n;
+  broker_.connections().counts(position).received_bytes += n;
   const std::uint64_t rate = session_.limits().bytes_in_per_second;
   if (rate != 0 && in_.passed(n, rate, broker_.now_ms())) [[unlikely]] {
     read_enough_ = true;
@@ -393,6 +394,9 @@ ClientTransport::Written Connection::write_some(std::uint64_t rate) {
   owed_ = written.full;
   if (written.size > 0) {
     session_.counters().bytes_sent += written.size;
+    ClientCounts& counts = broker_.connections().counts(position);
+    counts.sent += session_.take_sent();
+    counts.sent_bytes += written.size;
     output.consume(written.size);
   }
   return written;

@@ -129,6 +129,9 @@ class Connection : public TimingWheel::Timer {
     return has_own ? session_.connect_packet().client_id : session_.client_id();
   }
   const Peer& peer() const { return peer_; }
+  std::optional<ClientCertificate> certificate() const { return transport_.certificate(); }
+  /// The time of the attach. Requires: the client was accepted.
+  mqtt::TimeMs connected_ms() const { return (incarnation >> inbox::kIncarnationBits) / 1000; }
   const auth::IdentityRef& identity() const { return access_.identity; }
   auth::Access& access() { return access_; }
   /// The server's final authentication data, for CONNACK; empty if there was no AUTH exchange.

@@ -12,6 +12,7 @@ namespace skald::broker {
 void Connections::add(Connection& session) {
   session.position = static_cast<std::uint32_t>(open_.size());
   open_.push_back(&session);
+  counts_.emplace_back();
   set_placed(session, false);
 }
 
@@ -67,6 +68,9 @@ void Connections::end_closed() {
     open_[gone->position] = open_.back();
     open_[gone->position]->position = gone->position;
     open_.pop_back();
+    ending_ = std::exchange(counts_[gone->position], ClientCounts(counts_.back()));
+    counts_.pop_back();
+    gone->position = kEnding;
     gone->end();
   }
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/broker/connections/client_counts.h"
 #include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/broker/loop_state.h"
 
@@ -51,11 +52,21 @@ class Connections {
   std::size_t unleased() const;
   /// Requires: `position` < size(). The order changes when a connection ends.
   Connection& at(std::size_t position) { return *open_[position]; }
+  /// The counts of the connection with this Connection::position. They are kept here, because they
+  /// would push each connection into a larger class of the allocator.
+  ClientCounts& counts(std::uint32_t position) {
+    return position == kEnding ? ending_ : counts_[position];
+  }
 
  private:
+  /// The position of the connection that end_closed() is ending.
+  static constexpr std::uint32_t kEnding = UINT32_MAX;
+
   LoopState& loop_;
   TimingWheel wheel_;
-  std::vector<Connection*> open_;  // by Connection::position
+  std::vector<Connection*> open_;     // by Connection::position
+  std::vector<ClientCounts> counts_;  // likewise
+  ClientCounts ending_;
   std::vector<Connection*> closed_;
   std::set<std::pair<std::uint64_t, Connection*>> unplaced_;  // by Peer::number
   std::vector<Connection*> resting_;  // paused connections, which wake_rested() tries to resume

@@ -57,7 +57,9 @@ struct LoopLoad {
   std::uint64_t publishers_held = 0;
   std::uint64_t slow_receivers_total = 0;
   std::uint64_t sys_values = 0;
-  std::uint64_t sample_bytes = 0;            // see Traffic
+  std::uint64_t sample_bytes = 0;  // see Traffic
+  std::uint64_t story_bytes = 0;
+  std::uint64_t stories_forgotten_total = 0;
   std::uint64_t stalled = 0;                 // clients whose window has been full for a minute
   std::uint64_t delivery_channel_bytes = 0;  // bytes for other nodes that are not yet acknowledged
   std::uint64_t delivery_channel_dropped_total = 0;

@@ -13,6 +13,6 @@ test('restored-sessions', executable('restored_sessions_test',
   files('restored_sessions_test.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [broker, boost_test]))
-test('monitoring', executable('monitoring_test', files('traffic_test.cc'),
+test('monitoring', executable('monitoring_test', files('stories_test.cc', 'traffic_test.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [broker, boost_test]), timeout: 120)

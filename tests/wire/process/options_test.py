@@ -64,7 +64,7 @@ ALWAYS = {
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--utf8 --encoding --message-expiry-s --content-type --response-topic "
-           "--correlation-data --user-property --last "
+           "--correlation-data --user-property --last --contains "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "

@@ -1,0 +1,88 @@
+"""The daily questions of docs/guides/support.md, each answered in a real browser with at most three
+clicks of the mouse."""
+import json
+
+from tests.wire.admin.api_test import Served
+from tests.wire.admin.chromium import Chromium
+from tests.wire.admin.page_test import HOSTILE, keep, log_in
+from tests.wire.admin.story_test import refuse, with_client_certificates
+from tests.wire.harness import brokers, folder, main
+from tools.testbed import equal, until
+from tools.testbed.packets import publish
+
+OWN = brokers(None)
+
+
+def click(page, selector, text=""):
+    found = (f"[...document.querySelectorAll({json.dumps(selector)})]"
+             f".find((one) => one.textContent.includes({json.dumps(text)}))")
+    page.until(found)
+    place = page.run(f"(() => {{ const one = {found}; one.scrollIntoView({{block: 'center'}}); "
+                     "const box = one.getClientRects()[0]; "
+                     "return {x: box.x + box.width / 2, y: box.y + box.height / 2}; })()")
+    for kind in ("mousePressed", "mouseReleased"):
+        page.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
+
+
+def shows(page, selector, *texts):
+    page.until(f"{json.dumps(texts)}.every((one) => "
+               f"document.querySelector({json.dumps(selector)})?.innerText.includes(one))")
+
+
+@OWN
+def test_each_question_takes_at_most_three_clicks():
+    with folder() as place, Chromium() as page, Served(
+            f"[backup]\ndirectory = '{place}'\n[tenant.default]\npresence = 'events'\n") as broker:
+        equal(broker.command("stream-add", name="presence",
+                             filter="$SYS/brokers/+/clients/#")[0], 200)
+        noisy = broker.client(HOSTILE)
+        for topic in ["site/hall/door"] * 20 + [f"site/{HOSTILE}"]:
+            noisy.ask(publish(topic, b"open", 1, 1))
+        broker.client("meter/4711").reset()
+        until(lambda: len(broker.ask("client", id="meter/4711")["story"]) == 2, "it has gone")
+        equal(broker.command("user-add", name="bob")[0], 200)
+        refuse(broker, "meter/4711", "bob")
+        until(lambda: [one["state"] for one in broker.ask("backups")["backups"]] == ["ok"], "ok")
+        until(lambda: len(broker.ask("history", filter="$SYS/brokers/+/clients/meter%2F4711/+")
+                          ["messages"]) == 2, "its presence events")
+        log_in(page, broker, broker.token)
+
+        click(page, "nav a", "Clients")  # Why did X go offline?
+        click(page, "#contains")
+        page.write("471")
+        page.press("Enter")
+        click(page, "tbody a", "meter/4711")
+        shows(page, "[aria-label='Last connections']", "password was wrong", "connection broke")
+        shows(page, "[aria-label='Kept presence events']", "connection broke")
+        keep(page, "story")
+
+        click(page, "nav a", "Traffic")  # Who is noisy? Which topics exist?
+        shows(page, "[aria-label='Busiest clients'] tbody tr", HOSTILE, "100 %")
+        shows(page, "[aria-label='Busiest topics'] tbody tr", "site/hall/door")
+        click(page, ".tree summary", "site/")
+        click(page, ".tree summary", "hall/")
+        shows(page, ".tree", HOSTILE, "door")
+        keep(page, "traffic")
+        page.size(400)
+        equal(page.run("document.documentElement.scrollWidth"), 400, "the width on a phone")
+        page.size(1400)
+
+        click(page, "nav a", "Nodes")  # Can my backend use the API? Did the backup work?
+        shows(page, "[aria-label='HTTP API']", "has turned nobody away")
+        shows(page, "[aria-label='Backups']", "ok", " ago", ".backup")
+        keep(page, "backups")
+        equal(page.complaints(), [], "errors of the page")
+
+
+@OWN
+def test_the_counters_and_the_certificate_of_a_client():
+    with folder() as place, with_client_certificates(place) as broker, Chromium() as page:
+        log_in(page, broker, broker.reader_token)
+        click(page, "nav a", "Clients")
+        click(page, "tbody a", "secure")
+        shows(page, ".facts", "0 messages", "CN=Zähler 7, by CN=authority", "in 9 d")
+        equal(page.complaints(), [], "errors of the page")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
