@@ -334,8 +334,20 @@ struct AdminOptions {
   bool public_metrics = true;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant
+  std::uint64_t story_bytes = 8 << 20;
 
   bool operator==(const AdminOptions&) const = default;
+};
+
+/// `[backup]`: the backups that this node makes by itself.
+struct BackupOptions {
+  std::string directory;  // empty: none
+  std::uint32_t interval_s = 86'400;
+  std::string at = "00:00";  // see config/backup.h
+  std::uint32_t keep = 7;
+  std::uint32_t rate = 32;
+
+  bool operator==(const BackupOptions&) const = default;
 };
 
 /// `[cluster]`: how the nodes find each other.
@@ -394,6 +406,7 @@ struct Options {
   MqttOptions mqtt;
   AuthOptions auth;
   AdminOptions admin;
+  BackupOptions backup;
   ClusterOptions cluster;
   AllStoresOptions store;
   StoreOptions dist_store;

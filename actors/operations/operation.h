@@ -10,6 +10,8 @@
 //   void merge(A& whole, A& part) const;
 //                              adds one actor's partial answer, except for its `more` flag. Without
 //                              it, a single actor gives the whole answer
+//   void finish(A& whole) const;
+//                              changes the merged answer, only on the node that the operator asked
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
 // The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the
@@ -30,10 +32,15 @@
 
 namespace skald::admin {
 
+struct Message;
+struct UserProperty;
+
 /// A field of a question.
 struct Parameter {
   const char* name;  ///< used in the HTTP API and between nodes
-  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*> value;
+  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*, std::vector<Message>*,
+               std::vector<UserProperty>*>
+      value;
   /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
   /// Empty: not on the command line.
   std::string_view word{};
@@ -98,7 +105,7 @@ enum class Confinement : std::uint8_t {
 struct OperationInfo {
   /// The name on the command line, in the HTTP path after "/api/", and between nodes.
   const char* name;
-  /// One line of help. It is empty for internal questions, which are not offered to operators.
+  /// One line of help. It is empty for questions that the command line does not offer.
   std::string_view help{};
   std::string_view details{};  ///< sentences for the OpenAPI document
   /// The role that an API token's role must include. Questions that need `operate` or `publish` use

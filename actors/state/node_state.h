@@ -21,6 +21,7 @@
 
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
+#include "actors/operations/backups.h"
 #include "actors/operations/overview.h"
 #include "actors/operations/socket.h"
 #include "actors/process/clock.h"
@@ -115,6 +116,7 @@ struct NodeState {
   std::uint64_t seed = 0;
   // Maximum number of client connections, derived from the file descriptor limit.
   std::uint64_t connections_max = 0;
+  std::uint64_t http_connections_max = 0;
   std::size_t hash_threads = 1;
   /// The users that were configured at startup. A reload does not change this member, but sends a
   /// new auth::Directory to each loop.
@@ -131,6 +133,7 @@ struct NodeState {
   Published<std::string> sinks_elsewhere;  // sink::list_of_others(); null without a cluster
   BalancerStatus balancers;
   ReloadStatus reloads;
+  Published<admin::BackupInfo> backups;  // by ScheduledBackups; null without a schedule
   // The node's stats over the last hour, oldest first and ending with the current values. Published
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;

@@ -109,6 +109,8 @@ def ask(api, node):
     check(api.call("actors", node=nodes["node2"]).actors, "actors of another node")
     check(len({one.node for one in api.call("balancers").balancers}) == 3, "balancers of all nodes")
     check(api.call("listeners").listeners, "listeners")
+    check(api.call("busiest").clients and api.call("topics").topics, "traffic")
+    api.call("backups")
     api.call("sessions")
     api.call("waits")
     api.call("limits", tenant="default")
@@ -146,6 +148,8 @@ def manage(api):
 def steer(api, cluster):
     """Each command. Healthy ranges have nothing to skip: the refusal is typed, too."""
     api.command("publish", topic="home/b", payload="more", qos=1)
+    batch = [api.models.PublishBatchBodyMessagesItem(topic="home/b", payload="more")]
+    equal(api.call("publish_batch", messages=batch).published, 1)
     api.command("declare", name="jobs", filter_="jobs", max_bytes=2 << 30)
     api.command("publish", topic="jobs", payload="one", qos=1)
     until(lambda: [one.waiting for one in api.call("queues").queues] == [1], "it is listed")
