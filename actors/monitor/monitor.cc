@@ -202,7 +202,7 @@ void Monitor::publish_stats() {
     stats->http_connections = http_->connections();
     stats->http_requests = http_->counters().requests;
     stats->http_displaced = http_->counters().displaced;
-    stats->api_waiting = question_turns_.waiting() + publish_turns_.waiting();
+    stats->api_waiting = waiting_questions();
     stats->api_busy = busy_;
   }
   admin::NodeStats before;
@@ -443,7 +443,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.http_requests = http_->counters().requests;
   facts.http_refused = http_->counters().refused;
   facts.http_timeouts = http_->counters().timeouts;
-  facts.api_waiting = question_turns_.waiting() + publish_turns_.waiting();
+  facts.api_waiting = waiting_questions();
   facts.api_busy = busy_;
   if (const auto backups = node_.backups.newest()) facts.backups = *backups;
   facts.http_displaced = http_->counters().displaced;

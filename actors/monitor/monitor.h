@@ -34,7 +34,8 @@ namespace skald::actors {
 class Monitor final : public Pinned {
  public:
   /// The number of API requests that the admin actor gets at a time; further ones wait. Publishes
-  /// have more places, and their own, because they are cheap and their answers are small.
+  /// have more places, and their own, because they are cheap and their answers are small. So do
+  /// the questions about receipts, which may wait for a device.
   static constexpr std::size_t kQuestionsMax = 16;
   static constexpr std::size_t kPublishesMax = 512;
 
@@ -73,6 +74,8 @@ class Monitor final : public Pinned {
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> screen(std::uint64_t number, const http::Request& head);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
+  api::Turns& turns_of(const admin::Question& question);
+  std::size_t waiting_questions() const;
   void begin_turns(api::Turns& turns);
   void answered(ApiAnswered& answered);
   void drop_overdue_questions();
@@ -95,6 +98,7 @@ class Monitor final : public Pinned {
   std::map<std::uint64_t, OpenQuestion> questions_;  // open API questions
   api::Turns question_turns_{kQuestionsMax};
   api::Turns publish_turns_{kPublishesMax};
+  api::Turns receipt_turns_{kPublishesMax};
   std::uint64_t busy_ = 0;  // API requests that have waited in vain
   std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;

@@ -6,6 +6,7 @@
 
 #include "actors/api/page.h"
 #include "actors/monitor/monitor.h"
+#include "actors/operations/receipts.h"
 #include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
@@ -62,14 +63,23 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
     return this->follow(number, *follow, *reply.token);
   }
-  api::Turns& turns =
-      admin::messages_of(*reply.question).empty() ? question_turns_ : publish_turns_;
+  api::Turns& turns = turns_of(*reply.question);
   const std::uint64_t now_us = Clock::monotonic_us();
   questions_[number] = {
       *reply.token, &turns, {number, std::move(*reply.question), by, tenant}, now_us};
   turns.add(number, tenant, now_us);
   begin_turns(turns);
   return std::nullopt;
+}
+
+api::Turns& Monitor::turns_of(const admin::Question& question) {
+  if (question.get_if<admin::SendMessage>() || question.get_if<admin::ShowReceipt>())
+    return receipt_turns_;
+  return admin::messages_of(question).empty() ? question_turns_ : publish_turns_;
+}
+
+std::size_t Monitor::waiting_questions() const {
+  return question_turns_.waiting() + publish_turns_.waiting() + receipt_turns_.waiting();
 }
 
 void Monitor::begin_turns(api::Turns& turns) {
@@ -92,8 +102,9 @@ void Monitor::answered(ApiAnswered& answered) {
 }
 
 void Monitor::drop_overdue_questions() {
+  const auto all = {&question_turns_, &publish_turns_, &receipt_turns_};
   const std::uint64_t now_us = Clock::monotonic_us();
-  for (api::Turns* turns : {&question_turns_, &publish_turns_}) {
+  for (api::Turns* turns : all) {
     for (const std::uint64_t number : turns->take_overdue(now_us)) {
       ++busy_;
       questions_.erase(number);
@@ -108,8 +119,7 @@ void Monitor::drop_overdue_questions() {
     question.turns->finish(question.token.tenant);
     return true;
   });
-  begin_turns(question_turns_);
-  begin_turns(publish_turns_);
+  for (api::Turns* turns : all) begin_turns(*turns);
 }
 
 std::optional<http::Response> Monitor::follow(std::uint64_t number,

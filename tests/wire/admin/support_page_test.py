@@ -8,7 +8,7 @@ from tests.wire.admin.page_test import HOSTILE, keep, log_in
 from tests.wire.admin.story_test import refuse, with_client_certificates
 from tests.wire.harness import brokers, folder, main
 from tools.testbed import equal, until
-from tools.testbed.packets import publish
+from tools.testbed.packets import prop, puback, publish, subscribe
 
 OWN = brokers(None)
 
@@ -45,7 +45,15 @@ def test_each_question_takes_at_most_three_clicks():
         until(lambda: [one["state"] for one in broker.ask("backups")["backups"]] == ["ok"], "ok")
         until(lambda: len(broker.ask("history", filter="$SYS/brokers/+/clients/meter%2F4711/+")
                           ["messages"]) == 2, "its presence events")
+        lamp = broker.client("lamp", clean=False, properties=prop(0x11, 3600))
+        lamp.ask(subscribe(1, ("lamp/set", 1)))
+        equal(broker.command("send", client="lamp", topic="lamp/set", payload="on", id="job-7")[0], 200)
+        lamp.send(puback(lamp.next().packet_id))
         log_in(page, broker, broker.token)
+
+        click(page, "nav a", "Clients")  # Did my command arrive?
+        click(page, "tbody a", "lamp")
+        shows(page, ".receipts", "job-7", "acknowledged")
 
         click(page, "nav a", "Clients")  # Why did X go offline?
         click(page, "#contains")
