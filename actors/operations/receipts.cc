@@ -25,7 +25,8 @@ constexpr std::pair<const char*, const char*> kOutcomeWords[] = {
     {"session_ended", "the session has ended before it was sent"},
     {"refused", "the client has no matching subscription of QoS 1 or 2"},
     {"refused", "too many messages wait for the client"}};
-static_assert(std::size(kOutcomeWords) == 1 + static_cast<std::size_t>(highest(inbox::Receipt::Outcome{})));
+static_assert(std::size(kOutcomeWords) ==
+              1 + static_cast<std::size_t>(highest(inbox::Receipt::Outcome{})));
 
 }  // namespace
 
@@ -35,9 +36,10 @@ Receipts receipts_of(const inbox::ReceiptAnswer& answer, WallTime wall) {
     const auto [state, reason] = kOutcomeWords[static_cast<std::size_t>(one.outcome)];
     const auto [payload, bytes] = one.answer.value_or(inbox::Receipt::Answer{});
     const bool is_text = is_plain_text(payload, "\n\r\t");
-    all.receipts.push_back({one.id, one.topic, state, one.is_final(), reason, wall.of(one.created_ms),
-                            wall.of(one.changed_ms), wall.of(one.expiry_ms), one.answer.has_value(),
-                            is_text ? payload : auth::base64(payload, true), is_text ? "text" : "base64", bytes});
+    all.receipts.push_back(
+        {one.id, one.topic, state, one.is_final(), reason, wall.of(one.created_ms),
+         wall.of(one.changed_ms), wall.of(one.expiry_ms), one.answer.has_value(),
+         is_text ? payload : auth::base64(payload, true), is_text ? "text" : "base64", bytes});
   }
   return all;
 }
@@ -48,15 +50,19 @@ Parameters OneReceipt::of_client() {
 }
 
 Parameter OneReceipt::wait_parameter() {
-  return {"wait_s", &wait_s, "--wait", "seconds to wait for the ack, and for the answer if one was asked for",
-          !kRequired, {}, {0, kMaxWaitS}};
+  return {"wait_s",      &wait_s,
+          "--wait",      "seconds to wait for the ack, and for the answer if one was asked for",
+          !kRequired,    {},
+          {0, kMaxWaitS}};
 }
 
 Status OneReceipt::check() const {
-  if (client.id.empty() || client.id.size() > UINT16_MAX) return Error{"a client id has 1 to 65535 bytes"};
+  if (client.id.empty() || client.id.size() > UINT16_MAX)
+    return Error{"a client id has 1 to 65535 bytes"};
   if (id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
     return Error{"id must be text of at most 128 bytes"};
-  return wait_s > kMaxWaitS ? Error{"wait_s must be 10 at most; ask for the receipt to wait longer"} : Status();
+  return wait_s > kMaxWaitS ? Error{"wait_s must be 10 at most; ask for the receipt to wait longer"}
+                            : Status();
 }
 
 std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
@@ -64,11 +70,13 @@ std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
   Rows rows = {{"ID", "STATE", "SINCE (UTC)", "TOPIC", "REASON"}};
   for (const ReceiptInfo& one : answer.receipts) {
     rows.push_back({config::escaped(one.id), one.state, time_text(one.changed_ms),
-                    config::escaped(one.topic), one.reason + (one.answered ? "; it has answered" : "")});
+                    config::escaped(one.topic),
+                    one.reason + (one.answered ? "; it has answered" : "")});
   }
   std::string text = table(rows);
   if (const ReceiptInfo& one = answer.receipts.front(); !one.payload.empty())
-    text += (one.encoding == "text" ? "answer: " : "answer in Base64: ") + config::escaped(one.payload) + "\n";
+    text += (one.encoding == "text" ? "answer: " : "answer in Base64: ") +
+            config::escaped(one.payload) + "\n";
   return text + (answer.repeated ? "This id was used before, so nothing was sent now.\n" : "");
 }
 
@@ -80,7 +88,8 @@ Parameters SendMessage::parameters() {
               {"id", &id, "--id", "your own name for it; a new one if absent"},
               {"qos", &qos, "--qos", "1 or 2", !kRequired, {}, {1, 2}},
               {"expiry_s", &expiry_s, "--expiry-s", "after this time it is not sent any more"},
-              {"response_topic", &response_topic, "--response-topic", "where the client publishes its answer"},
+              {"response_topic", &response_topic, "--response-topic",
+               "where the client publishes its answer"},
               wait_parameter()});
   return all;
 }
@@ -99,7 +108,8 @@ Status SendMessage::check() const {
 
 Parameters ShowReceipt::parameters() {
   Parameters all = of_client();
-  all.insert(all.end(), {{"id", &id, "[id]", "id of the message; the newest ones if absent"}, wait_parameter()});
+  all.insert(all.end(), {{"id", &id, "[id]", "id of the message; the newest ones if absent"},
+                         wait_parameter()});
   return all;
 }
 

@@ -30,7 +30,8 @@ struct ReceiptInfo {
   std::string payload;    ///< of that answer, cut at 16 KiB; empty in a list
   std::string encoding;   ///< "text", or "base64" if the payload is not plain text
   std::uint64_t bytes = 0;
-  SKALD_RECORD(id, topic, state, is_final, reason, created_ms, changed_ms, expires_ms, answered, payload, encoding, bytes)
+  SKALD_RECORD(id, topic, state, is_final, reason, created_ms, changed_ms, expires_ms, answered,
+               payload, encoding, bytes)
 };
 
 struct Receipts {

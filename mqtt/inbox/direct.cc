@@ -14,12 +14,14 @@ constexpr std::size_t kListedReceipts = 100;
 
 /// While a client is connected, its range does not know which messages it has been sent.
 bool StateMachine::may_be_sent(const Session& session, Seq seq) {
-  return (session.online() || seq <= session.inbox->sent_up_to) && SKALD_GUARD(Guard::kSentIsInDoubt);
+  return (session.online() || seq <= session.inbox->sent_up_to) &&
+         SKALD_GUARD(Guard::kSentIsInDoubt);
 }
 
 void StateMachine::put_receipt(Work& work, std::string_view prefix, Receipt receipt) {
   receipt.changed_ms = work.context.stamp_us / 1000;
-  work.put(receipt_key(prefix, receipt_number(receipt.id)), kReceiptFormat.encode(kNoLevel, receipt));
+  work.put(receipt_key(prefix, receipt_number(receipt.id)),
+           kReceiptFormat.encode(kNoLevel, receipt));
   receipts_.keep(prefix, usage_of(name_of(prefix).tenant), std::move(receipt));
 }
 
@@ -30,8 +32,8 @@ void StateMachine::settle_receipt(Work& work, const Session& session, Seq seq,
   if (found == nullptr) return;
   Receipt receipt = *found;
   // One connection may drop what an earlier one has sent.
-  const bool is_in_doubt = outcome > Receipt::Outcome::in_doubt && seq <= session.inbox->sent_up_to &&
-                           SKALD_GUARD(Guard::kSentIsInDoubt);
+  const bool is_in_doubt = outcome > Receipt::Outcome::in_doubt &&
+                           seq <= session.inbox->sent_up_to && SKALD_GUARD(Guard::kSentIsInDoubt);
   receipt.outcome = is_in_doubt ? Receipt::Outcome::in_doubt : outcome;
   receipt.seq = 0;
   put_receipt(work, session.key(), std::move(receipt));
@@ -39,8 +41,10 @@ void StateMachine::settle_receipt(Work& work, const Session& session, Seq seq,
 
 void StateMachine::answer_with(Work& work, const Found& found, ReceiptAnswer answer) {
   for (Receipt& one : answer.receipts) {
-    const bool is_queued = one.seq != 0 && found.session != nullptr && found.session->inbox != nullptr;
-    if (is_queued && may_be_sent(*found.session, one.seq)) one.outcome = Receipt::Outcome::in_flight;
+    const bool is_queued =
+        one.seq != 0 && found.session != nullptr && found.session->inbox != nullptr;
+    if (is_queued && may_be_sent(*found.session, one.seq))
+      one.outcome = Receipt::Outcome::in_flight;
   }
   work.list(Result::done).answer = kReceiptFormat.encode(kNoLevel, answer);
 }
@@ -56,14 +60,17 @@ void StateMachine::run(Work& work, const SendDirect& send) {
   catch_up(work, found);
   const Receipt* const known = receipts_.find(found.key, number);
   if (known != nullptr && known->id != send.id) return refuse(work, Result::invalid);
-  const bool is_repeated = known != nullptr && !known->is_untaken() && SKALD_GUARD(Guard::kIdSendsOnce);
-  ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated : send_direct(work, found, send)};
+  const bool is_repeated =
+      known != nullptr && !known->is_untaken() && SKALD_GUARD(Guard::kIdSendsOnce);
+  ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated
+                                   : send_direct(work, found, send)};
   if (answer.result <= ReceiptAnswer::Result::repeated)
     answer.receipts = {*receipts_.find(found.key, number)};
   answer_with(work, found, std::move(answer));
 }
 
-ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found, const SendDirect& send) {
+ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found,
+                                                const SendDirect& send) {
   using enum ReceiptAnswer::Result;
   Session* const session = found.session;
   const mqtt::Publication& message = *send.message;
@@ -81,9 +88,10 @@ ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found, 
                   .awaits_answer = send.awaits_answer};
   if (is_persistent) {
     DirectMatch match{message};
-    session->inbox->subscriptions.for_each([&match](std::string_view filter, const Subscription& one) {
-      match.add(filter, one.options, one.id);
-    });
+    session->inbox->subscriptions.for_each(
+        [&match](std::string_view filter, const Subscription& one) {
+          match.add(filter, one.options, one.id);
+        });
     if (match.qos == codec::QoS::at_most_once) return no_subscription;
     const Traffic& traffic = session->inbox->traffic();
     if (!send.share.exceeds(traffic.counted_bytes, traffic.counted_messages) ||
@@ -112,7 +120,8 @@ void StateMachine::run(Work& work, const AskReceipt& ask) {
     return answer_with(work, found, {Answer::done, receipts_.newest(found.key, kListedReceipts)});
   const std::uint64_t number = receipt_number(ask.id);
   const Receipt* receipt = receipts_.find(found.key, number);
-  if (receipt == nullptr || receipt->id != ask.id) return answer_with(work, found, {Answer::no_receipt});
+  if (receipt == nullptr || receipt->id != ask.id)
+    return answer_with(work, found, {Answer::no_receipt});
   if (ask.cancels && receipt->seq != 0 && !may_be_sent(*found.session, receipt->seq)) {
     drop_message(work, *found.session, receipt->seq, Receipt::Outcome::cancelled);
     receipt = receipts_.find(found.key, number);

@@ -21,7 +21,9 @@ inline constexpr std::uint32_t kReceiptLevel = 2;
 
 /// The publisher of all direct messages. No client has a session number of 0.
 inline constexpr mqtt::Publisher kDirectPublisher{{NodeId{~std::uint64_t{1}}, EpochNumber{0}}, 0};
-inline bool is_direct(const mqtt::PublicationInfo& info) { return info.publisher == kDirectPublisher; }
+inline bool is_direct(const mqtt::PublicationInfo& info) {
+  return info.publisher == kDirectPublisher;
+}
 /// Names a receipt among those of its client. It is also the `sequence` of the message.
 inline std::uint64_t receipt_number(std::string_view id) {
   return mqtt::persistent_epoch({}, id).node.value;
@@ -104,7 +106,8 @@ struct DirectMatch {
   std::vector<std::uint32_t> subscription_ids{};
 
   void add(std::string_view filter, const codec::SubscriptionOptions& options, std::uint32_t id) {
-    if (topic::is_shared(filter) || topic::is_stream(filter) || !topic::matches(filter, message.topic()))
+    if (topic::is_shared(filter) || topic::is_stream(filter) ||
+        !topic::matches(filter, message.topic()))
       return;
     qos = std::max(qos, std::min(options.qos, message.info().qos));
     if (id != 0) subscription_ids.push_back(id);

@@ -17,7 +17,8 @@ const Receipt* ReceiptTable::find_queued(std::string_view prefix, Seq seq) const
   const auto client = clients_.find(prefix);
   if (client == clients_.end()) return nullptr;
   const auto found = client->second.queued.find(seq);
-  return found == client->second.queued.end() ? nullptr : &client->second.by_number.at(found->second);
+  return found == client->second.queued.end() ? nullptr
+                                              : &client->second.by_number.at(found->second);
 }
 
 bool ReceiptTable::is_full(std::string_view prefix) const {

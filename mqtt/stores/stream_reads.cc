@@ -14,6 +14,8 @@ namespace {
 /// What a read costs even if it needs no record.
 constexpr std::size_t kLeastCostBytes = 512;
 
+stream::Window::Bound end_of(const stream::Log& log) { return {log.end(), log.open().end_block()}; }
+
 }  // namespace
 
 void StreamReads::ask(inbox::StreamQuestion question) {
@@ -86,8 +88,18 @@ void StreamReads::run(Read read, std::size_t& cost_bytes) {
   fetch.window = fetched.rest;
   const auto key = partition->declaration().layout().key_fixed_by(fetch.filter);
   Waiting& waiting = waiting_[prefix];
-  if (waiting.by_key.empty()) waiting.block = partition->log().open().end_block();
+  if (waiting.birth != fetch.birth) {
+    for (auto& [any, stale] : std::exchange(waiting.by_key, {})) line_up(std::move(stale));
+  }
+  if (waiting.by_key.empty()) waiting = {fetch.birth, end_of(partition->log()), {}};
   waiting.by_key.emplace(key ? std::optional(key->indexed()) : std::nullopt, std::move(read));
+}
+
+/// The read skips what it has slept through, which retention may have erased by now.
+void StreamReads::line_up(Read read, const Waiting& waiting) {
+  stream::Window::Bound& from = read.question.fetch.window.from;
+  if (from.offset < waiting.seen.offset) from = waiting.seen;
+  line_up(std::move(read));
 }
 
 /// Lines up the reads for which the new blocks may have something.
@@ -95,10 +107,12 @@ void StreamReads::wake(const std::string& prefix) {
   const auto found = waiting_.find(prefix);
   const stream::Partition* const partition = found == waiting_.end() ? nullptr : led_here(prefix);
   if (partition == nullptr || !SKALD_GUARD(stream::Guard::kWaitingReadsWoken)) return;
-  auto& [block, by_key] = found->second;
-  const auto wake_all = [&, &all = by_key](auto some) {
-    for (auto at = some.first; at != some.second; at = all.erase(at))
-      line_up(std::move(at->second));
+  Waiting& waiting = found->second;
+  auto& by_key = waiting.by_key;
+  const std::uint64_t block = waiting.seen.block;
+  const auto wake_all = [&](auto some) {
+    for (auto at = some.first; at != some.second; at = by_key.erase(at))
+      line_up(std::move(at->second), waiting);
   };
   const stream::Log& log = partition->log();
   // The entries of a closed chunk are no longer in memory.
@@ -107,7 +121,7 @@ void StreamReads::wake(const std::string& prefix) {
   for (Reader entries(log.open_entries(block)); !by_key.empty() && !entries.rest().empty();
        entries.be16())
     wake_all(by_key.equal_range(entries.be32()));
-  block = log.open().end_block();
+  waiting.seen = end_of(log);
 }
 
 /// Lines up the reads that have waited long enough, or in vain.
@@ -120,7 +134,7 @@ void StreamReads::review() {
     for (auto at = all.begin(); at != all.end();) {
       const bool goes_on = partition != nullptr && now_ms < at->second.until_ms &&
                            at->second.question.fetch.birth == partition->declaration().birth;
-      if (!goes_on) line_up(std::move(at->second));
+      if (!goes_on) line_up(std::move(at->second), waiting->second);
       at = goes_on ? std::next(at) : all.erase(at);
     }
     waiting = all.empty() ? waiting_.erase(waiting) : std::next(waiting);

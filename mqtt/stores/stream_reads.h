@@ -45,7 +45,8 @@ class StreamReads {
   };
   /// The reads that wait at the end of one partition.
   struct Waiting {
-    std::uint64_t block = 0;  // none of them has seen this block or a later one
+    std::uint64_t birth = 0;
+    stream::Window::Bound seen;  // the log has nothing for them before this
     std::multimap<std::optional<std::uint32_t>, Read> by_key;  // absent: any key
   };
   struct PassedOn {
@@ -55,6 +56,7 @@ class StreamReads {
 
   const stream::Partition* led_here(const std::string& prefix) const;
   void line_up(Read read) { lines_[read.question.name.tenant].push_back(std::move(read)); }
+  void line_up(Read read, const Waiting& waiting);
   void run(Read read, std::size_t& cost_bytes);
   void wake(const std::string& prefix);
   void review();

@@ -14,6 +14,7 @@ void Lane::hear(Fetched fetched) {
   if (is_postponed) return;
   window_ = fetched.rest;
   needs_ = fetched.needs;
+  needs_ms_ = fetched.needs_ms;
   state_ = fetched.result == Fetched::Result::beyond ? State::beyond
            : fetched.at_end                          ? State::at_end
                                                      : State::behind;

@@ -34,6 +34,8 @@ class Lane {
   const Window& window() const { return window_; }
   State state() const { return state_; }
   std::uint64_t needs() const { return needs_; }
+  /// The time of receipt of the next message. Requires: !empty() || needs() > 0.
+  std::uint64_t next_ms() const { return empty() ? needs_ms_ : front_.info.stamp_ms; }
   bool empty() const { return buffer_.empty(); }
   /// The size of the messages after the next one, and the memory of all.
   std::size_t bytes_ahead() const { return buffer_.size() - at_; }
@@ -55,6 +57,7 @@ class Lane {
   bool ignores_answer_ = false;
   Window window_;
   std::uint64_t needs_ = 0;
+  std::uint64_t needs_ms_ = 0;
   std::string buffer_;        // like Fetched::messages
   std::size_t front_at_ = 0;  // where the next message begins in buffer_
   std::size_t at_ = 0;        // where it ends

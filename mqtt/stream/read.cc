@@ -39,6 +39,7 @@ class Reading {
  private:
   struct Match {
     Offset offset;
+    std::uint64_t stamp_ms;
     std::string_view bytes;
   };
 
@@ -143,7 +144,8 @@ class Reading {
       if (!mqtt::read_publication(reader, message)) break;
       if (offset >= from_.offset && offset < to_.offset &&
           (takes_all_ || topic::matches(fetch_.filter, message.topic)))
-        matches_.push_back({offset, rest.substr(0, rest.size() - reader.rest().size())});
+        matches_.push_back(
+            {offset, message.info.stamp_ms, rest.substr(0, rest.size() - reader.rest().size())});
     }
     if (fetch_.backward) std::ranges::reverse(matches_);
   }
@@ -159,9 +161,12 @@ class Reading {
     if (has_failed_) return false;
     find_matches(one);
     const std::size_t before = out_.messages.size();
-    for (const auto& [offset, bytes] : matches_) {
+    for (const auto& [offset, stamp_ms, bytes] : matches_) {
       if (out_.messages.size() + kMaxOffsetBytes + bytes.size() > fetch_.max_bytes) {
-        if (out_.messages.empty()) out_.needs = kMaxOffsetBytes + bytes.size();
+        if (out_.messages.empty()) {
+          out_.needs = kMaxOffsetBytes + bytes.size();
+          out_.needs_ms = stamp_ms;
+        }
         pass({offset + 1, number + 1}, {offset, number});
         return false;
       }

@@ -20,12 +20,13 @@ Scan::Scan(const Layout& layout, Options options)
 
 std::optional<Fetch> Scan::wanted_by(const Lane& lane, bool retries) const {
   using enum Lane::State;
-  const std::uint64_t share = options_.buffer_bytes / lanes_.size();
+  const std::uint64_t share = this->share();
   const bool waits = lane.state() == at_end && options_.follows;
   const bool goes_on = waits || lane.state() == unheard || (lane.state() == behind && share > 0);
-  // A message that is larger than the share is fetched only when it is the next one.
-  const bool has_room = lane.empty() || (lane.memory() <= 2 * share && lane.needs() <= share &&
-                                         lane.bytes_ahead() < share / 2);
+  const bool has_room =
+      lane.needs() > share
+          ? lane.empty() && (&lane == awaited_ || lane.is_postponed)
+          : lane.empty() || (lane.memory() <= 2 * share && lane.bytes_ahead() < share / 2);
   if (birth_ == 0 || lane.is_asked || (lane.is_postponed && !retries) || !goes_on || !has_room)
     return std::nullopt;
   return Fetch{birth_,
@@ -37,17 +38,24 @@ std::optional<Fetch> Scan::wanted_by(const Lane& lane, bool retries) const {
 }
 
 Lane* Scan::next() {
+  awaited_ = nullptr;
   Lane* found = nullptr;
   for (Lane& lane : lanes_) {
     if (lane.empty()) {
-      const bool may_be_next = lane.state() < Lane::State::at_end;
-      if (may_be_next && !(options_.follows && lane.is_postponed)) return nullptr;
-    } else if (found == nullptr ||
-               (lane.front().info.stamp_ms < found->front().info.stamp_ms) != options_.backward) {
-      found = &lane;
+      if (lane.state() >= Lane::State::at_end || (options_.follows && lane.is_postponed)) continue;
+      if (lane.needs() == 0) return nullptr;
     }
+    if (found == nullptr || (lane.next_ms() < found->next_ms()) != options_.backward) found = &lane;
   }
-  return found;
+  if (found == nullptr || !found->empty()) return found;
+  awaited_ = found;
+  return nullptr;
+}
+
+void Scan::shed() {
+  for (Lane& lane : lanes_) {
+    if (lane.bytes_ahead() > 2 * std::max(share(), kLiveBytes)) lane.drop();
+  }
 }
 
 Position Scan::position() const {
@@ -63,6 +71,11 @@ bool Scan::has_lane(Lane::State state) const {
 bool Scan::is_at_end() const {
   return std::ranges::all_of(
       lanes_, [](const Lane& lane) { return lane.empty() && lane.state() >= Lane::State::at_end; });
+}
+
+bool Scan::is_waiting() const {
+  return std::ranges::all_of(lanes_,
+                             [](const Lane& lane) { return lane.empty() && lane.is_asked; });
 }
 
 std::size_t Scan::memory() const {

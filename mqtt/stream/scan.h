@@ -1,8 +1,8 @@
 // Reads a stream through a filter: decides what to fetch from each partition, and merges their
 // messages by the time of receipt. The order within a partition, and so within a key, is kept.
 //
-// A pure value. Its lanes together buffer about 1.5 times Options::buffer_bytes, plus one message
-// each.
+// Pure. Its lanes together buffer about 1.5 times Options::buffer_bytes. A message that is
+// larger than a lane's share of that is fetched only when it is the next one of all.
 #pragma once
 
 #include <optional>
@@ -31,11 +31,17 @@ class Scan {
   };
 
   Scan(const Layout& layout, Options options);
+  Scan(const Scan&) = delete;
+  Scan& operator=(const Scan&) = delete;
 
   /// The Fetch that the lane needs now, if any. A postponed lane gets one only if `retries`.
   std::optional<Fetch> wanted_by(const Lane& lane, bool retries) const;
   /// The lane that has the next message; null if there is none, or if that is not known yet.
   Lane* next();
+  /// Changes Options::buffer_bytes.
+  void resize(std::uint64_t buffer_bytes) { options_.buffer_bytes = buffer_bytes; }
+  /// Drops the messages of the lanes that have fetched far more than their present share.
+  void shed();
 
   std::vector<Lane>& lanes() { return lanes_; }
   const std::string& filter() const { return options_.filter; }
@@ -44,12 +50,17 @@ class Scan {
   bool has_lane(Lane::State state) const;
   /// True if no message is left, for now.
   bool is_at_end() const;
+  /// True if nothing can happen before a Fetch is answered.
+  bool is_waiting() const;
   std::size_t memory() const;
 
  private:
+  std::uint64_t share() const { return options_.buffer_bytes / lanes_.size(); }
+
   const std::uint64_t birth_;
   Options options_;
   std::vector<Lane> lanes_;
+  const Lane* awaited_ = nullptr;  // has the next message, which is still to be fetched
 };
 
 /// True if the position is one of this stream and filter.

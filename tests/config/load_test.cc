@@ -192,7 +192,8 @@ const Case kBadFiles[] = {
      "node.toml:3: unknown section [mqqt] (for max_inflight); did you mean [mqtt]?"},
     {"empty unknown section", "[elsewhere]",
      "node.toml:1: unknown section [elsewhere]; sections are node, listener, mqtt, auth, admin, "
-     "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, log, user, "
+     "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, "
+     "log, user, "
      "tenant"},
     {"key outside of sections", "port = 1", "node.toml:1: port: a key must be inside a [section]"},
     {"a section twice as array", "[[mqtt]]\n",
@@ -262,7 +263,8 @@ const Case kBadFiles[] = {
      "node.toml:4: [node] loops = -1: must be an integer from 0 to 1024\n"
      "node.toml:6: [log] format = \"xml\": must be one of \"text\" \"json\"\n"
      "node.toml:8: unknown section [x] (for y); sections are node, listener, mqtt, auth, admin, "
-     "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, log, user, "
+     "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, "
+     "log, user, "
      "tenant"},
 };
 

@@ -16,7 +16,8 @@ using codec::Property;
 std::optional<std::string_view> find_property(std::string_view properties, Property wanted) {
   for (Reader reader(properties); !reader.rest().empty();) {
     const auto id = static_cast<Property>(reader.u8());
-    const std::string_view value = reader.raw(id == Property::payload_format_indicator ? 1 : reader.be16());
+    const std::string_view value =
+        reader.raw(id == Property::payload_format_indicator ? 1 : reader.be16());
     if (id == wanted) return value;
     if (id == Property::user_property) reader.raw(reader.be16());
   }
@@ -41,10 +42,13 @@ DirectMessages::Client& DirectMessages::enter(Connection& client) {
   return clients_.try_emplace(client.session_id, Client{&client}).first->second;
 }
 
-void DirectMessages::report(const Connection& client, std::uint64_t number, std::optional<Fate> outcome,
+void DirectMessages::report(const Connection& client, std::uint64_t number,
+                            std::optional<Fate> outcome,
                             std::optional<inbox::Receipt::Answer> answer) {
   inbox_.submit(inbox::ReportDirect{{client.identity()->tenant, client.session().client_id()},
-                                    number, outcome, std::move(answer)});
+                                    number,
+                                    outcome,
+                                    std::move(answer)});
 }
 
 // -- transient sessions
@@ -81,8 +85,9 @@ std::optional<Fate> DirectMessages::send(Connection& client, const mqtt::Publica
   // Without its lease, this node may have missed a change of rights, or a takeover.
   if (judged == Offer::later || !loop_.node.shared.leases().may_act()) return std::nullopt;
   forms_.reset(view, loop_.now_ms);
-  const Offer offer = session.send_claim(forms_, {.granted = match.qos, .subscription_ids = match.subscription_ids},
-                                         {session::Claim::kDirect, view.info.sequence});
+  const Offer offer =
+      session.send_claim(forms_, {.granted = match.qos, .subscription_ids = match.subscription_ids},
+                         {session::Claim::kDirect, view.info.sequence});
   if (offer == Offer::later) return std::nullopt;
   return offer == Offer::taken ? Fate::in_flight : Fate::too_large;
 }
@@ -117,7 +122,8 @@ void DirectMessages::drop(Connection& connection) {
   take_acks();
   connection.has_direct = false;
   Client client = std::move(clients_.extract(connection.session_id).mapped());
-  for (const std::uint64_t number : client.unacknowledged) report(connection, number, Fate::in_doubt);
+  for (const std::uint64_t number : client.unacknowledged)
+    report(connection, number, Fate::in_doubt);
   for (; !client.unsent.empty(); pop_unsent(client))
     report(connection, client.unsent.front()->info().sequence, Fate::session_ended);
 }
@@ -142,9 +148,11 @@ void DirectMessages::published(Connection& connection) {
   });
   if (found == awaited.end()) return;
   std::string_view kept = publish.payload.substr(0, inbox::Receipt::kMaxAnswerBytes);
-  if (!loop_.accounts.of(publish.tenant).allows(tenant::kResidentByte * kept.size(), tenant::Place::inboxes))
+  if (!loop_.accounts.of(publish.tenant)
+           .allows(tenant::kResidentByte * kept.size(), tenant::Place::inboxes))
     kept = {};
-  report(connection, found->number, {}, inbox::Receipt::Answer{std::string(kept), publish.payload.size()});
+  report(connection, found->number, {},
+         inbox::Receipt::Answer{std::string(kept), publish.payload.size()});
   awaited.erase(found);
 }
 

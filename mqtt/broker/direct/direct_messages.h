@@ -60,7 +60,8 @@ class DirectMessages {
 
   Client& enter(Connection& client);
   void await_answer(Connection& client, const mqtt::Publication& message);
-  std::optional<inbox::Receipt::Outcome> send(Connection& client, const mqtt::PublicationRef& message);
+  std::optional<inbox::Receipt::Outcome> send(Connection& client,
+                                              const mqtt::PublicationRef& message);
   void pop_unsent(Client& client);
   void take_acks();
   void report(const Connection& client, std::uint64_t number,

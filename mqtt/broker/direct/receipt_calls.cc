@@ -18,12 +18,13 @@ using inbox::Receipt;
 using inbox::ReceiptAnswer;
 
 bool is_complete(const Receipt& receipt) {
-  const bool may_be_answered = receipt.awaits_answer && !receipt.answer &&
-                               receipt.outcome == Receipt::Outcome::acknowledged;
+  const bool may_be_answered =
+      receipt.awaits_answer && !receipt.answer && receipt.outcome == Receipt::Outcome::acknowledged;
   return receipt.is_final() && !may_be_answered;
 }
 
-std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name, const std::string& id) {
+std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name,
+                            const std::string& id) {
   const std::string client = "the client " + config::quoted(name.client_id);
   switch (answer.result) {
     case ReceiptAnswer::Result::no_client:
@@ -67,21 +68,25 @@ void ReceiptCalls::finish(std::uint64_t number, Result<ReceiptAnswer> answer) {
   call.done(std::move(answer));
 }
 
-void ReceiptCalls::submit(std::uint64_t number, inbox::Operation operation, std::function<void()> first) {
-  inbox_.submit(std::move(operation),
-                QueueWait{[this, number, first = std::move(first)](const inbox::OperationResult& result) {
-                  if (first) first();
-                  hear(number, result);
-                }});
+void ReceiptCalls::submit(std::uint64_t number, inbox::Operation operation,
+                          std::function<void()> first) {
+  inbox_.submit(
+      std::move(operation),
+      QueueWait{[this, number, first = std::move(first)](const inbox::OperationResult& result) {
+        if (first) first();
+        hear(number, result);
+      }});
 }
 
-void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done) {
+void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms,
+                        Done done) {
   constexpr auto kPlace = tenant::Place::inboxes;
   if (message.id.empty()) {
     const std::uint64_t node = Random(loop_.node.epoch.node.value ^ loop_.now_ms).next();
     message.id = hex_id(Random(node + last_number_).next());
   }
-  const std::uint64_t number = begin({client, message.id, std::move(done), loop_.now_ms + wait_ms, true});
+  const std::uint64_t number =
+      begin({client, message.id, std::move(done), loop_.now_ms + wait_ms, true});
   if (number == 0) return;
   const bool awaits_answer = !message.response_topic.empty();
   inbox::SendDirect send{
@@ -93,11 +98,14 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
            .expiry_ms = loop_.now_ms + mqtt::TimeMs{1000} * message.expiry_s,
            .qos = message.qos},
           client.tenant, message.topic,
-          awaits_answer ? request_properties(message.response_topic, message.id) : "", message.payload),
+          awaits_answer ? request_properties(message.response_topic, message.id) : "",
+          message.payload),
       awaits_answer};
   const std::size_t bytes = send.message->size_bytes();
-  const tenant::Amount cost = StorageAccounts::cost_of_copies(bytes, 1, 0) +
-      tenant::kResidentByte * inbox::ReceiptTable::bytes_of(client.client_id, {message.id, message.topic});
+  const tenant::Amount cost =
+      StorageAccounts::cost_of_copies(bytes, 1, 0) +
+      tenant::kResidentByte *
+          inbox::ReceiptTable::bytes_of(client.client_id, {message.id, message.topic});
   const tenant::Amount room = loop_.accounts.of(client.tenant).room(kPlace).share;
   StorageAccounts::Reservation reserved;
   if (!loop_.cannot_commit && cost.fits(room) && limits_.has_space(client.tenant, bytes, 1, 0) &&
@@ -106,15 +114,18 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
   send.share = StorageAccounts::share_of(room, tenant::kSessionMessage);
   // Even without room the range is asked, because the id may have a receipt.
   send.has_room = reserved.account != nullptr;
-  if (!send.has_room) send.message = mqtt::Publication::make(send.message->info(), client.tenant, {}, {}, {});
+  if (!send.has_room)
+    send.message = mqtt::Publication::make(send.message->info(), client.tenant, {}, {}, {});
   if (inbox::InMemorySessions* const unrecorded = loop_.node.in_memory_sessions) {
-    if (const auto session = unrecorded->find(client)) send.unrecorded = {loop_.node.epoch, *session};
+    if (const auto session = unrecorded->find(client))
+      send.unrecorded = {loop_.node.epoch, *session};
   }
   submit(number, std::move(send), [reserved] { StorageAccounts::release(reserved); });
 }
 
 void ReceiptCalls::ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done) {
-  if (const std::uint64_t number = begin({question.name, question.id, std::move(done), loop_.now_ms + wait_ms}))
+  if (const std::uint64_t number =
+          begin({question.name, question.id, std::move(done), loop_.now_ms + wait_ms}))
     submit(number, std::move(question));
 }
 
@@ -124,20 +135,25 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
   Call& call = found->second;
   if (result.result == inbox::Result::fenced) return;  // tick() tells that the outcome is unknown
   if (result.result != inbox::Result::done)
-    return finish(number, Error{"the client's range has refused the request; try another id, or a smaller message"});
+    return finish(
+        number,
+        Error{"the client's range has refused the request; try another id, or a smaller message"});
   ReceiptAnswer answer;
   SKALD_ASSERT(inbox::kReceiptFormat.read(result.answer, answer).ok());
   call.is_repeated |= answer.result == ReceiptAnswer::Result::repeated;
-  const Receipt* const receipt = answer.receipts.empty() || call.id.empty() ? nullptr : &answer.receipts.front();
+  const Receipt* const receipt =
+      answer.receipts.empty() || call.id.empty() ? nullptr : &answer.receipts.front();
   if (call.sends && receipt != nullptr && receipt->is_untaken()) {
-    answer.result = receipt->outcome == Receipt::Outcome::no_room ? ReceiptAnswer::Result::full
-                                                                 : ReceiptAnswer::Result::no_subscription;
+    answer.result = receipt->outcome == Receipt::Outcome::no_room
+                        ? ReceiptAnswer::Result::full
+                        : ReceiptAnswer::Result::no_subscription;
   }
   if (answer.result > ReceiptAnswer::Result::repeated)
     return finish(number, Error{receipt_failure(answer, call.client, call.id)});
   const bool awaits_verdict = call.sends && !call.is_repeated && receipt->seq == 0 &&
                               !receipt->is_final() && loop_.now_ms < call.until_ms + kVerdictMs;
-  if (receipt == nullptr || is_complete(*receipt) || (loop_.now_ms >= call.until_ms && !awaits_verdict)) {
+  if (receipt == nullptr || is_complete(*receipt) ||
+      (loop_.now_ms >= call.until_ms && !awaits_verdict)) {
     if (call.is_repeated) answer.result = ReceiptAnswer::Result::repeated;
     return finish(number, std::move(answer));
   }
@@ -157,7 +173,10 @@ void ReceiptCalls::tick() {
     if (!call.is_asked) {
       ask_again(number, call);
     } else if (loop_.now_ms >= call.until_ms + kTimeoutMs) {
-      const std::string advice = call.sends ? "the message may still be sent; send it again with the id " + config::quoted(call.id) : "try again";
+      const std::string advice = call.sends
+                                     ? "the message may still be sent; send it again with the id " +
+                                           config::quoted(call.id)
+                                     : "try again";
       finish(number, Error{"the client's range does not answer; " + advice});
     }
   }

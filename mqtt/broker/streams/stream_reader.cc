@@ -40,24 +40,34 @@ StreamReader::StreamReader(LoopState& loop, StreamFetches& fetches, Session& ses
           stream::Scan::Options{.filter = std::string(parsed_.filter),
                                 .position = std::move(position),
                                 .follows = true,
-                                .buffer_bytes = kBufferBytes},
-          std::move(heard))),
+                                .buffer_bytes = kLeastBufferBytes},
+          [this, heard = std::move(heard)] {
+            is_waiting_ = false;
+            heard();
+          })),
       sent_(source_->scan.lanes().size()),
       replay_rate_(layout.replay_rate),
       due_ns_(loop.now_ms * kNsPerMs) {}
 
 void StreamReader::send(session::WireForms& forms, bool retries) {
-  if (is_paused_) return;
+  if (is_paused_ || is_waiting_) return;
   if (blocked_ms_ >= kStallMs) {
     if (!session_.has_claim_room(granted_.options.qos)) return;
     blocked_ms_ = 0;
   }
   while (stream::Lane* const lane = source_->scan.next()) {
     if (!is_within_rate() || !send_one(forms, *lane)) break;
+    taken_bytes_ += lane->front().size_bytes();
     lane->pop();
     blocked_ms_ = 0;
   }
+  resize_buffer();
   fetches_.ask(source_, retries);
+  is_waiting_ = source_->scan.is_waiting();
+}
+
+void StreamReader::resize_buffer() {
+  source_->scan.resize(std::min(kLeastBufferBytes + earlier_bytes_ + taken_bytes_, kBufferBytes));
 }
 
 /// A reader that is held up saves the allowance of two ticks, so a late tick costs it nothing.
@@ -74,6 +84,8 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
   if (!session_.has_claim_room(qos)) return false;
   mqtt::PublicationView message = lane.front();
   message.tenant = session_.tenant();
+  if (options.no_local && message.info.publisher.epoch == session_.publisher().epoch)
+    return has_finished_some = true;  // [MQTT-3.8.3-3]
   Session::Offer offer = session_.judge_read(message, parsed_.prefix.size(), loop_.now_ms);
   const auto index = static_cast<std::size_t>(&lane - source_->scan.lanes().data());
   const std::uint64_t claim = lane.offset() * config::kMaxPartitions + index;
@@ -110,6 +122,15 @@ void StreamReader::acknowledged(std::uint64_t claim) {
 }
 
 void StreamReader::tick() {
+  if ((period_ms_ += TimingWheel::kTickMs) >= kPeriodMs) {
+    period_ms_ = 0;
+    const bool was_busy = std::exchange(earlier_bytes_, std::exchange(taken_bytes_, 0)) > 0;
+    if (was_busy) {
+      resize_buffer();
+      source_->scan.shed();
+      fetches_.recount(*source_);
+    }
+  }
   if (blocked_ms_ >= kStallMs || session_.has_claim_room(granted_.options.qos)) return;
   if ((blocked_ms_ += TimingWheel::kTickMs) >= kStallMs) drop_messages();
 }

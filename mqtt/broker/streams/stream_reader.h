@@ -14,8 +14,11 @@ namespace skald::broker {
 
 class StreamReader {
  public:
-  /// What the lanes of one reader ask for together.
+  /// The lanes of a reader ask for what its client has taken in the last one or two periods, within
+  /// these bounds. So many slow readers need little memory.
+  static constexpr std::size_t kLeastBufferBytes = 32 << 10;
   static constexpr std::size_t kBufferBytes = 1 << 20;
+  static constexpr mqtt::TimeMs kPeriodMs = 1000;
   /// A client that takes nothing for this long loses its buffered messages. They are fetched again
   /// when it goes on.
   static constexpr mqtt::TimeMs kStallMs = 2000;
@@ -57,6 +60,7 @@ class StreamReader {
  private:
   bool send_one(session::WireForms& forms, stream::Lane& lane);
   bool is_within_rate();
+  void resize_buffer();
   void drop_messages();
 
   LoopState& loop_;
@@ -71,9 +75,13 @@ class StreamReader {
   std::string topic_;             // of the message that is being sent
   std::string properties_;
   std::uint32_t replay_rate_;
-  std::uint64_t due_ns_;         // the node time of the next message, by the rate
-  mqtt::TimeMs blocked_ms_ = 0;  // how long the client has taken nothing, by ticks
+  std::uint64_t due_ns_;           // the node time of the next message, by the rate
+  mqtt::TimeMs blocked_ms_ = 0;    // how long the client has taken nothing, by ticks
+  mqtt::TimeMs period_ms_ = 0;     // the age of the present period, by ticks
+  std::size_t taken_bytes_ = 0;    // in the present period
+  std::size_t earlier_bytes_ = 0;  // in the one before
   bool is_paused_ = false;
+  bool is_waiting_ = false;  // see Scan::is_waiting()
 };
 
 }  // namespace skald::broker

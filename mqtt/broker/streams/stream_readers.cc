@@ -145,7 +145,7 @@ void StreamReaders::put(Session& session, const StreamReader::Subscription& subs
   const stream::Layout layout = stream != nullptr ? stream->layout : stream::Layout{};
   auto reader = std::make_unique<StreamReader>(
       loop_, fetches_, session, ++last_number_, subscription, layout, std::move(position),
-      [this, number = session.number] { serve(number, false); });
+      [this, &session] { loop_.dispatch.mark_dirty(session); });
   reader->pause(!loop_.rights.may_consume(connection, subscription.filter));
   by_number_[reader->number()] = reader.get();
   std::unique_ptr<StreamReader>& place = clients_[session.number].by_filter[subscription.filter];

@@ -3,6 +3,8 @@
 //
 // Every change that a client has requested is carried out, in order for each filter, even if the
 // connection has closed. DISCONNECT does not cancel earlier packets.
+#include <algorithm>
+
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
@@ -146,6 +148,11 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   if (result.result != inbox::Result::done) {
     const bool full =
         result.result == inbox::Result::full || result.result == inbox::Result::over_total;
+    const auto is_left = [&pending](const auto& position) {
+      return !pending.persistent->subscriptions.contains(position.first);
+    };
+    if (full && std::ranges::any_of(pending.persistent->positions, is_left))
+      pending.why = "positions in streams count as subscriptions, until the session ends";
     answer(token, full ? dispatch::SubscribeOutcome::full : dispatch::SubscribeOutcome::failed);
     return;
   }

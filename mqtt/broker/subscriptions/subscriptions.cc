@@ -41,9 +41,9 @@ ReasonCode refused(dispatch::SubscribeOutcome outcome) {
                                                      : ReasonCode::implementation_specific_error;
 }
 
-/// Expands `$queue/NAME` to `$queue/NAME/FILTER`, the form in which `subscriptions` stores it.
+/// Appends `/FILTER` to `$queue/NAME` or `$stream/NAME`, as `subscriptions` stores them.
 template <class Sorted>
-void add_queue_filter(std::string& filter, const Sorted& subscriptions) {
+void expand(std::string& filter, const Sorted& subscriptions) {
   const auto found = subscriptions.lower_bound(filter + '/');
   if (found != subscriptions.end() && found->first.starts_with(filter + '/')) filter = found->first;
 }
@@ -276,6 +276,11 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
                                "exclusive subscriptions are not supported; use an ordered queue");
     return ReasonCode::topic_filter_invalid;
   }
+  if (topic::is_shared(entry.filter) && topic::is_stream(topic::topics_of(entry.filter))) {
+    pending.why = "the readers of a stream cannot share it; use a queue";
+    loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, pending.why.c_str());
+    return ReasonCode::topic_filter_invalid;
+  }
   if (topic::is_shared(entry.filter) && session.limits().shared_available) {
     const auto [reason, why] =
         loop_.rights.check_queue(from.access(), session.client_id(), entry.filter);
@@ -396,17 +401,20 @@ void Subscriptions::want_retained(const topic::Filter& parsed,
 ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                           PendingAck& pending) {
   Session& session = from.session();
-  if (topic::parse_filter(filter).refusal == topic::Refusal::queue_without_filter) {
-    const std::size_t size = filter.size();
-    if (from.persistent) add_queue_filter(filter, from.persistent->subscriptions);
-    if (filter.size() == size && from.persistent && from.persistent->changes)
-      add_queue_filter(filter, *from.persistent->changes);
-    if (session.subscriptions() != nullptr) add_queue_filter(filter, *session.subscriptions());
-    if (filter.size() == size) return ReasonCode::no_subscription_existed;
-  }
+  bool is_short = topic::parse_filter(filter).refusal == topic::Refusal::queue_without_filter;
   if (topic::is_stream(filter) && filter == stream::alias_of(topic::parse_stream(filter).name)) {
+    // The stream may have been deleted since the SUBSCRIBE, or made again with another filter.
     const auto* stream = loop_.dispatch.stream(session.tenant(), topic::parse_stream(filter).name);
-    if (stream != nullptr) filter = stream->queue;
+    is_short = stream == nullptr || !has_subscription(from, stream->queue);
+    if (!is_short) filter = stream->queue;
+  }
+  if (is_short) {
+    const std::size_t size = filter.size();
+    if (from.persistent) expand(filter, from.persistent->subscriptions);
+    if (filter.size() == size && from.persistent && from.persistent->changes)
+      expand(filter, *from.persistent->changes);
+    if (session.subscriptions() != nullptr) expand(filter, *session.subscriptions());
+    if (filter.size() == size) return ReasonCode::no_subscription_existed;
   }
   // Parse without the tenant's limits, which may have changed since the SUBSCRIBE.
   const topic::Filter parsed = topic::parse_filter(filter);

@@ -14,8 +14,10 @@ struct Sent {
     range.level = kReceiptLevel;
     me = range(attach(kNeverExpires)).incarnation;
     range(Subscribe{kName, me, "a/#", {.qos = codec::QoS::at_least_once}, 0});
-    range(SendDirect{kName, "id",
-                     publication("x", "t", {kDirectPublisher, receipt_number("id"), 0, 0, 0, codec::QoS::at_least_once})});
+    range(SendDirect{
+        kName, "id",
+        publication("x", "t",
+                    {kDirectPublisher, receipt_number("id"), 0, 0, 0, codec::QoS::at_least_once})});
   }
   std::optional<Outcome> outcome() {
     BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok());

@@ -17,7 +17,8 @@ struct Commanded : Shop {
   }
   void send() {
     node.call_broker([this](broker::Broker& broker) {
-      broker.receipts().send(name, {"1", "cmd", "1" + std::string(200, ' ')}, 0, [](const auto&) {});
+      broker.receipts().send(name, {"1", "cmd", "1" + std::string(200, ' ')}, 0,
+                             [](const auto&) {});
     });
     pass(kSecond);
   }

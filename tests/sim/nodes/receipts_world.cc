@@ -14,15 +14,18 @@ class ReceiptsWorld {
 
   Outcome run(bool loud) {
     for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
-    for (const std::uint32_t expiry_s : {0U, 0U, 1U, broker::kHour, broker::kHour, broker::kHour}) add_device(expiry_s);
+    for (const std::uint32_t expiry_s : {0U, 0U, 1U, broker::kHour, broker::kHour, broker::kHour})
+      add_device(expiry_s);
     for (const Micros end = now() + random_.between(5, 20) * kSecond; now() < end; step()) {
       if (has_faults_ && now() >= fault_until_ && random_.one_in(300))
         fault_until_ = begin_outage(shop_, options_, random_, stats_);
       if (has_faults_ && random_.one_in(500)) split_somewhere(shop_, options_, random_, stats_);
       for (Device& device : devices_) disturb(device);
-      if (random_.one_in(4)) send(orders_.emplace_back(Order{orders_.size() + 1, random_.below(devices_.size())}));
+      if (random_.one_in(4))
+        send(orders_.emplace_back(Order{orders_.size() + 1, random_.below(devices_.size())}));
       if (orders_.empty()) continue;
-      Order& recent = orders_[orders_.size() - 1 - random_.below(std::min<std::size_t>(orders_.size(), 30))];
+      Order& recent =
+          orders_[orders_.size() - 1 - random_.below(std::min<std::size_t>(orders_.size(), 30))];
       if (random_.one_in(10)) send(recent);
       if (random_.one_in(5)) ask(recent, random_.one_in(2));
     }
@@ -79,18 +82,20 @@ class ReceiptsWorld {
     if (!device.is_open()) return;
     if (random_.one_in(300)) device.is_deaf = true;
     if (!random_.one_in(device.is_deaf ? 50 : 200)) return;
-    has_faults_ && random_.one_in(2) ? device.connection->abort() : device.connection->disconnect();
+    has_faults_&& random_.one_in(2) ? device.connection->abort() : device.connection->disconnect();
     device.away_until = now() + random_.below(3 * kSecond);
   }
 
   void step() {
     for (Device& device : devices_) {
-      if (now() >= device.away_until && device.keep_connected(shop_, random_)) device.is_deaf = false;
+      if (now() >= device.away_until && device.keep_connected(shop_, random_))
+        device.is_deaf = false;
     }
     shop_.pass(10 * kMillisecond);
   }
 
-  void call(Order& order, std::function<void(broker::ReceiptCalls&, broker::ReceiptCalls::Done)> what) {
+  void call(Order& order,
+            std::function<void(broker::ReceiptCalls&, broker::ReceiptCalls::Done)> what) {
     MqttNode& node = shop_.at(random_.below(options_.nodes));
     if (!node.serves()) return;
     node.call_broker([this, &order, what](broker::Broker& broker) {
@@ -101,24 +106,25 @@ class ReceiptsWorld {
     });
   }
   void send(Order& order) {
-    const broker::ReceiptCalls::Message message{id_of(order), "cmd", id_of(order), codec::QoS::exactly_once,
+    const broker::ReceiptCalls::Message message{id_of(order), "cmd", id_of(order),
+                                                codec::QoS::exactly_once,
                                                 random_.one_in(2) ? 1U : 3600U};
-    call(order, [client = client_of(order), message, wait_ms = random_.below(2) * 300](auto& calls, auto done) {
-      calls.send(client, message, wait_ms, done);
-    });
+    call(order, [client = client_of(order), message, wait_ms = random_.below(2) * 300](
+                    auto& calls, auto done) { calls.send(client, message, wait_ms, done); });
   }
   void ask(Order& order, bool cancels) {
-    call(order, [question = inbox::AskReceipt{client_of(order), id_of(order), cancels}](auto& calls, auto done) {
-      calls.ask(question, 0, done);
-    });
+    call(order, [question = inbox::AskReceipt{client_of(order), id_of(order), cancels}](
+                    auto& calls, auto done) { calls.ask(question, 0, done); });
   }
 
   /// Answers from different nodes may overtake each other, so an open state may follow a final one.
   void see(Order& order, const inbox::Receipt& receipt) {
     if (receipt.is_untaken()) return;
     if (order.outcome < Fate::acknowledged) order.outcome = receipt.outcome;
-    shop_.expect(!receipt.is_final() || order.outcome == receipt.outcome, "I1", id_of(order) + " has two final states");
-    shop_.expect(receipt.outcome != Fate::acknowledged || order.is_acked, "I1", id_of(order) + " has had no ack");
+    shop_.expect(!receipt.is_final() || order.outcome == receipt.outcome, "I1",
+                 id_of(order) + " has two final states");
+    shop_.expect(receipt.outcome != Fate::acknowledged || order.is_acked, "I1",
+                 id_of(order) + " has had no ack");
   }
 
   void check(const Order& order) {
@@ -127,9 +133,11 @@ class ReceiptsWorld {
     shop_.expect(order.got <= 1, "I2", what + " was sent twice");
     const bool may_have_come = order.outcome >= Fate::in_flight && order.outcome <= Fate::in_doubt;
     shop_.expect(!order.has_come || may_have_come, "I1", what + " has come, but counts as unsent");
-    shop_.expect(has_faults_ || !order.is_acked || order.outcome == Fate::acknowledged, "I1", what + " lacks its ack");
+    shop_.expect(has_faults_ || !order.is_acked || order.outcome == Fate::acknowledged, "I1",
+                 what + " lacks its ack");
     const Device& device = devices_[order.device];
-    const bool is_owed = device.session.expiry_s == broker::kHour && !device.is_deaf && order.outcome;
+    const bool is_owed =
+        device.session.expiry_s == broker::kHour && !device.is_deaf && order.outcome;
     shop_.expect(!is_owed || order.outcome >= Fate::acknowledged, "liveness", what + " stays open");
   }
 
@@ -145,6 +153,8 @@ class ReceiptsWorld {
 
 }  // namespace
 
-Outcome run_receipts(const ShopOptions& options, bool loud) { return ReceiptsWorld(options).run(loud); }
+Outcome run_receipts(const ShopOptions& options, bool loud) {
+  return ReceiptsWorld(options).run(loud);
+}
 
 }  // namespace skald::sim

@@ -119,7 +119,8 @@ def test_bad_subscriptions_are_refused_with_a_reason():
                                ("$replay/past/yesterday/s/#", "must be earliest"),
                                ("$replay/past/#", "must be earliest"),
                                ("$replay/past/1h", "must follow"), ("$replay/past/1h/#", "narrower"),
-                               ("$stream/past/t/#", "narrower")):
+                               ("$stream/past/t/#", "narrower"),
+                               ("$share/g/$stream/past", "cannot share")):
             answer = client.ask(subscribe(1, pattern))
             equal(answer.codes, [BAD_FILTER], pattern)
             check(words.encode() in answer.properties[0x1F], f"{pattern}: {answer.properties}")
@@ -197,6 +198,80 @@ def test_a_reader_that_stops_holds_only_its_position_and_may_be_overtaken():
                       f"skald_stream_messages{{{of}}} {kept['messages']}",
                       f"skald_stream_appended_total{{{of}}} 9000")
         equal(broker.ask("usage")["holders"][0]["name"], "past/0")
+
+
+def metric(broker, name):
+    text = broker.raw("GET", "/metrics")[2].decode()
+    return sum(float(one) for one in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M))
+
+
+@OWN
+def test_a_reader_of_a_quiet_key_is_not_overtaken_by_a_busy_one():
+    with Served(table("max_bytes = 20000\npartitions = 1")) as broker:
+        writer, reader = broker.client(), broker.subscriber(("$stream/past/s/quiet", 1))
+        for payload in numbers(3):
+            store(writer, "s/quiet", [payload])
+            equal(take(reader, 1), [payload])
+            is_quiet(reader)
+            for _ in range(50):
+                store(writer, "s/busy", [bytes(1000)])
+        leave(reader)
+        until_metrics(broker, "skald_stream_readers 0")
+        equal(metric(broker, "skald_stream_overtaken_total"), 0)
+
+
+@OWN
+def test_slow_readers_hold_little_memory():
+    with Served(table("replay_rate = 5")) as broker:
+        writer = broker.client()
+        for key in range(20):
+            store(writer, f"s/{key}", [bytes(1000)] * 100)
+        readers = [broker.subscriber((ALL, 0)) for _ in range(20)]
+        for reader in readers:
+            reader.next()
+        until_metrics(broker, "skald_stream_readers 20")
+        check(metric(broker, "skald_stream_buffer_bytes") < 20 * 100_000, "each holds a megabyte")
+
+
+@OWN
+@memory(150)
+def test_large_messages_are_fetched_one_at_a_time_and_in_order():
+    with Served(table("partitions = 64")) as broker:
+        writer = broker.client()
+        for key in range(24):
+            store(writer, f"s/{key}", [b"%d " % key + bytes(500_000)])
+            elapse(0.005)  # partitions are merged by the millisecond of receipt
+        equal(broker.ask("history", filter="s/#", newest_first="true")["messages"][0]["topic"], "s/23")
+        equal(broker.command("stream-set", name="past", replay_rate="5")[0], 200)
+        reader = broker.subscriber((ALL, 0))
+        found = [reader.next()]
+        until_metrics(broker, "skald_stream_readers 1")
+        check(metric(broker, "skald_stream_buffer_bytes") < 2_000_000, "each lane holds one")
+        equal(broker.command("stream-set", name="past", replay_rate="0")[0], 200)
+        found += [reader.next() for _ in range(23)]
+        equal([one.payload.split()[0] for one in found], numbers(24))
+
+
+@OWN
+def test_no_local_and_the_short_form_of_a_deleted_stream():
+    with node() as (broker, data):
+        ctl(data, "stream", "add", "past", "s/#")
+        reader = broker.subscriber(("$stream/past", 1 | 4))
+        store(reader, "s/a", [b"own"])
+        store(broker.client(), "s/a", [b"other"])
+        equal(take(reader, 1), [b"other"])
+        ctl(data, "stream", "delete", "past", "--yes")
+        equal([reader.ask(unsubscribe(1, "$stream/past")).codes for _ in range(2)], [[0], [0x11]])
+
+
+@OWN
+def test_a_session_that_is_full_of_positions_is_told_so():
+    with Lasting(table() + "[tenant.default]\nMaxTopicFiltersPerInbox = 1\n") as broker:
+        reader = broker.client("reader", clean=False, properties=KEPT)
+        subscribe_all(reader, (ALL, 1), codes=[1])
+        equal(reader.ask(unsubscribe(1, ALL)).codes, [0])
+        answer = reader.ask(subscribe(1, "plain"))
+        check(answer.codes == [QUOTA] and b"positions" in answer.properties[0x1F], answer)
 
 
 @OWN
