@@ -88,6 +88,7 @@ constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name", 
 constexpr std::string_view kAnonymous[] = {"default", "allow", "always", "unrestricted"};
 constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
 constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
+constexpr std::string_view kSinkTimeFormats[] = {"ms", "rfc3339"};
 constexpr std::string_view kSinkKeys[] = {"topic", "client_id"};
 constexpr std::string_view kSinkSasl[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 constexpr std::string_view kNodeRoles[] = {"core", "edge"};
@@ -548,9 +549,13 @@ constexpr Key kKeys[] = {
   {"sink", "filter", in_sink<&K::filter>, 0, kMaxQueueFilterBytes, "",
    "topic filter of the messages to forward; it cannot be changed once the sink's queue exists",
    {}, kReload},
+  {"sink", "select", in_sink<&K::select>, 0, 65535, "",
+   "SQLite `SELECT ... FROM messages` that makes rows of each message; empty = the message itself",
+   {}, kReload},
   {"sink", "type", in_sink<&K::type>, 0, 0, "", "kind of its target", kSinkTypes, kReload},
   {"sink", "url", in_sink<&K::url>, 0, 4096, "",
-   "`http[s]://host/path`, `postgresql://user@host/database` or `kafka[s]://host:port,...`",
+   "`http[s]://host/path`, `postgresql://user@host/database` or `kafka[s]://host:port,...`; "
+   "none for `mqtt`",
    {}, kReload, Secret::in_url},
   {"sink", "user", in_sink<&K::user>, 0, 1024, "", "user at the target", {}, kReload},
   {"sink", "password", in_sink<&K::password>, 0, 4096, "", "the user's password",
@@ -574,6 +579,9 @@ constexpr Key kKeys[] = {
    "a batch is sent again if the target has not answered within this time", {}, kReload},
   {"sink", "retry_max_s", in_sink<&K::retry_max_s>, 1, 3600, "s", "longest pause between two tries",
    {}, kReload},
+  {"sink", "max_tries", in_sink<&K::max_tries>, 0, 1'000'000, "",
+   "a message that blocks the sink becomes a dead letter after this many tries; 0 = never",
+   {}, kReload},
   {"sink", "max_bytes", in_sink<&K::max_bytes>, kMinQueueBytes, kMaxQueueBytes, "bytes",
    "size at which each of its queues is full", {}, kReload},
   {"sink", "max_age_s", in_sink<&K::max_age_s>, 0, 4'294'967'295, "s",
@@ -582,10 +590,14 @@ constexpr Key kKeys[] = {
   {"sink", "format", in_sink<&K::format>, 0, 0, "",
    "HTTP: a JSON array, one JSON object a line, or one request for each payload",
    kSinkFormats, kReload},
-  {"sink", "headers", in_sink<&K::headers>, 0, 32, "Name: value", "HTTP: further headers",
-   {}, kReload, Secret::in_header},
+  {"sink", "time_format", in_sink<&K::time_format>, 0, 0, "",
+   "HTTP: `time` is milliseconds since 1970, or text with microseconds", kSinkTimeFormats, kReload},
+  {"sink", "embed_json", in_sink<&K::embed_json>, 0, 1, "",
+   "HTTP: a payload that is JSON is written as such, and not as a string", {}, kReload},
+  {"sink", "headers", in_sink<&K::headers>, 0, 32, "Name: value",
+   "HTTP, InfluxDB: further headers", {}, kReload, Secret::in_header},
   {"sink", "headers_file", in_sink<&K::headers_file>, 0, kMaxPath, "",
-   "HTTP: file with further headers, one a line", {}, kReload},
+   "HTTP, InfluxDB: file with further headers, one a line", {}, kReload},
   {"sink", "signing_secret", in_sink<&K::signing_secret>, 0, 4096, "",
    "HTTP: key of the header `Skald-Signature`; empty = none", {}, kReload, Secret::whole},
   {"sink", "signing_secret_file", in_sink<&K::signing_secret_file>, 0, kMaxPath, "",
@@ -601,6 +613,20 @@ constexpr Key kKeys[] = {
   {"sink", "sasl", in_sink<&K::sasl>, 0, 0, "", "Kafka: how `user` logs in", kSinkSasl, kReload},
   {"sink", "properties", in_sink<&K::properties>, 0, 32, "name: value",
    "Kafka: further settings of librdkafka", {}, kReload, Secret::in_header},
+  {"sink", "token", in_sink<&K::token>, 0, 4096, "", "InfluxDB: the API token",
+   {}, kReload, Secret::whole},
+  {"sink", "token_file", in_sink<&K::token_file>, 0, kMaxPath, "",
+   "InfluxDB: file that contains the token", {}, kReload},
+  {"sink", "measurement", in_sink<&K::measurement>, 1, 127, "",
+   "InfluxDB: the measurement or table, unless `select` has a column of this name", {}, kReload},
+  {"sink", "tags", in_sink<&K::tags>, 0, 32, "name",
+   "InfluxDB: the columns or JSON keys that become tags; none = `topic`", {}, kReload},
+  {"sink", "text_fields", in_sink<&K::text_fields>, 0, 256, "name",
+   "InfluxDB: the columns or JSON keys whose text is written; other text is left out", {}, kReload},
+  {"sink", "resend_s", in_sink<&K::resend_s>, 0, 3600, "s",
+   "InfluxDB: after an outage, send again the lines that were confirmed this long before it; "
+   "0 = 15 for VictoriaMetrics, and none for others",
+   {}, kReload},
 
   {"log", "level", in<kLog, &G::level>, 0, 0, "",
    "least important level that is written", kLevels, kReload},

@@ -104,7 +104,7 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
   if (auto* const* target = std::get_if<std::string*>(&field)) {
     const std::optional<std::string> text = as_text(value);
     std::string line = text.value_or("");
-    if (key.name == "statement")  // SQL may have several lines
+    if (key.name == "statement" || key.name == "select")  // SQL may have several lines
       std::ranges::replace_if(
           line, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
     const bool fits =

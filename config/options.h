@@ -247,10 +247,12 @@ struct QueueOptions {
   bool operator==(const QueueOptions&) const = default;
 };
 
-enum class SinkType : std::uint8_t { http, postgresql, kafka };
+enum class SinkType : std::uint8_t { http, postgresql, kafka, influxdb, mqtt };
 /// The format of an HTTP sink's request body: a JSON array, one JSON object per line, or the
 /// payload of one message.
 enum class SinkFormat : std::uint8_t { json, lines, payload };
+/// How an HTTP sink writes times: milliseconds since 1970, or RFC 3339 text with microseconds.
+enum class SinkTimeFormat : std::uint8_t { ms, rfc3339 };
 /// Selects what a Kafka sink uses as the key of each record.
 enum class SinkKey : std::uint8_t { topic, client_id };
 enum class SinkSasl : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
@@ -261,6 +263,7 @@ struct SinkOptions {
   std::string name{};
   std::string tenant{};  // empty: the default tenant
   std::string filter{};
+  std::string select{};  // SQL; empty: each message is one row
   SinkType type = SinkType::http;
   std::string url{};
   std::string user{};
@@ -274,12 +277,15 @@ struct SinkOptions {
   std::uint32_t linger_ms = 20;
   std::uint32_t timeout_ms = 30'000;
   std::uint32_t retry_max_s = 10;
+  std::uint32_t max_tries = 0;  // of a message that blocks the sink; 0: no limit
   // Settings of the sink's queue.
   std::uint64_t max_bytes = 1 << 30;
   std::uint32_t max_age_s = 0;
   WhenFull when_full = WhenFull::refuse;
   // HTTP
   SinkFormat format = SinkFormat::json;
+  SinkTimeFormat time_format = SinkTimeFormat::ms;
+  bool embed_json = false;
   std::vector<std::string> headers{};
   std::string headers_file{};
   std::string signing_secret{};
@@ -293,6 +299,13 @@ struct SinkOptions {
   SinkKey key = SinkKey::topic;
   SinkSasl sasl = SinkSasl::plain;
   std::vector<std::string> properties{};
+  // InfluxDB
+  std::string token{};
+  std::string token_file{};
+  std::string measurement = "mqtt";
+  std::vector<std::string> tags{};  // empty: the topic
+  std::vector<std::string> text_fields{};
+  std::uint32_t resend_s = 0;
 
   bool operator==(const SinkOptions&) const = default;
 };

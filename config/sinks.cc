@@ -11,22 +11,44 @@ namespace {
 /// The dead-letter queue is this much larger than the sink's queue. A dead letter also carries the
 /// reason for its failure, and even the largest message must still fit with that added.
 constexpr std::uint64_t kRoomForReason = 4096;
-/// The two URL schemes that each type of sink accepts, indexed by SinkType.
-constexpr std::string_view kSinkSchemes[][2] = {
-    {"http://", "https://"}, {"postgresql://", "postgres://"}, {"kafka://", "kafkas://"}};
-constexpr std::pair<std::string_view, SinkType> kKeysOfOneType[] = {
-    {"format", SinkType::http},
-    {"headers", SinkType::http},
-    {"headers_file", SinkType::http},
-    {"signing_secret", SinkType::http},
-    {"signing_secret_file", SinkType::http},
-    {"table", SinkType::postgresql},
-    {"create_table", SinkType::postgresql},
-    {"statement", SinkType::postgresql},
-    {"topic", SinkType::kafka},
-    {"key", SinkType::kafka},
-    {"sasl", SinkType::kafka},
-    {"properties", SinkType::kafka}};
+/// The two URL schemes that each type of sink with a URL accepts, indexed by SinkType.
+constexpr std::string_view kSinkSchemes[][2] = {{"http://", "https://"},
+                                                {"postgresql://", "postgres://"},
+                                                {"kafka://", "kafkas://"},
+                                                {"http://", "https://"}};
+
+// Sets of types. Bit n stands for the SinkType n.
+constexpr unsigned kForHttp = 1, kForPostgresql = 2, kForKafka = 4, kForInfluxdb = 8, kForMqtt = 16;
+constexpr unsigned kForServers = kForHttp | kForPostgresql | kForKafka | kForInfluxdb;
+constexpr std::pair<std::string_view, unsigned> kKeysOfSomeTypes[] = {
+    {"url", kForServers},
+    {"user", kForServers},
+    {"password", kForServers},
+    {"password_file", kForServers},
+    {"ca_file", kForServers},
+    {"certificate_file", kForServers},
+    {"key_file", kForServers},
+    {"max_tries", kForHttp | kForPostgresql | kForInfluxdb | kForMqtt},
+    {"format", kForHttp},
+    {"time_format", kForHttp},
+    {"embed_json", kForHttp},
+    {"headers", kForHttp | kForInfluxdb},
+    {"headers_file", kForHttp | kForInfluxdb},
+    {"signing_secret", kForHttp},
+    {"signing_secret_file", kForHttp},
+    {"table", kForPostgresql},
+    {"create_table", kForPostgresql},
+    {"statement", kForPostgresql},
+    {"topic", kForKafka},
+    {"key", kForKafka},
+    {"sasl", kForKafka},
+    {"properties", kForKafka},
+    {"token", kForInfluxdb},
+    {"token_file", kForInfluxdb},
+    {"measurement", kForInfluxdb},
+    {"tags", kForInfluxdb},
+    {"text_fields", kForInfluxdb},
+    {"resend_s", kForInfluxdb}};
 
 /// True if `text` is not empty and has only letters, digits and characters of `others`.
 bool is_word_with(std::string_view text, std::string_view others) {
@@ -69,14 +91,50 @@ std::optional<QueueFault> fault_of_sink_access(const SinkOptions& sink) {
   return std::nullopt;
 }
 
-std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
+std::optional<QueueFault> fault_of_foreign_key(const SinkOptions& sink) {
   const Options defaults;
   Options alone;
   alone.sinks = {sink};
-  for (const auto& [key, type] : kKeysOfOneType) {
-    if (type != sink.type && !has_same_value(*find_key(kSinkSection, key), alone, defaults, 0))
-      return QueueFault{key, "is only for " + sink_type_text(type)};
+  for (const auto& [key, types] : kKeysOfSomeTypes) {
+    if ((types >> static_cast<unsigned>(sink.type) & 1U) != 0 ||
+        has_same_value(*find_key(kSinkSection, key), alone, defaults, 0))
+      continue;
+    std::string list;
+    for (std::size_t type = 0; type < std::size(kSinkTypes); ++type) {
+      if ((types >> type & 1U) != 0)
+        list += (list.empty() ? "" : " or ") + quoted(kSinkTypes[type]);
+    }
+    return QueueFault{key, "is only for type = " + list};
   }
+  return std::nullopt;
+}
+
+std::optional<QueueFault> fault_of_influxdb(const SinkOptions& sink) {
+  // Another endpoint of the store could answer 2xx, and store nothing.
+  if (path_of_url(sink.url).find("write") == std::string_view::npos) {
+    return QueueFault{"url",
+                      "must be the write URL: /write?db=NAME, /api/v2/write?org=ORG&bucket=NAME "
+                      "or /api/v3/write_lp?db=NAME"};
+  }
+  const std::string_view precision = parameter_of_url(sink.url, "precision").value_or("n");
+  if (precision != "n" && precision != "ns" && precision != "nanosecond")
+    return QueueFault{"url", "must not set a `precision`, because the sink writes nanoseconds"};
+  if (!sink.token.empty() && !sink.token_file.empty())
+    return QueueFault{"token_file", "cannot be set together with token"};
+  if (!sink.user.empty() && !(sink.token + sink.token_file).empty())
+    return QueueFault{"user", "cannot be set together with a token"};
+  if (!is_word_with(sink.measurement, "_") || sink.measurement.starts_with('_'))
+    return QueueFault{"measurement", "must be letters, digits and _, and not begin with _"};
+  for (const std::string& tag : sink.tags) {
+    if (std::ranges::count(sink.tags, tag) + std::ranges::count(sink.text_fields, tag) > 1)
+      return QueueFault{"tags", quoted(tag) + " is named twice in `tags` and `text_fields`"};
+  }
+  return std::nullopt;
+}
+
+std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
+  if (sink.embed_json && sink.format == SinkFormat::payload)
+    return QueueFault{"embed_json", "has no effect with format = \"payload\""};
   if (!std::ranges::all_of(sink.headers, is_http_header))
     return QueueFault{"headers", "each must be one line of \"Name: value\""};
   if (!sink.signing_secret.empty() && !sink.signing_secret_file.empty())
@@ -95,7 +153,7 @@ std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
     if (colon == one.npos || !is_word_with(one.substr(0, colon), "._"))
       return QueueFault{"properties", "each must be \"name: value\""};
   }
-  return std::nullopt;
+  return sink.type == SinkType::influxdb ? fault_of_influxdb(sink) : std::nullopt;
 }
 
 }  // namespace
@@ -127,6 +185,20 @@ std::vector<QueueOptions> all_queues(const Options& options) {
   return all;
 }
 
+std::string_view path_of_url(std::string_view url) {
+  url = url.substr(0, url.find_first_of("?#"));
+  return url.substr(std::min(url.find('/', url.find("://") + 3), url.size()));
+}
+
+std::optional<std::string_view> parameter_of_url(std::string_view url, std::string_view name) {
+  for (std::size_t at = url.find('?'); at != url.npos; at = url.find('&', at + 1)) {
+    const std::string_view one = url.substr(at + 1, url.find('&', at + 1) - at - 1);
+    if (one.starts_with(name) && one.substr(name.size()).starts_with('='))
+      return one.substr(name.size() + 1);
+  }
+  return std::nullopt;
+}
+
 bool is_http_header(std::string_view line) {
   const std::size_t colon = line.find(':');
   return colon != line.npos && is_word_with(line.substr(0, colon), "-_.") &&
@@ -143,6 +215,11 @@ std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t inde
   if (sink.filter.empty()) return QueueFault{"filter", "is missing; \"#\" takes all topics"};
   if (!is_tenant_key(tenant_of(queue)))
     return QueueFault{"tenant", "must be a tenant's name: letters, digits, _, - and ."};
+  if (auto fault = fault_of_foreign_key(sink)) return fault;
+  if (sink.type == SinkType::mqtt) {
+    if (!sink.select.empty()) return std::nullopt;
+    return QueueFault{"select", "is missing; write SELECT ... AS topic, payload FROM messages"};
+  }
   if (auto fault = fault_of_sink_access(sink)) return fault;
   return fault_of_sink_target(sink);
 }

@@ -16,7 +16,8 @@ namespace skald::config {
 
 inline constexpr std::size_t kMaxSinks = 64;
 /// The configuration's names for the values of SinkType, in the order of the enum.
-inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka"};
+inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka", "influxdb",
+                                                  "mqtt"};
 /// The name of a sink's queue is one of these prefixes plus the sink's name. It cannot collide with
 /// the name of a `[[queue]]`, which may not contain a colon.
 inline constexpr std::string_view kSinkQueue = "sink:";
@@ -26,9 +27,15 @@ QueueOptions queue_of(const SinkOptions& sink);
 /// The queues of all `[[queue]]` tables, plus two for each sink.
 std::vector<QueueOptions> all_queues(const Options& options);
 
+/// The path of a URL, without its query. Empty if it has none.
+std::string_view path_of_url(std::string_view url);
+/// The value of a parameter in the query of a URL, still encoded.
+std::optional<std::string_view> parameter_of_url(std::string_view url, std::string_view name);
+
 /// True for "Name: value".
 bool is_http_header(std::string_view line);
-/// The first fault of one `[[sink]]`. The message contains no secret.
+/// The first fault of one `[[sink]]`. The message contains no secret. The SQL in `select` is left
+/// to mqtt/sink/shaper.h.
 std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t index);
 
 }  // namespace skald::config

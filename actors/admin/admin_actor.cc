@@ -273,14 +273,15 @@ void AdminActor::handle(std::uint64_t requester, admin::SetLimit& command) {
 }
 
 template <>
-void AdminActor::handle(std::uint64_t requester, admin::TestSink& command) {
+void AdminActor::handle(std::uint64_t requester, admin::SinkCommand& command) {
+  if (command.action == "skip") return gather(requester, admin::SkipBlockingMessage{command.name});
   if (requesters_.contains(sink_test_))
     return answer(requester, admin::Refused{"another test of a sink is under way"});
   sink_test_ = requester;
   if (!sink_tester_) sink_tester_.emplace().start();
-  sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester, name = command.name,
+  sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester, command,
                         options = node_.tenant_rules.newest()->options] {
-    const Result<std::string> words = test_sink(*options, name);
+    const Result<std::string> words = test_sink(*options, command);
     caf::anon_send(self, words ? Commanded{requester, admin::Done{*words}}
                                : Commanded{requester, admin::Refused{words.error().message}});
   });

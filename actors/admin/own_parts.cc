@@ -180,6 +180,16 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
 }
 
 template <>
+admin::Part OwnParts::part(std::uint64_t, const admin::SkipBlockingMessage& command) {
+  const std::optional<admin::SinkInfo> sink = node_.sinks.ask_to_skip(command.name);
+  if (!sink) return {admin::Refused{}, {}};
+  return {
+      admin::Done{"the message " + sink->blocked_id + " on " + config::quoted(sink->blocked_topic) +
+                  " goes to dead:" + sink->name + ", unless a try that is under way succeeds"},
+      {}};
+}
+
+template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
   admin::Sinks found{{}, node_.sinks.all()};
   for (admin::SinkInfo& one : found.sinks) {

@@ -498,10 +498,20 @@ void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out
   };
   count("skald_sink_delivered_total", "messages that the target has confirmed",
         &SinkInfo::delivered);
-  count("skald_sink_dead_letters_total", "messages that the target has rejected permanently",
-        &SinkInfo::dead_letters);
+  count("skald_sink_dead_letters_total",
+        "messages that were rejected, skipped, or failed in `select`", &SinkInfo::dead_letters);
   count("skald_sink_failures_total", "failed delivery attempts, which are retried",
         &SinkInfo::failures);
+  count("skald_sink_without_rows_total", "messages of which `select` has made no row",
+        &SinkInfo::without_rows);
+  count("skald_sink_without_fields_total",
+        "messages that were not written to InfluxDB, because they had no field",
+        &SinkInfo::without_fields);
+  count("skald_sink_resent_total", "confirmed messages that were sent again, for `resend_s`",
+        &SinkInfo::resent);
+  out.begin("skald_sink_blocked", "1 while the message with this id blocks the sink", false);
+  for (const SinkInfo& one : facts.sinks)
+    out.value({{"sink", one.name}, {"message", one.blocked_id}}, one.blocked_id.empty() ? 0 : 1);
   const auto lag = [&](const char* name, const char* help, bool in_seconds) {
     out.begin(name, help, false);
     for (const admin::QueueInfo& one : queues.listed) {

@@ -589,9 +589,8 @@ class Node {
   /// Returns the interface through which sinks use this node.
   SinkHost sink_host() {
     return {&state_.sinks, [this](std::string_view key) { return state_.runs(key); },
-            [acceptor = state_.acceptor](int fd, const std::string& tenant) {
-              caf::anon_send(acceptor,
-                             OwnClient{fd, auth::own_identity(auth::ClientKind::sink, tenant)});
+            [acceptor = state_.acceptor](int fd, auth::IdentityRef identity) {
+              caf::anon_send(acceptor, OwnClient{fd, std::move(identity)});
             }};
   }
 

@@ -76,11 +76,19 @@ struct SinkInfo {
   std::uint64_t delivered = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t failures = 0;
-  std::uint64_t lag_messages = 0;  ///< messages in the sink's queue
-  std::uint64_t lag_s = 0;         ///< age of the oldest queued message
-  std::string remote_text{};       ///< the target's own words for the last error
+  std::uint64_t lag_messages = 0;      ///< messages in the sink's queue
+  std::uint64_t lag_s = 0;             ///< age of the oldest queued message
+  std::string remote_text{};           ///< the target's own words for the last error
+  std::uint64_t without_rows = 0;      ///< messages of which `select` has made no row
+  std::uint64_t without_fields = 0;    ///< messages that had no field for InfluxDB
+  std::string without_fields_topic{};  ///< of the last one
+  std::uint64_t resent = 0;            ///< confirmed messages that went again, for `resend_s`
+  std::string blocked_id{};            ///< the message that blocks the sink; empty: none
+  std::string blocked_topic{};
+  std::uint64_t blocked_tries = 0;
   SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
-               failures, lag_messages, lag_s, remote_text)
+               failures, lag_messages, lag_s, remote_text, without_rows, without_fields,
+               without_fields_topic, resent, blocked_id, blocked_topic, blocked_tries)
 };
 
 struct Sinks {
@@ -114,12 +122,13 @@ struct ListSinks {
   }
   static std::string view(const Sinks& answer, const ClusterStatus& status) {
     if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, status, false);
-    Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD"}};
+    Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD", "NO ROW"}};
     std::string notes;
     for (const SinkInfo& one : answer.sinks) {
       rows.push_back({one.name, or_dash(one.type), one.node ? name_of(status, one.node) : "-",
                       one.state, std::to_string(one.lag_messages), duration_text(one.lag_s),
-                      std::to_string(one.delivered), std::to_string(one.dead_letters)});
+                      std::to_string(one.delivered), std::to_string(one.dead_letters),
+                      std::to_string(one.without_rows + one.without_fields)});
       if (one.state == "removed") {
         notes +=
             one.name +
@@ -131,30 +140,66 @@ struct ListSinks {
         notes += one.name + ": last error, " + time_text(one.last_error_ms) +
                  " UTC: " + with_remote_text(one.last_error, one.remote_text) + "\n";
       }
+      if (!one.blocked_id.empty()) {
+        notes += one.name + ": blocked by the message " + one.blocked_id + " on " +
+                 config::quoted(one.blocked_topic) + ", tried " +
+                 std::to_string(one.blocked_tries) + " times; `sink skip " + one.name +
+                 "` makes it a dead letter\n";
+      }
+      if (one.without_fields > 0) {
+        notes += one.name + ": messages without a field are not written: " +
+                 std::to_string(one.without_fields) + ", the last on " +
+                 config::quoted(one.without_fields_topic) + "\n";
+      }
     }
     return table(rows) + notes + below(answer.scope, status, false);
   }
 };
 
-struct TestSink {
+struct SinkCommand {
   static constexpr OperationInfo kInfo{
       .name = "sink",
-      .help = "`sink test NAME`: try the target of a sink from this node",
+      .help = "`sink test NAME`: try its target or a message; `sink skip NAME`: unblock it",
+      .details =
+          "`test` tries the target from this node. With a topic, it shows what that message would "
+          "become, and sends nothing. `skip` makes the message that blocks the sink a dead letter.",
       .role = config::Role::operate};
 
   std::string action = "test";
   std::string name;
+  std::string topic;
+  std::string payload;
+  bool hex = false;
 
   Parameters parameters() {
-    return {{"action", &action, "action", "always test"},
-            {"name", &name, "name", "name of the sink", kRequired}};
+    return {{"action", &action, "action", "test or skip"},
+            {"name", &name, "name", "name of the sink", kRequired},
+            {"topic", &topic, "--topic", "show what a message with this topic would become"},
+            {"payload", &payload, "--payload", "the payload of that message"},
+            {"hex", &hex, "--hex", "the payload is given in hexadecimal digits"}};
   }
   Status check() const {
-    if (action != "test") return Error{"the only action is `sink test NAME`"};
+    if (action != "test" && action != "skip")
+      return Error{"the actions are `sink test NAME` and `sink skip NAME`"};
+    if (topic.empty() && (hex || !payload.empty())) return Error{"a payload needs a topic"};
+    if (action == "skip" && !topic.empty()) return Error{"`sink skip` takes no topic"};
     return {};
   }
 };
 
-inline constexpr Task<ListBridges, ListSinks, TestSink> kIntegrationsTask{"Bridges and sinks"};
+/// Internal: `sink skip` asks all nodes, and the one that runs the sink answers.
+struct SkipBlockingMessage {
+  static constexpr OperationInfo kInfo{
+      .name = "skip_blocking_message",
+      .handler = {Handler::parts, Handler::own, Handler::all},
+      .unanswered = "no message blocks a sink of this name; `sinks` shows their states"};
+
+  std::string name;
+
+  Parameters parameters() { return {{"name", &name}}; }
+};
+
+inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage> kIntegrationsTask{
+    "Bridges and sinks"};
 
 }  // namespace skald::admin

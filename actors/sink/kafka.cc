@@ -1,4 +1,4 @@
-// The sink target that writes each message to Kafka as one record.
+// The sink target that writes each row to Kafka as one record.
 #include <librdkafka/rdkafka.h>
 
 #include <algorithm>
@@ -46,7 +46,7 @@ KafkaSettings kafka_settings(const config::SinkOptions& o) {
   return all;
 }
 
-rd_kafka_headers_t* kafka_headers(const sink::Message& message) {
+rd_kafka_headers_t* kafka_headers(const sink::Row& message) {
   rd_kafka_headers_t* const headers = rd_kafka_headers_new(6 + message.properties.size());
   const auto add = [headers](std::string_view name, std::string_view value) {
     rd_kafka_header_add(headers, name.data(), std::ssize(name), value.data(), std::ssize(value));
@@ -140,7 +140,7 @@ class KafkaTarget final : public Target {
                    "; the right to write was not tried"};
   }
 
-  Code produce(const sink::Message& message, Code* report) {
+  Code produce(const sink::Row& message, Code* report) {
     const std::string_view key =
         options().key == config::SinkKey::topic ? message.topic : message.client_id;
     rd_kafka_headers_t* const headers = kafka_headers(message);
@@ -156,7 +156,7 @@ class KafkaTarget final : public Target {
     return code;
   }
 
-  Outcome deliver(const sink::Batch& batch) override {
+  Outcome deliver(const sink::Rows& batch) override {
     Outcome outcome = producer_ == nullptr ? open() : Outcome{};
     if (outcome.kind != Outcome::Kind::taken) return outcome;
     rd_kafka_poll(producer_, 0);  // discard errors that arose since the last batch
@@ -194,7 +194,7 @@ class KafkaTarget final : public Target {
 
   rd_kafka_t* producer_ = nullptr;
   rd_kafka_topic_t* topic_ = nullptr;
-  std::vector<Code> reports_;  // the delivery result of each message
+  std::vector<Code> reports_;  // the delivery result of each row
   std::string trouble_;        // the last error with a Kafka broker
   // True after an error that makes it pointless to wait for the timeout, such as all Kafka brokers
   // being down.

@@ -1,5 +1,6 @@
 sinks_lib = static_library('skald_sinks',
-  files('http.cc', 'kafka.cc', 'postgresql.cc', 'sink_thread.cc', 'sinks.cc', 'target.cc'),
+  files('http.cc', 'kafka.cc', 'mqtt.cc', 'node_socket.cc', 'postgresql.cc', 'sink_thread.cc',
+        'sinks.cc', 'target.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, sink, inbox, admin, curl, spdlog, threads, dependency('libcrypto'),
                  dependency('libpq'), dependency('rdkafka')])

@@ -10,16 +10,16 @@
 #include "actors/sink/target.h"
 #include "config/base/coding.h"
 #include "mqtt/sink/json.h"
+#include "mqtt/sink/sqlstate.h"
 
 namespace skald::actors {
 namespace {
 
 /// The column definitions of the sink's table. Keep docs/guides/sinks.md in step with them.
 constexpr const char* kTableColumns =
-    " (id uuid PRIMARY KEY, time timestamptz NOT NULL, topic text NOT NULL, client_id text NOT "
-    "NULL,"
+    " (id uuid NOT NULL, time timestamptz NOT NULL, topic text NOT NULL, client_id text NOT NULL,"
     " username text NOT NULL, qos smallint NOT NULL, retain boolean NOT NULL, properties jsonb,"
-    " payload bytea NOT NULL, payload_json jsonb)";
+    " payload bytea NOT NULL, payload_json jsonb, PRIMARY KEY (id, time))";
 constexpr const char* kColumnNames =
     " id, time, topic, client_id, username, qos, retain, properties, payload, payload_json";
 constexpr const char* kWithMessages =
@@ -33,22 +33,22 @@ constexpr const char* kWithMessages =
     " AS m (id, time, topic, client_id, username, qos, retain, properties, payload, is_json))";
 /// The PostgreSQL type OIDs of the elements of the array parameters $1 to $10.
 constexpr std::array<Oid, 10> kElementTypes = {25, 1184, 25, 25, 25, 21, 16, 25, 17, 16};
-// PostgreSQL's time origin, 2000-01-01, in ms since 1970.
-constexpr std::uint64_t kYear2000 = 946'684'800'000;
+// PostgreSQL's time origin, 2000-01-01, in microseconds since 1970.
+constexpr std::uint64_t kYear2000Us = 946'684'800'000'000;
 
 /// Encodes the batch as one array per column, in the binary format of array_recv().
-std::vector<std::string> arrays_of(const sink::Batch& batch, bool has_unicode) {
+std::vector<std::string> arrays_of(const sink::Rows& batch, bool has_unicode) {
   std::vector<std::string> arrays;
   for (const Oid type : kElementTypes) {
     std::string& array = arrays.emplace_back();
     for (const Oid word : {1U, 0U, type, static_cast<Oid>(batch.size()), 1U}) put_be32(array, word);
   }
   const auto flag = [](bool on) { return std::string_view(on ? "\1" : "\0", 1); };
-  for (const sink::Message* one : batch) {
+  for (const sink::Row* one : batch) {
     std::string time, qos, properties;
-    put_be64(time, (one->time_ms - kYear2000) * 1000);
+    put_be64(time, one->time_us() - kYear2000Us);
     put_be16(qos, one->qos);
-    sink::put_properties_json(properties, *one);
+    sink::put_properties_json(properties, one->properties);
     const bool fits = has_unicode ||
                       (one->payload.find("\\u") == std::string_view::npos &&
                        std::ranges::all_of(one->payload, [](unsigned char c) { return c < 0x80; }));
@@ -82,7 +82,7 @@ class PostgresqlTarget final : public Target {
  private:
   static bool is_ok(const Outcome& outcome) { return outcome.kind == Outcome::Kind::taken; }
 
-  Outcome deliver(const sink::Batch& batch) override {
+  Outcome deliver(const sink::Rows& batch) override {
     if (link_ == nullptr) {
       if (const Outcome opened = open(); !is_ok(opened)) return failed(opened.why);
     }
@@ -93,8 +93,9 @@ class PostgresqlTarget final : public Target {
     }
     note_sending();
     const char* encoding = PQparameterStatus(link_, "server_encoding");
-    const Outcome outcome = run(
+    Outcome outcome = run(
         statement(), arrays_of(batch, encoding != nullptr && std::string_view(encoding) == "UTF8"));
+    if (outcome.kind == Outcome::Kind::failed) outcome.blame = sink::blame_of_sqlstate(state_);
     const bool lacks_value = outcome.kind == Outcome::Kind::refused && state_ == "23502";
     return lacks_value && !is_ok(check_columns()) ? failed(outcome.why, outcome.remote_text)
                                                   : outcome;
@@ -120,7 +121,7 @@ class PostgresqlTarget final : public Target {
     const std::string& own = options().statement;
     if (own.empty()) {
       return kWithMessages + (" INSERT INTO " + options().table) + " (" + kColumnNames +
-             ") SELECT * FROM messages ON CONFLICT (id) DO NOTHING";
+             ") SELECT * FROM messages ON CONFLICT (" + key_ + ") DO NOTHING";
     }
     const std::string text = own.substr(std::min(own.find_first_not_of(" \t\r\n"), own.size()));
     return kWithMessages +
@@ -132,17 +133,14 @@ class PostgresqlTarget final : public Target {
   Outcome open() {
     Outcome outcome = connect();
     if (!is_ok(outcome)) return outcome;
-    // Make confirmed rows survive a crash of the server, and make the server abort statements that
-    // we have given up on.
-    outcome =
-        run("SELECT set_config('synchronous_commit', "
-            "replace(current_setting('synchronous_commit'), 'off', 'local'), false), "
-            "set_config('statement_timeout', '" +
-            std::to_string(options().timeout_ms) + "', false)");
-    if (is_ok(outcome)) outcome = run(statement(), arrays_of({}, true));
+    outcome = run(statement(), arrays_of({}, true));
+    const auto lacks_key = [this] { return state_ == "42P10" && options().statement.empty(); };
+    if (lacks_key()) {
+      key_ = "id";  // as release 1.0.0 made its tables
+      outcome = run(statement(), arrays_of({}, true));
+    }
     if (is_ok(outcome)) return check_columns();
-    if (state_ == "42P10" && options().statement.empty())
-      outcome.why += "; the column id must be the primary key";
+    if (lacks_key()) outcome.why += "; the table needs the primary key (id, time)";
     if (state_ != "42P01" || !options().create_table || !options().statement.empty())
       return outcome;
     return run("CREATE TABLE IF NOT EXISTS " + options().table + kTableColumns);
@@ -198,7 +196,8 @@ class PostgresqlTarget final : public Target {
       if (PQstatus(link_) == CONNECTION_BAD) return broken();
       if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return timed_out();
     }
-    return PQsetnonblocking(link_, 1) == 0 ? Outcome{} : broken();
+    return PQsetnonblocking(link_, 1) == 0 && PQenterPipelineMode(link_) != 0 ? Outcome{}
+                                                                              : broken();
   }
 
   bool await(short events) const {
@@ -208,8 +207,15 @@ class PostgresqlTarget final : public Target {
     return false;
   }
 
-  /// Runs a statement and reads all its results, because only the last result confirms the commit.
-  Outcome run(const std::string& sql, const std::vector<std::string>& arrays = {}) {
+  /// Sends a statement in one transaction with our settings. They make confirmed rows survive a
+  /// crash of the server, and make it abort statements that we have given up on. Settings of the
+  /// session would not do: behind a pooler, other programs would get them, and we might not.
+  bool send_with_settings(const std::string& sql, const std::vector<std::string>& arrays) {
+    const std::string settings =
+        "SELECT set_config('synchronous_commit', "
+        "replace(current_setting('synchronous_commit'), 'off', 'local'), true), "
+        "set_config('statement_timeout', '" +
+        std::to_string(options().timeout_ms) + "', true)";
     std::vector<const char*> values;
     std::vector<int> sizes;
     for (const std::string& array : arrays) {
@@ -217,23 +223,39 @@ class PostgresqlTarget final : public Target {
       sizes.push_back(static_cast<int>(array.size()));
     }
     const std::vector<int> binary(arrays.size(), 1);
-    if (PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
-                          values.data(), sizes.data(), binary.data(), 0) == 0)
-      return broken();
+    return PQsendQueryParams(link_, settings.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) !=
+               0 &&
+           PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
+                             values.data(), sizes.data(), binary.data(), 0) != 0 &&
+           PQpipelineSync(link_) != 0;
+  }
+
+  /// Runs a statement and reads all its results, because only the last result confirms the commit.
+  Outcome run(const std::string& sql, const std::vector<std::string>& arrays = {}) {
+    state_.clear();
     value_.clear();
-    for (Outcome outcome;;) {
+    if (!send_with_settings(sql, arrays)) return broken();
+    Outcome outcome;
+    for (bool is_of_settings = true; PQstatus(link_) != CONNECTION_BAD;) {
       for (int unsent; (unsent = PQflush(link_)) != 0 || PQisBusy(link_) != 0;) {
         if (unsent >= 0 && !await(unsent > 0 ? POLLIN | POLLOUT : POLLIN)) return timed_out();
         if (unsent < 0 || PQconsumeInput(link_) == 0) return broken();
       }
-      PGresult* const result = PQgetResult(link_);
-      if (result == nullptr) return PQtransactionStatus(link_) == PQTRANS_IDLE ? outcome : broken();
-      const ExecStatusType status = PQresultStatus(result);
-      if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) outcome = outcome_of(result);
-      if (PQntuples(result) > 0 && PQnfields(result) > 0) value_ = PQgetvalue(result, 0, 0);
-      PQclear(result);
-      if (PQstatus(link_) == CONNECTION_BAD) return broken();
+      const std::unique_ptr<PGresult, void (*)(PGresult*)> result(PQgetResult(link_), PQclear);
+      if (!result) {  // the end of one statement's results
+        is_of_settings = false;
+        if (!may_wait()) return timed_out();
+        continue;
+      }
+      const ExecStatusType status = PQresultStatus(result.get());
+      if (status == PGRES_PIPELINE_SYNC)
+        return PQtransactionStatus(link_) == PQTRANS_IDLE ? outcome : broken();
+      if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK && is_ok(outcome))
+        outcome = outcome_of(result.get());
+      if (!is_of_settings && PQntuples(result.get()) > 0 && PQnfields(result.get()) > 0)
+        value_ = PQgetvalue(result.get(), 0, 0);
     }
+    return broken();
   }
 
   Outcome outcome_of(const PGresult* error) {
@@ -243,14 +265,9 @@ class PostgresqlTarget final : public Target {
     };
     state_ = field(PG_DIAG_SQLSTATE);
     if (state_.empty()) return broken();
-    // The SQLSTATE classes of errors that a single bad row can cause: cardinality, data,
-    // constraints, check options, limits, and RAISE in a trigger.
-    constexpr std::string_view kOfRows[] = {"21", "22", "23", "44", "54", "P0"};
-    const bool lacks_partition = state_ == "23514" && field(PG_DIAG_CONSTRAINT_NAME).empty();
-    const bool is_of_rows =
-        std::ranges::count(kOfRows, state_.substr(0, 2)) > 0 && !lacks_partition;
     Outcome outcome = failure("PostgreSQL answers " + state_, field(PG_DIAG_MESSAGE_PRIMARY));
-    if (is_of_rows) outcome.kind = Outcome::Kind::refused;
+    if (sink::is_bad_row(state_, !field(PG_DIAG_CONSTRAINT_NAME).empty()))
+      outcome.kind = Outcome::Kind::refused;
     return outcome;
   }
 
@@ -259,8 +276,9 @@ class PostgresqlTarget final : public Target {
   }
 
   PGconn* link_ = nullptr;
-  std::string state_;  // SQLSTATE of the last error
-  std::string value_;  // the first value that the last statement returned
+  std::string key_ = "id, time";  // the columns of the table's primary key
+  std::string state_;             // SQLSTATE of the last statement's error; empty: none
+  std::string value_;             // the first value that the last statement returned
 };
 
 }  // namespace

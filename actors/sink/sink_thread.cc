@@ -4,10 +4,8 @@
 #include <pthread.h>
 #include <spdlog/spdlog.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "actors/process/clock.h"
 #include "actors/process/entropy.h"
@@ -80,62 +78,56 @@ void SinkThread::step() {
   const bool is_here = runs_here();
   if (!is_here && core_.is_connected()) core_.close("another node runs it", now_ms());
   if (!core_.is_connected()) hang_up();
-  if (!is_here) target_.reset();
-  if (is_here && fd_ < 0 && core_.wants_node(now_ms())) connect();
-  write();
+  if (!is_here && !core_.keeps_lines()) target_.reset();
+  if (is_here && !socket_ && core_.wants_node(now_ms())) {
+    const int fd = connect(auth::ClientKind::sink);
+    if (fd >= 0) socket_.emplace(fd);
+    socket_ ? core_.connected() : core_.close("the node has no file descriptor left", now_ms());
+  }
+  core_.skip(take_skip(), now_ms());
   report();
-  const std::uint64_t now = now_ms();
-  const int events = (core_.reads() ? POLLIN : 0) | (core_.output().empty() ? 0 : POLLOUT);
-  pollfd socket{fd_, static_cast<short>(events), 0};
-  poll(&socket, 1, static_cast<int>(std::clamp(core_.due_ms(), now, now + kSinkTickMs) - now));
-  if ((socket.revents & POLLIN) != 0) read();
-  if ((socket.revents & (POLLHUP | POLLERR)) != 0 && core_.is_connected())
-    core_.close("its own node has closed the connection", now_ms());
+  exchange();
   if (const std::optional<sink::Batch> batch = core_.next(now_ms())) send(*batch);
 }
 
-void SinkThread::connect() {
+/// Returns a socket to the node, or -1.
+int SinkThread::connect(auth::ClientKind kind) {
   const std::lock_guard lock(mutex_);
   int ends[2];
   if (!host_ || socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0)
-    return core_.close("the node has no file descriptor left", now_ms());
-  host_->serve(ends[1], options_.tenant);
-  fd_ = ends[0];
-  core_.connected();
+    return -1;
+  host_->serve(ends[1], auth::own_identity(kind, options_.tenant));
+  return ends[0];
 }
 
-/// Closes the socket to the node, after waiting briefly for the node to close its end. If we closed
-/// first, the node could get a write error and miss our last acks.
 void SinkThread::hang_up() {
-  if (fd_ < 0) return;
-  write();
-  pollfd socket{fd_, POLLRDHUP, 0};
-  poll(&socket, 1, kSinkTickMs);
-  close(std::exchange(fd_, -1));
-  in_ = {};
+  if (socket_) socket_->hang_up(core_.output());
+  socket_.reset();
 }
 
-void SinkThread::read() {
-  char buffer[64 << 10];
-  while (core_.is_connected() && core_.reads()) {
-    const ssize_t size = recv(fd_, buffer, sizeof buffer, 0);
-    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (size <= 0) return core_.close("its own node has closed the connection", now_ms());
-    in_.append(buffer, size);
-    in_.erase(0, core_.received(in_, now_ms()));
-  }
-}
-
-void SinkThread::write() {
-  std::string& out = core_.output();
-  if (fd_ < 0 || out.empty()) return;
-  out.erase(0, std::max<ssize_t>(0, ::send(fd_, out.data(), out.size(), MSG_NOSIGNAL)));
+/// Passes bytes in both directions. Waits for them until the next batch is due, or for a tick.
+void SinkThread::exchange() {
+  if (!socket_) return void(poll(nullptr, 0, kSinkTickMs));
+  const auto feed = [this] { socket_->in.erase(0, core_.received(socket_->in, now_ms())); };
+  socket_->write(core_.output());
+  feed();
+  const std::uint64_t now = now_ms();
+  const bool is_open =
+      socket_->wait(core_.reads(), !core_.output().empty(),
+                    static_cast<int>(std::clamp(core_.due_ms(), now, now + kSinkTickMs) - now));
+  while (core_.is_connected() && core_.reads() && socket_->read()) feed();
+  if (!is_open && core_.is_connected())
+    core_.close("its own node has closed the connection", now_ms());
+  socket_->write(core_.output());  // acks of messages without rows must not hold up a batch
 }
 
 void SinkThread::send(const sink::Batch& batch) {
-  const auto is_wanted = [this] { return now_ms() < stop_ms_ && runs_here(); };
+  const auto is_wanted = [this] {
+    return now_ms() < stop_ms_ && (core_.keeps_lines() || runs_here());
+  };
   if (!target_) {
-    auto made = Target::make(options_, is_wanted);
+    auto made =
+        Target::make(options_, is_wanted, [this] { return connect(auth::ClientKind::rule); });
     if (!made) return core_.answered({sink::Outcome::Kind::failed, made.error().message}, now_ms());
     target_ = std::move(*made);
   }
@@ -151,6 +143,11 @@ bool SinkThread::runs_here() {
   return host_ && host_->runs_here(queue_key_);
 }
 
+std::string SinkThread::take_skip() {
+  const std::lock_guard lock(mutex_);
+  return host_ ? host_->status->take_skip(options_.name) : "";
+}
+
 void SinkThread::report() {
   const std::lock_guard lock(mutex_);
   if (!host_) return;
@@ -158,6 +155,7 @@ void SinkThread::report() {
     spdlog::log(notice.level == Notice::Level::info ? spdlog::level::info : spdlog::level::warn,
                 "{}", notice.text);
   const sink::Stats& stats = core_.stats();
+  const sink::Message* const blocking = core_.blocking();
   host_->status->set(
       {.name = options_.name,
        .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),
@@ -169,7 +167,14 @@ void SinkThread::report() {
        .delivered = stats.delivered,
        .dead_letters = stats.dead_letters,
        .failures = stats.failures,
-       .remote_text = stats.remote_text});
+       .remote_text = stats.remote_text,
+       .without_rows = stats.without_rows,
+       .without_fields = stats.without_fields,
+       .without_fields_topic = stats.without_fields_topic,
+       .resent = stats.resent,
+       .blocked_id = std::string(blocking == nullptr ? "" : blocking->id),
+       .blocked_topic = std::string(blocking == nullptr ? "" : blocking->topic),
+       .blocked_tries = core_.blocking_tries()});
 }
 
 }  // namespace skald::actors

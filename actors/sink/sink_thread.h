@@ -14,6 +14,7 @@
 #include <thread>
 
 #include "actors/loop/actor_stats.h"
+#include "actors/sink/node_socket.h"
 #include "actors/sink/sinks.h"
 #include "actors/sink/target.h"
 #include "mqtt/sink/sink.h"
@@ -38,12 +39,12 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
  private:
   void run();
   void step();
-  void connect();
+  int connect(auth::ClientKind kind);
   void hang_up();
-  void read();
-  void write();
+  void exchange();
   void send(const sink::Batch& batch);
   bool runs_here();
+  std::string take_skip();
   void report();
   std::uint64_t now_ms() const;
 
@@ -61,8 +62,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   // Used only by the sink's thread.
   sink::Sink core_;
   std::unique_ptr<Target> target_;
-  int fd_ = -1;
-  std::string in_;
+  std::optional<NodeSocket> socket_;
 };
 
 }  // namespace skald::actors

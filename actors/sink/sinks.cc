@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "actors/process/clock.h"
 #include "actors/sink/sink_thread.h"
 #include "config/base/utf8.h"
 #include "config/keys.h"
+#include "mqtt/sink/preview.h"
 
 namespace skald::actors {
 
@@ -32,10 +34,17 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
   }
 }
 
-Result<std::string> test_sink(const config::Options& options, const std::string& name) {
+Result<std::string> test_sink(const config::Options& options, const admin::SinkCommand& command) {
+  const std::string& name = command.name;
   const auto found = std::ranges::find(options.sinks, name, &config::SinkOptions::name);
   if (found == options.sinks.end())
     return Error{"this node has no sink " + config::quoted(name) + "; `sinks` lists them"};
+  if (!command.topic.empty()) {
+    const std::optional<std::string> payload =
+        command.hex ? sink::from_hex(command.payload) : command.payload;
+    if (!payload) return Error{"with --hex, the payload must be pairs of hexadecimal digits"};
+    return sink::preview(*found, command.topic, *payload, Clock::wall_ms());
+  }
   config::SinkOptions brief = *found;
   brief.timeout_ms = std::min(brief.timeout_ms, 4000U);
   auto target = Target::make(brief, [] { return true; });

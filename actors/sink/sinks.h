@@ -11,6 +11,7 @@
 #include "actors/state/sink_status.h"
 #include "config/base/result.h"
 #include "config/options.h"
+#include "mqtt/auth/identity.h"
 
 namespace skald::actors {
 
@@ -21,8 +22,8 @@ struct SinkHost {
   SinkStatus* status = nullptr;
   /// True if this node runs the sink whose queue is at `key` of the inbox store.
   std::function<bool(std::string_view key)> runs_here;
-  /// Hands the socket to the node, which serves it as the sink's MQTT connection.
-  std::function<void(int fd, const std::string& tenant)> serve;
+  /// Hands the socket to the node, which serves it as an MQTT connection of an own client.
+  std::function<void(int fd, auth::IdentityRef identity)> serve;
 };
 
 class Sinks {
@@ -38,7 +39,8 @@ class Sinks {
   std::map<std::string, std::shared_ptr<SinkThread>> all_;
 };
 
-/// Tests the target of a sink, and describes the result. Blocks for up to 5 s. Thread-safe.
-Result<std::string> test_sink(const config::Options& options, const std::string& name);
+/// Tests the target of a sink, or what it makes of the command's message, and describes the result.
+/// Blocks for up to 5 s. Thread-safe.
+Result<std::string> test_sink(const config::Options& options, const admin::SinkCommand& command);
 
 }  // namespace skald::actors

@@ -15,14 +15,17 @@ namespace {
 
 /// The secrets to redact, because a library or a server may repeat them in an error.
 std::vector<std::string> secrets_of(const config::SinkOptions& options) {
-  std::vector<std::string> all = {options.password, options.signing_secret};
+  if (options.url.empty()) return {};
+  std::vector<std::string> all = {options.password, options.signing_secret, options.token};
   const std::string url = options.url.substr(options.url.find("://") + 3);
   if (const std::size_t at = url.find('@'), colon = url.find(':'); at != url.npos && colon < at)
     all.push_back(url.substr(colon + 1, at - colon - 1));
   std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
   for (std::string one; std::getline(query, one, '&');) {
     const std::string value = one.substr(one.find('=') + 1);
-    if (config::looks_secret(one) || options.type == config::SinkType::http) all.push_back(value);
+    const bool is_password = one.starts_with("p=") || one.starts_with("?p=");  // of InfluxDB 1
+    if (config::looks_secret(one) || is_password || options.type == config::SinkType::http)
+      all.push_back(value);
   }
   for (const auto* list : {&options.headers, &options.properties}) {
     for (const std::string& one : *list) {
@@ -55,6 +58,7 @@ Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
   std::string headers;
   for (const auto& [path, text] : {std::pair(&options.password_file, &options.password),
                                    {&options.signing_secret_file, &options.signing_secret},
+                                   {&options.token_file, &options.token},
                                    {&options.headers_file, &headers}}) {
     if (path->empty()) continue;
     const Result<config::ConfigFile> file = config::read_config_file(*path, 64 << 10);
@@ -62,6 +66,8 @@ Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
     *text = file->text.substr(0, file->text.find_last_not_of("\r\n") + 1);
     if (text->empty()) return Error{*path + ": the file is empty"};
   }
+  if (!config::is_http_header("Token: " + options.token))
+    return Error{options.token_file + ": the token must be one line"};
   std::istringstream lines(headers);
   for (std::string line; std::getline(lines, line);) {
     if (trimmed(line).empty()) continue;
@@ -72,20 +78,22 @@ Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
 }
 
 Result<std::unique_ptr<Target>> Target::make(const config::SinkOptions& options,
-                                             std::function<bool()> is_wanted) {
+                                             std::function<bool()> is_wanted, ConnectRule connect) {
   Result<config::SinkOptions> whole = with_secrets(options);
   if (!whole) return whole.error();
-  std::unique_ptr<Target> target = options.type == config::SinkType::http ? make_http_target()
-                                   : options.type == config::SinkType::kafka
-                                       ? make_kafka_target()
-                                       : make_postgresql_target();
+  using Type = config::SinkType;
+  std::unique_ptr<Target> target = options.type == Type::postgresql ? make_postgresql_target()
+                                   : options.type == Type::kafka    ? make_kafka_target()
+                                   : options.type == Type::mqtt
+                                       ? make_mqtt_target(std::move(connect))
+                                       : make_http_target();
   target->options_ = std::move(*whole);
   target->is_wanted_ = std::move(is_wanted);
   return target;
 }
 
 sink::Outcome Target::send(const sink::Batch& batch) {
-  return in_time([&] { return deliver(batch); });
+  return in_time([&] { return deliver(sink::rows_of(batch)); });
 }
 
 sink::Outcome Target::test() {

@@ -11,18 +11,23 @@
 
 #include "config/base/result.h"
 #include "config/options.h"
-#include "mqtt/sink/batcher.h"
+#include "mqtt/sink/message.h"
+#include "mqtt/sink/outcome.h"
 
 namespace skald::actors {
+
+/// Connects to the own node as an auth::ClientKind::rule. Returns the socket, or -1.
+using ConnectRule = std::function<int()>;
 
 class Target {
  public:
   using Outcome = sink::Outcome;
 
   /// Creates the target. Its blocking calls end early when `is_wanted` returns false. Fails only if
-  /// a file with a secret is unreadable or invalid.
+  /// a file with a secret is unreadable or invalid. Only send() uses `connect`.
   static Result<std::unique_ptr<Target>> make(const config::SinkOptions& options,
-                                              std::function<bool()> is_wanted);
+                                              std::function<bool()> is_wanted,
+                                              ConnectRule connect = {});
   virtual ~Target() = default;
 
   /// Delivers the batch to the target, and returns within `timeout_ms`. With an empty batch it only
@@ -35,7 +40,7 @@ class Target {
   /// The longest time that a target may block between two checks of may_wait().
   static constexpr int kSliceMs = 50;
 
-  virtual Outcome deliver(const sink::Batch& batch) = 0;
+  virtual Outcome deliver(const sink::Rows& rows) = 0;
   virtual Outcome examine() { return deliver({}); }
 
   bool may_wait() const;
@@ -64,13 +69,14 @@ class Target {
   bool has_sent_ = false;
 };
 
-/// Returns `options` with the secrets filled in from `password_file`, `headers_file` and
-/// `signing_secret_file`.
+/// Returns `options` with the secrets filled in from `password_file`, `headers_file`,
+/// `token_file` and `signing_secret_file`.
 Result<config::SinkOptions> with_secrets(config::SinkOptions options);
 
 // The factories that Target::make() uses.
 std::unique_ptr<Target> make_http_target();
 std::unique_ptr<Target> make_postgresql_target();
 std::unique_ptr<Target> make_kafka_target();
+std::unique_ptr<Target> make_mqtt_target(ConnectRule connect);
 
 }  // namespace skald::actors

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,22 @@ class SinkStatus {
   void drop(const std::string& name) {
     const std::lock_guard lock(mutex_);
     sinks_.erase(name);
+    skips_.erase(name);
+  }
+  /// Asks the sink to skip the message that blocks it, and returns its state. Absent if no message
+  /// blocks it on this node.
+  std::optional<admin::SinkInfo> ask_to_skip(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    const auto found = sinks_.find(name);
+    if (found == sinks_.end() || found->second.blocked_id.empty()) return std::nullopt;
+    skips_[name] = found->second.blocked_id;
+    return found->second;
+  }
+  /// The id of the message that the sink has been asked to skip since the last call; empty: none.
+  std::string take_skip(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    const auto skip = skips_.extract(name);
+    return skip ? skip.mapped() : "";
   }
   /// All sinks, sorted by name. The lag is not filled in, because only the leader of a sink's queue
   /// knows it.
@@ -34,6 +51,7 @@ class SinkStatus {
  private:
   mutable std::mutex mutex_;
   std::map<std::string, admin::SinkInfo> sinks_;
+  std::map<std::string, std::string> skips_;  // message ids, by sink
 };
 
 }  // namespace skald::actors

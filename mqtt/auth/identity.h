@@ -38,6 +38,7 @@ enum class ClientKind : std::uint8_t {
   operator_,  ///< acts for an operator; may end the session of any user
   importer,   ///< `skald import`: begins the sessions of users, and fills their queues
   sink,       ///< feeds a queue to an external system; publishes only dead letters
+  rule,       ///< publishes the rows of a sink of type `mqtt`
 };
 
 /// The facts that a login method (password, certificate, token or service) reports about a client.

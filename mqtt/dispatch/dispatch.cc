@@ -50,6 +50,11 @@ bool Dispatch::is_of_removed_sink(std::string_view tenant, std::string_view queu
          !sink::lists(*sinks_, tenant, topic::parse_filter(queue).group);
 }
 
+bool Dispatch::is_of_rule(std::string_view tenant, std::string_view queue) const {
+  return sink::is_sink_queue(queue) && sinks_ &&
+         sinks_->find(sink::rule_entry(tenant, topic::parse_filter(queue).group)) != sinks_->npos;
+}
+
 void Dispatch::add(Session& session, std::uint64_t number) {
   session.number = number != 0 ? number : session.publisher().session;
   SKALD_ASSERT(sessions_.emplace(session.number, &session).second);

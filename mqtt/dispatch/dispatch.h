@@ -186,6 +186,8 @@ class Dispatch {
   void set_silent(std::vector<NodeId> nodes) { silent_nodes_ = std::move(nodes); }
   /// Sets the cluster's sinks (mqtt/sink/sink_list.h). The queues of others get no publishes.
   void set_sinks(std::string list);
+  /// True if the queue with this id belongs to a sink of type `mqtt`.
+  bool is_of_rule(std::string_view tenant, std::string_view queue) const;
 
   // -- deliveries to store: take them after each publish
 

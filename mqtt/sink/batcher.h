@@ -5,7 +5,8 @@
 // has moved to another node and the old node is still sending.
 //
 // After a failed batch the batch size is halved, and after a success it grows again. This isolates
-// a bad message, and also finds a size that the target can handle.
+// a bad message, and also finds a size that the target can handle. A message that still fails when
+// it is sent alone blocks the sink, if the target may have failed because of it.
 #pragma once
 
 #include <cstdint>
@@ -18,26 +19,10 @@
 #include "config/base/random.h"
 #include "config/options.h"
 #include "mqtt/sink/message.h"
+#include "mqtt/sink/outcome.h"
+#include "mqtt/sink/resend_log.h"
 
 namespace skald::sink {
-
-/// The target's answer to a batch.
-struct Outcome {
-  enum class Kind : std::uint8_t {
-    taken,
-    refused,  ///< the batch has a bad message, or is too large
-    failed,   ///< a failure unrelated to the content; the batch may still have arrived
-  };
-
-  Kind kind = Kind::taken;
-  std::string why{};  ///< for the log and all operators, so it never quotes a message
-  std::uint64_t retry_after_ms = 0;  ///< the delay that the target requests before a retry
-  std::vector<bool> taken{};         ///< after a partial success, marks the messages that arrived
-  /// The target's own words. They may quote a message, so they are treated as payload.
-  std::string remote_text{};
-
-  std::string full_text() const { return remote_text.empty() ? why : why + ": " + remote_text; }
-};
 
 class Batcher {
  public:
@@ -46,10 +31,14 @@ class Batcher {
   /// Once a message is older than `linger_ms` plus this time, it counts as backlog, and is sent
   /// without waiting for the batch to fill.
   static constexpr std::uint64_t kBacklogMs = 1000;
+  /// While the ResendLog has lines, an idle sink tests its target this often.
+  static constexpr std::uint64_t kProbeMs = 1000;
 
   struct Settled {
     std::vector<std::uint16_t> taken;  ///< packet ids of the messages that the target accepted
     std::unique_ptr<Message> dead;     ///< a message that the target refused even when sent alone
+    bool is_out_of_tries = false;      ///< `dead` was not refused, but has reached `max_tries`
+    std::size_t resent = 0;            ///< messages of the ResendLog that the target accepted
   };
 
   /// `options` must outlive this object.
@@ -67,11 +56,23 @@ class Batcher {
   std::optional<Batch> next(std::uint64_t now_ms);
   Settled answered(const Outcome& outcome, std::uint64_t now_ms);
 
+  /// The message that blocks the sink, or null.
+  const Message* blocking() const { return tries_ > 0 ? waiting_.front().get() : nullptr; }
+  /// How often that message has failed alone.
+  std::uint32_t tries() const { return tries_; }
+  /// Removes that message, and ends the pause. Requires: there is one.
+  std::unique_ptr<Message> take_blocking();
+
+  /// True while the ResendLog has lines.
+  bool keeps_lines() const { return !resend_log_.empty(); }
   std::size_t bytes() const { return bytes_; }
   /// True if the target has answered the last batch, whether it took or refused it.
   bool has_target() const { return has_target_; }
 
  private:
+  void pace(const Outcome& outcome, std::uint64_t now_ms);
+  Settled settle(const Outcome& outcome);
+
   const config::SinkOptions& options_;
   Random random_;
   std::deque<std::unique_ptr<Message>> waiting_;
@@ -79,11 +80,15 @@ class Batcher {
   const std::size_t most_ =
       options_.format == config::SinkFormat::payload ? 1 : options_.batch_messages;
   std::size_t size_ = most_;  // maximum number of messages in the next batch
-  std::size_t sent_ = 0;      // messages in the last batch
+  Batch sent_;                // the new messages in the last batch
+  bool is_resend_ = false;    // the last batch came from resend_log_
   std::uint64_t sent_ms_ = 0;
   std::uint64_t pause_ms_ = 0;
   std::uint64_t retry_ms_ = 0;  // earliest time of the next try
   bool has_target_ = false;
+  std::uint32_t tries_ = 0;
+  std::uint32_t blamed_tries_ = 0;  // those that count towards `max_tries`
+  ResendLog resend_log_{options_.resend_s};
 };
 
 }  // namespace skald::sink

@@ -2,14 +2,18 @@
 
 #include <algorithm>
 
-#include "mqtt/codec/types.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
 
 namespace skald::sink {
 
+std::size_t MadeRow::size() const {
+  std::size_t size = sizeof *this + topic.size() + payload.size() + client_id.size() + user.size();
+  for (const Property& one : properties) size += sizeof one + one.name.size() + one.value.size();
+  return size;
+}
+
 Message::Message(std::string_view body) : bytes_(body) {
-  using Name = codec::Property;
   Reader packet(bytes_);
   topic = packet.raw(packet.be16());
   packet_id = packet.be16();
@@ -23,22 +27,14 @@ Message::Message(std::string_view body) : bytes_(body) {
     encoded_.remove_prefix(std::min(kExpiryBytes, encoded_.size()));
   std::string_view rest = encoded_;
   take_envelope(rest, *this);
-  for (Reader reader(rest); !reader.rest().empty();) {
-    const auto text = [&reader] { return reader.raw(reader.be16()); };
-    const auto name = static_cast<Name>(reader.u8());
-    if (name == Name::user_property) {
-      properties.push_back({Property::Kind::user, text(), text()});
-    } else if (name == Name::content_type) {
-      properties.push_back({Property::Kind::text, "content_type", text()});
-    } else if (name == Name::response_topic) {
-      properties.push_back({Property::Kind::text, "response_topic", text()});
-    } else if (name == Name::correlation_data) {
-      properties.push_back({Property::Kind::binary, "correlation_data", text()});
-    } else if (name == Name::payload_format_indicator) {
-      properties.push_back(
-          {Property::Kind::text, "payload_format", reader.u8() != 0 ? "utf-8" : "bytes"});
-    }
-  }
+  properties = read_properties(rest);
+}
+
+std::size_t Message::size() const {
+  std::size_t size = bytes_.size();
+  if (!rows) return size;
+  for (const MadeRow& row : *rows) size += row.size();
+  return size;
 }
 
 std::string Message::as_dead_letter(std::string_view queue, std::string_view reason) const {
@@ -50,6 +46,19 @@ std::string Message::as_dead_letter(std::string_view queue, std::string_view rea
   std::string out;
   mqtt::put_publication(out, letter);
   return out;
+}
+
+Rows rows_of(const Batch& batch) {
+  Rows all;
+  all.reserve(batch.size());
+  for (const Message* message : batch) {
+    if (!message->rows) {
+      all.push_back(message);
+      continue;
+    }
+    for (const MadeRow& row : *message->rows) all.push_back(&row);
+  }
+  return all;
 }
 
 }  // namespace skald::sink

@@ -1,45 +1,64 @@
-// One message of a sink's queue, on its way to the target.
+// One message of a sink's queue, and the rows that its target gets for it.
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <forward_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "mqtt/sink/envelope.h"
+#include "mqtt/sink/properties.h"
 
 namespace skald::sink {
 
-/// A property of MQTT 5, as its publisher has sent it.
-struct Property {
-  enum class Kind : std::uint8_t { text, binary, user };
+/// The unit that a target stores. It does not own its bytes.
+struct Row : Envelope {
+  std::string_view topic{};
+  std::string_view payload{};
+  Properties properties{};
+};
 
-  Kind kind = Kind::text;
-  std::string_view name;  ///< "content_type", say; or the name of a user property
-  std::string_view value;
+/// A row that the Shaper has made. Its views point into its message, or into the row itself.
+class MadeRow : public Row {
+ public:
+  MadeRow() = default;
+  MadeRow(MadeRow&&) = default;
+  MadeRow& operator=(MadeRow&&) = default;
+
+  /// Returns a view that lasts as long as the row.
+  std::string_view keep(std::string bytes) { return kept_.emplace_front(std::move(bytes)); }
+  /// In bytes. It counts the views, which a target copies even if the row does not own them.
+  std::size_t size() const;
+
+ private:
+  std::forward_list<std::string> kept_;
 };
 
 /// A parsed message, which owns the bytes that its string views point to. If the message has no
 /// envelope, `id` is empty.
-class Message : public Envelope {
+class Message : public Row {
  public:
   /// `body` is the body of an MQTT 5 PUBLISH that this node has sent to the sink. It must have QoS
   /// 1, and no topic alias or subscription id. It is parsed without the codec, because the user
   /// properties added for sinks (envelope.h) may exceed the codec's limits.
   explicit Message(std::string_view body);
+  /// A message that is in no queue. The views of `row` must outlive it.
+  explicit Message(const Row& row) : Row(row) {}
   Message(const Message&) = delete;
   Message& operator=(const Message&) = delete;
 
-  std::size_t size() const { return bytes_.size(); }
+  /// In bytes, with its rows.
+  std::size_t size() const;
+  std::size_t row_count() const { return rows ? rows->size() : 1; }
   /// Encodes this message as a dead letter (mqtt/publication_codec.h). The sink publishes the
   /// result as a payload, to a topic that names the queue of dead letters.
   std::string as_dead_letter(std::string_view queue, std::string_view reason) const;
 
   std::uint16_t packet_id = 0;
-  std::string_view topic;
-  std::string_view payload;
-  std::vector<Property> properties;
+  /// The rows that the target has not taken yet. Absent: the message is its own single row.
+  std::optional<std::vector<MadeRow>> rows;
 
  private:
   const std::string bytes_;
@@ -48,5 +67,11 @@ class Message : public Envelope {
 
 /// Messages that go to the target together, in their order.
 using Batch = std::vector<const Message*>;
+using Rows = std::vector<const Row*>;
+
+/// The most rows of one message, and of one batch.
+inline constexpr std::size_t kMaxRows = 10'000;
+
+Rows rows_of(const Batch& batch);
 
 }  // namespace skald::sink

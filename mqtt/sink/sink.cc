@@ -43,7 +43,7 @@ void Sink::close(const std::string& why, std::uint64_t now_ms) {
 
 std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
   std::size_t taken = 0;
-  while (is_connected_) {
+  while (is_connected_ && reads()) {
     const Event event = client_.read(in.substr(taken));
     if (event.kind == Event::Kind::none) break;
     taken += event.frame.bytes.size();
@@ -54,14 +54,11 @@ std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
 
 void Sink::on_event(const Event& event, std::uint64_t now_ms) {
   if (event.kind == Event::Kind::message) {
-    auto message = std::make_unique<Message>(event.frame.body);
-    if (!message->id.empty()) return batcher_.add(std::move(message));
-    send_dead_letter(
-        *message, {Outcome::Kind::refused, "it was published at a node of a release without sinks"},
-        now_ms);
+    on_message(std::make_unique<Message>(event.frame.body), now_ms);
   } else if (event.kind == Event::Kind::ack) {
     on_dead_letter_ack(event, now_ms);
   } else if (event.kind == Event::Kind::accepted) {
+    if (!shaper_) return close("`select` cannot run: " + shaper_.error().message, now_ms);
     codec::Subscribe subscribe;
     subscribe.entries = {
         {queue::alias_of(queue()) + "/" + options_.filter, {codec::QoS::at_least_once}}};
@@ -80,6 +77,28 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
     is_subscribed_ = true;
     tries_ = 0;
   }
+}
+
+void Sink::on_message(std::unique_ptr<Message> message, std::uint64_t now_ms) {
+  Outcome refusal{Outcome::Kind::refused};
+  if (message->id.empty()) {
+    refusal.why = "it was published at a node of a release without sinks";
+    return send_dead_letter(*message, refusal, now_ms);
+  }
+  if (const Status shaped = shaper_->shape(*message); !shaped) {
+    refusal.why = options_.select.empty() ? "it cannot be encoded" : "`select` fails for it";
+    refusal.remote_text = shaped.error().message;
+    return send_dead_letter(*message, refusal, now_ms);
+  }
+  if (message->row_count() > 0) return batcher_.add(std::move(message));
+  if (shaper_->lacked_fields()) {
+    ++stats_.without_fields;
+    stats_.without_fields_topic = message->topic;
+  } else {
+    ++stats_.without_rows;
+    refused_ = 0;
+  }
+  client_.send(codec::PacketType::puback, message->packet_id);
 }
 
 /// Publishes the dead letter under the packet id of the original message. Its PUBACK then tells
@@ -116,7 +135,8 @@ void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
 /// Batches wait until all pending acks and dead letters have been written to the node. The caller
 /// is blocked while it sends a batch, so they would otherwise be delayed.
 std::uint64_t Sink::due_ms() const {
-  return is_subscribed_ && client_.output().empty() ? batcher_.due_ms() : UINT64_MAX;
+  const bool may_send = is_subscribed_ ? client_.output().empty() : keeps_lines();
+  return may_send ? batcher_.due_ms() : UINT64_MAX;
 }
 
 std::optional<Batch> Sink::next(std::uint64_t now_ms) {
@@ -127,28 +147,43 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   const Batcher::Settled settled = batcher_.answered(outcome, now_ms);
   for (const std::uint16_t id : settled.taken) client_.send(codec::PacketType::puback, id);
   stats_.delivered += settled.taken.size();
+  stats_.resent += settled.resent;
   if (!settled.taken.empty()) {
     refused_ = 0;
     is_dead_queue_full_ = false;
   }
   target_fails_ = !batcher_.has_target();
-  if (settled.dead) send_dead_letter(*settled.dead, outcome, now_ms);
   if (target_fails_) {
     ++stats_.failures;
-    note_error(printable_reason(outcome.why), now_ms, printable_reason(outcome.remote_text));
+    last_failure_ = outcome;
+    const std::string blocked =
+        blocking() == nullptr ? "" : "the message " + std::string(blocking()->id) + " blocks it: ";
+    note_error(blocked + printable_reason(outcome.why), now_ms,
+               printable_reason(outcome.remote_text));
   } else if (std::exchange(has_warned_, false)) {
     notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
   }
+  if (!settled.dead) return;
+  Outcome refusal = outcome;
+  if (settled.is_out_of_tries)
+    refusal.why = "after " + std::to_string(options_.max_tries) + " tries, " + outcome.why;
+  send_dead_letter(*settled.dead, refusal, now_ms);
 }
 
 // -- operators
+
+void Sink::skip(std::string_view id, std::uint64_t now_ms) {
+  if (blocking() == nullptr || blocking()->id != id) return;
+  Outcome refusal = last_failure_;
+  refusal.why = "an operator has skipped it; " + refusal.why;
+  send_dead_letter(*batcher_.take_blocking(), refusal, now_ms);
+}
 
 void Sink::note_error(std::string text, std::uint64_t now_ms, std::string remote_text) {
   if (now_ms >= log_ms_) {
     log_ms_ = now_ms + kLogEveryMs;
     has_warned_ = target_fails_;
-    const char* const hint =
-        remote_text.empty() ? "" : "; `skald ctl sinks` shows the target's text";
+    const char* const hint = remote_text.empty() ? "" : "; `skald ctl sinks` shows the details";
     notices_.push_back({Notice::Level::warning, "sink " + options_.name + ": " + text + hint});
   }
   stats_.last_error = std::move(text);

@@ -1,9 +1,9 @@
 // One sink (docs/guides/sinks.md): a client of its own node that consumes the sink's queue.
 //
 // The sink acknowledges a message when the target has confirmed it, or when the queue of dead
-// letters has it. It stores nothing: the queue redelivers unacknowledged messages to its next
-// connection. Its client id is the same on all nodes, so a node that takes over closes the previous
-// connection.
+// letters has it, or at once if it has no rows (shaper.h). It stores nothing: the queue redelivers
+// unacknowledged messages to its next connection. Its client id is the same on all nodes, so a node
+// that takes over closes the previous connection.
 //
 // This class does no I/O. Its owner (the shell) connects to the node when wants_node() is true,
 // passes bytes in both directions, and sends each batch to the target. Times are Unix times in
@@ -22,6 +22,7 @@
 #include "config/base/notice.h"
 #include "mqtt/client/client.h"
 #include "mqtt/sink/batcher.h"
+#include "mqtt/sink/shaper.h"
 
 namespace skald::sink {
 
@@ -29,6 +30,10 @@ struct Stats {
   std::uint64_t delivered = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t failures = 0;
+  std::uint64_t without_rows = 0;    ///< messages of which `select` has made no row
+  std::uint64_t without_fields = 0;  ///< messages whose rows all lacked a field for line protocol
+  std::string without_fields_topic;  ///< of the last one
+  std::uint64_t resent = 0;          ///< messages that went again, for `resend_s`
   std::string last_error;
   std::string remote_text;  ///< Outcome::remote_text of the last error
   std::uint64_t last_error_ms = 0;
@@ -50,7 +55,7 @@ class Sink {
 
   /// `options` must outlive this object.
   Sink(const config::SinkOptions& options, std::uint64_t seed)
-      : options_(options), batcher_(options, seed) {}
+      : options_(options), shaper_(Shaper::make(options)), batcher_(options, seed) {}
 
   // True when the shell should connect to the node.
   bool wants_node(std::uint64_t now_ms) const { return now_ms >= connect_ms_; }
@@ -58,15 +63,27 @@ class Sink {
   /// Call when the connection has ended or must end. output() then has the last bytes to send.
   void close(const std::string& why, std::uint64_t now_ms);
   bool is_connected() const { return is_connected_; }
-  bool reads() const { return batcher_.bytes() < 2 * std::size_t{options_.batch_bytes}; }
-  /// Returns the number of bytes consumed.
+  bool reads() const {
+    return batcher_.bytes() + client_.output().size() < 2 * std::size_t{options_.batch_bytes};
+  }
+  /// Returns the number of bytes consumed. It leaves whole packets while reads() is false, so pass
+  /// the rest again later.
   std::size_t received(std::string_view in, std::uint64_t now_ms);
   std::string& output() { return client_.output(); }
 
   // Sending to the target; see Batcher.
+  /// True while it may have to resend lines (resend_log.h). It then needs its target, even if the
+  /// sink has moved to another node.
+  bool keeps_lines() const { return batcher_.keeps_lines(); }
   std::uint64_t due_ms() const;
   std::optional<Batch> next(std::uint64_t now_ms);
   void answered(const Outcome& outcome, std::uint64_t now_ms);
+
+  /// The message that blocks the sink, or null; and how often it has been tried alone.
+  const Message* blocking() const { return batcher_.blocking(); }
+  std::uint32_t blocking_tries() const { return batcher_.tries(); }
+  /// Makes the message with this id a dead letter, if it still blocks the sink.
+  void skip(std::string_view id, std::uint64_t now_ms);
 
   /// "starting", "running" or "failing".
   const char* state() const;
@@ -75,6 +92,7 @@ class Sink {
 
  private:
   void on_event(const client::Event& event, std::uint64_t now_ms);
+  void on_message(std::unique_ptr<Message> message, std::uint64_t now_ms);
   void send_dead_letter(const Message& message, const Outcome& refusal, std::uint64_t now_ms);
   void on_dead_letter_ack(const client::Event& ack, std::uint64_t now_ms);
   void note_error(std::string text, std::uint64_t now_ms, std::string remote_text = {});
@@ -82,7 +100,9 @@ class Sink {
   std::string dead_queue() const;
 
   const config::SinkOptions& options_;
+  Result<Shaper> shaper_;  // with valid options, it fails only for lack of memory
   Batcher batcher_;
+  Outcome last_failure_;
   client::Client client_{"the sink"};
   bool is_connected_ = false;
   bool is_subscribed_ = false;

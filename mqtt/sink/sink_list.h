@@ -22,11 +22,21 @@ inline std::string list_entry(std::string_view tenant, std::string_view queue_na
   return std::string(1, '\n').append(tenant).append(1, '/').append(queue_name).append(1, '\n');
 }
 
+/// A sink of type `mqtt` has this second entry.
+inline std::string rule_entry(std::string_view tenant, std::string_view queue_name) {
+  return list_entry(tenant, std::string(queue_name) + " mqtt");
+}
+
 inline std::string list_of(const config::Options& options) {
   std::string list;
   for (const config::QueueOptions& one : config::all_queues(options)) {
     if (one.name.starts_with(config::kSinkQueue))
       list += list_entry(config::tenant_of(one), one.name);
+  }
+  for (const config::SinkOptions& one : options.sinks) {
+    if (one.type != config::SinkType::mqtt) continue;
+    const config::QueueOptions queue = config::queue_of(one);
+    list += rule_entry(config::tenant_of(queue), queue.name);
   }
   return list;
 }

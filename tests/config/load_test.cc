@@ -82,10 +82,14 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
       by_variable.environment.emplace_back("SKALD_QUEUE__FILTER", "x");
     }
     if (key.section == kSinkSection) {
-      text.append("\nname = 's'\nfilter = 'x'\nurl = 'http://far'");
+      text.append("\nname = 's'\nfilter = 'x'\nurl = 'http://far/write'");
       by_variable.environment.emplace_back("SKALD_SINK__NAME", "s");
       by_variable.environment.emplace_back("SKALD_SINK__FILTER", "x");
-      by_variable.environment.emplace_back("SKALD_SINK__URL", "http://far");
+      by_variable.environment.emplace_back("SKALD_SINK__URL", "http://far/write");
+    }
+    if (key.name == "resend_s") {
+      text.append("\ntype = 'influxdb'");
+      by_variable.environment.emplace_back("SKALD_SINK__TYPE", "influxdb");
     }
     if (key.name == "time_scale") {
       text.append("\nport = 7880\n[node]\ndata_dir = \"data\"");

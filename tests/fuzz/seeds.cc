@@ -123,6 +123,7 @@ void write_sink(const std::filesystem::path& root) {
   std::string body = "\0\1t\0\1"s;
   put_bytes(body, properties);
   sink.add(body + "payload");
+  sink.add("\x12\x0c\x0a\x03oil\x20\x09\x65\x66\x66\xaa\x41");  // Sparkplug B
 }
 
 /// The seed frames use a WebSocket mask of zeros, so that their payload stays readable.

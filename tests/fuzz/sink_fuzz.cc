@@ -1,8 +1,12 @@
-// Fuzzes the parsing of a sink's messages, their conversion to JSON, and the validator is_jsonb().
+// Fuzzes the parsing of a sink's messages, their conversion to JSON and to line protocol, the
+// validator is_jsonb(), and the decoder of Sparkplug B.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
 #include "mqtt/sink/json.h"
+#include "mqtt/sink/shaper.h"
+#include "mqtt/sink/sparkplug_json.h"
 #include "tests/fuzz/fault.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -11,8 +15,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (sink::is_jsonb(bytes) && sink::is_jsonb(std::string(bytes) + "]"))
     fuzz::fault("JSON has an end too many");
   std::string json;
-  sink::put_json(json, sink::Message(bytes));
+  sink::put_json(json, sink::Message(bytes), {});
   if (json.find("\\u0000") == std::string::npos && !sink::is_jsonb(json))
     fuzz::fault("a message is no JSON");
+  const Result<std::string> decoded = sink::sparkplug_json(bytes);
+  if (decoded && decoded->find("\\u0000") == std::string::npos && !sink::is_jsonb(*decoded))
+    fuzz::fault("Sparkplug B has become no JSON");
+  const config::SinkOptions options{
+      .type = config::SinkType::influxdb, .tags = {"topic", "a"}, .text_fields = {"b", "value"}};
+  sink::Message message(sink::Row{{}, bytes, bytes});
+  if (sink::Shaper::make(options)->shape(message) && message.row_count() > 0 &&
+      std::ranges::count(message.rows->front().payload, '\n') != 1)
+    fuzz::fault("a row is not one line");
   return 0;
 }

@@ -30,7 +30,7 @@ wire_tests = {
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
-  'sinks': ['sinks_test', 'quoted_payloads_test'],
+  'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.

@@ -142,6 +142,13 @@ groups:
         annotations:
           summary: "The sink {{ $labels.sink }} delivers nothing"
           description: "`skald ctl sinks` says why. When its queue is full, publishes are refused."
+      - alert: SkaldSinkBlocked
+        expr: max by (sink, message) (skald_sink_blocked) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The message {{ $labels.message }} blocks the sink {{ $labels.sink }}"
+          description: "`skald ctl sinks` says why. `skald ctl sink skip {{ $labels.sink }}` makes it a dead letter."
       - alert: SkaldSinkLags
         expr: max by (sink) (skald_sink_lag_seconds) > 300
         for: 5m
@@ -159,7 +166,7 @@ groups:
         expr: sum by (sink) (increase(skald_sink_dead_letters_total[15m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "The target of the sink {{ $labels.sink }} refuses messages"
+          summary: "The sink {{ $labels.sink }} makes dead letters"
           description: "`skald ctl peek dead:{{ $labels.sink }}` shows them, with the reasons."
       - alert: SkaldBridgeDown
         expr: max by (bridge) (skald_bridge_up) == 0

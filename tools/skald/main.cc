@@ -29,6 +29,7 @@
 #include "config/load.h"
 #include "gossip/hello.h"
 #include "mqtt/auth/load_directory.h"
+#include "mqtt/sink/shaper.h"
 #include "mqtt/tenant/limits.h"
 #include "tools/bench/cli.h"
 #include "tools/skald/cert.h"
@@ -95,10 +96,10 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
     request.overrides.push_back({"--data", "node", "data_dir", *arguments.data});
   }
   auto loaded = skald::config::load(request);
-  if (loaded) {
-    for (std::string& line : skald::tenant::warnings(loaded->options)) {
-      loaded->warnings.push_back(std::move(line));
-    }
+  if (!loaded) return loaded;
+  if (const skald::Status sound = skald::sink::check_selects(*loaded); !sound) return sound.error();
+  for (std::string& line : skald::tenant::warnings(loaded->options)) {
+    loaded->warnings.push_back(std::move(line));
   }
   return loaded;
 }

@@ -5,7 +5,7 @@ commands_sources = bench_cli + files(
   'local_client.cc', 'main.cc', 'new_file.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
   'import_users.cc', 'rebalance.cc', 'remove.cc')
-commands_dependencies = [spdlog, auth, mosquitto, config, bench, dependency('CLI11'),
+commands_dependencies = [spdlog, auth, mosquitto, sink, config, bench, dependency('CLI11'),
   dependency('libedit'), dependency('sqlite3'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,

@@ -31,7 +31,7 @@ std::set<std::string> files_of(const config::Options& options) {
   }
   for (const config::SinkOptions& sink : options.sinks) {
     files.insert({sink.ca_file, sink.certificate_file, sink.key_file, sink.password_file,
-                  sink.headers_file, sink.signing_secret_file});
+                  sink.headers_file, sink.signing_secret_file, sink.token_file});
   }
   files.erase("");
   return files;

@@ -57,6 +57,8 @@ export function show(page, _, signal) {
       ["State", (one) => state(one.state === "running", one.state, one.state, one.state === "failing" ? "bad" : "warn")],
       ["Lag", (one) => `${count(one.lag_messages)} (${duration(one.lag_s)})`, "number"],
       ["Delivered", (one) => count(one.delivered), "number"], ["Dead letters", (one) => count(one.dead_letters), "number"],
+      ["No row", (one) => count(one.without_rows), "number"], ["No field", (one) => count(one.without_fields), "number"],
+      ["Blocked by", (one) => (one.blocked_id ? `${one.blocked_id} on ${one.blocked_topic}` : "–")],
       ["Last error", (one) => (one.last_error ? `${time(one.last_error_ms)}: ${withRemoteText(one.last_error, one)}` : "–")],
     ], sinks, {label: "Sinks"})];
   });

@@ -27,6 +27,17 @@ constexpr session::Limits kSinkLimits{.max_packet_size = codec::kMaxVarint,
                                       .max_topic_levels = config::kMaxTopicLevels + 2,
                                       .output_high_water_bytes = 1 << 20};
 
+/// A rule publishes for all clients of its tenant, so the rates of a single client do not apply.
+session::Limits limits_of_rule(session::Limits limits) {
+  limits.publishes_per_second = 0;
+  limits.bytes_in_per_second = 0;
+  return limits;
+}
+
+bool serves_rule(const Connection& connection) {
+  return connection.peer().own && connection.peer().own->kind == auth::ClientKind::rule;
+}
+
 }  // namespace
 
 /// Interns the limits. They are never freed, because sessions keep pointers to them.
@@ -69,7 +80,8 @@ ReasonCode TenantLimits::enter(Connection& connection) {
   if (connection.identity()->kind == auth::ClientKind::sink)
     return connection.session().use_limits(kSinkLimits);
   const std::string& tenant = connection.identity()->tenant;
-  const ReasonCode reason = connection.session().use_limits(of(tenant));
+  const ReasonCode reason = connection.session().use_limits(
+      serves_rule(connection) ? *keep(limits_of_rule(of(tenant))) : of(tenant));
   if (reason != ReasonCode::success || connection.identity()->is_own()) return reason;
   if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
     if (!connection.tried_again) {
@@ -93,7 +105,9 @@ bool TenantLimits::has_place(const Connection& connection) {
 void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
   if (&before == &kSinkLimits) return;
-  const session::Limits& now = of(session.tenant());
+  const session::Limits& of_tenant = of(session.tenant());
+  const session::Limits& now =
+      serves_rule(Connection::of(session)) ? *keep(limits_of_rule(of_tenant)) : of_tenant;
   const session::Limits*& renewed = renewed_[{&before, &now}];
   if (renewed == nullptr) renewed = keep(session::limits_after(before, now));
   session.renew_limits(*renewed);

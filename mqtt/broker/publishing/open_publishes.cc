@@ -18,10 +18,11 @@ void acknowledge(Session& session, const ClientPublish& publish, ReasonCode reas
 }
 
 /// The ack of a publish that every receiver has dropped. A client of MQTT 3.x would be closed, and
-/// a bridge would stop, for as long as one absent session is full.
+/// a bridge or rule would stop, for as long as one absent session is full.
 ReasonCode reason_for_drop(const Session* publisher, const ClientPublish& publish) {
   const bool is_told = publisher != nullptr && publish.ticket && publisher->is_v5() &&
-                       Connection::of(*publisher).identity()->kind != auth::ClientKind::bridge;
+                       Connection::of(*publisher).identity()->kind != auth::ClientKind::bridge &&
+                       Connection::of(*publisher).identity()->kind != auth::ClientKind::rule;
   return is_told && SKALD_GUARD(budget::Guard::kDropTold) ? ReasonCode::quota_exceeded
                                                           : ReasonCode::success;
 }

@@ -111,7 +111,8 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
   const Verdict of_sessions =
       only_passes ? judge_sessions(publication.tenant, to, done) : Verdict::admit;
   if (of_sessions == Verdict::refuse) return of_sessions;
-  const Verdict of_queues = judge_queues(publication, to, only_passes ? Amount{} : shared, done);
+  const Verdict of_queues =
+      judge_queues(from, publication, to, only_passes ? Amount{} : shared, done);
   if (of_queues == Verdict::refuse) return of_queues;
   if (const Verdict both = std::max(of_sessions, of_queues); both != Verdict::admit) return both;
 
@@ -156,12 +157,16 @@ PublishAdmission::Verdict PublishAdmission::judge_sessions(std::string_view tena
   return Verdict::ask_all;
 }
 
-PublishAdmission::Verdict PublishAdmission::judge_queues(const mqtt::PublicationView& publication,
+PublishAdmission::Verdict PublishAdmission::judge_queues(const Connection* from,
+                                                         const mqtt::PublicationView& publication,
                                                          const Receivers& to, Amount room,
                                                          Verdict done) {
   Verdict verdict = Verdict::admit;
   for (const dispatch::SharedTarget& target : to.groups) {
     if (!target.group->queue) continue;
+    if (from != nullptr &&
+        parts_.appends.leaves_out(publication, &from->session(), *target.group->queue))
+      continue;
     const std::optional<bool> fits =
         parts_.appends.has_room(publication, *target.group->queue, room, done != Verdict::wait);
     if (fits == false)

@@ -72,8 +72,8 @@ class PublishAdmission {
   Verdict judge(const Connection* from, const mqtt::PublicationView& publication, Verdict done);
   Verdict judge_transit(const mqtt::PublicationView& publication, const Receivers& to);
   Verdict judge_sessions(std::string_view tenant, const Receivers& to, Verdict done);
-  Verdict judge_queues(const mqtt::PublicationView& publication, const Receivers& to,
-                       tenant::Amount room, Verdict done);
+  Verdict judge_queues(const Connection* from, const mqtt::PublicationView& publication,
+                       const Receivers& to, tenant::Amount room, Verdict done);
   Receivers receivers_of(const Connection* from, const mqtt::PublicationView& publication);
   std::size_t sessions_in(const Receivers& to) const;
   Verdict refusal(const char* why);

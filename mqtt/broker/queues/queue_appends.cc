@@ -7,7 +7,6 @@
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/guards.h"
-#include "mqtt/sink/envelope.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
 
@@ -27,6 +26,10 @@ constexpr mqtt::TimeMs kForgetDeclaredMs = 600'000;
 /// For this long after an answer, the loop refuses publishes without asking the queue again.
 constexpr mqtt::TimeMs kStaysFullMs = 100;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
+
+bool is_rule(const session::Session& publisher) {
+  return Connection::of(publisher).identity()->kind == auth::ClientKind::rule;
+}
 
 /// Counts a message of QoS 0 as written, unless its tenant writes too fast. Even one that its queue
 /// drops goes through the log.
@@ -166,8 +169,20 @@ bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
   return false;
 }
 
+bool QueueAppends::leaves_out(const mqtt::PublicationView& publication,
+                              const session::Session* publisher,
+                              const dist::QueueReceiver& queue) const {
+  const bool is_row = publisher != nullptr && publisher->shell != nullptr
+                          ? is_rule(*publisher)
+                          : author_.is_rule && author_.publisher == publication.info.publisher;
+  return is_row && loop_.dispatch.is_of_rule(publication.tenant, queue.queue);
+}
+
 void QueueAppends::send(const Outgoing& outgoing) {
   std::vector<const dist::QueueReceiver*>& queues = loop_.dispatch.queues();
+  std::erase_if(queues, [&](const dist::QueueReceiver* queue) {
+    return leaves_out(outgoing.publication, outgoing.publisher, *queue);
+  });
   if (queues.size() > 1 && !admits_copies(outgoing, queues.size())) return queues.clear();
   const mqtt::PublicationView& publication = outgoing.publication;
   std::size_t added = 0;
@@ -249,7 +264,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
     outgoing.publication.info.marks = queue::kMarksUnknown;
     return;
   }
-  mqtt::PublicationView copy = with_envelope(outgoing);
+  mqtt::PublicationView copy = with_envelope(outgoing, pipeline.stamps);
   mqtt::PublicationInfo& info = copy.info;
   info.marks = pipeline.marks;
   if (is_delayed) info.retain = info.retains_later;
@@ -264,7 +279,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
 }
 
 /// Copies the publication, adding an envelope with its id, time and publisher.
-mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing) {
+mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, sink::Stamps& stamps) {
   if (last_id_ == 0) {
     // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
     // be recovered from the ids, which are public. The seed must stay secret, because hash tables
@@ -276,8 +291,10 @@ mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing) {
   mqtt::PublicationView copy = outgoing.publication;
   const WallTime wall = loop_.node.shared.wall_time();
   const sink::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
-  sink::Envelope envelope{id.text(), wall.of(copy.info.stamp_ms),
+  const std::uint64_t time_us = stamps.next_us(copy.info.stamp_ms, Random(last_id_).next());
+  sink::Envelope envelope{id.text(), wall.of(time_us / 1000),
                           static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
+  envelope.micros = static_cast<std::uint16_t>(time_us % 1000);
   if (outgoing.publisher != nullptr && outgoing.publisher->shell != nullptr) {
     envelope.client_id = outgoing.publisher->client_id();
     envelope.user = Connection::of(*outgoing.publisher).identity()->user;
@@ -302,8 +319,9 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
   letter.tenant = carrier.tenant;
   // A dead letter needs an envelope, so that it can be requeued.
   sink::Envelope envelope;
+  sink::Stamps stamps;
   if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
-    letter = with_envelope({letter});
+    letter = with_envelope({letter}, stamps);
   letter.info.marks = marks_for(sink.tenant(), queue->queue, queue::kUnmarked + 1);
   const std::uint64_t publish = open_.open(open_.defer(sink));
   queue::Append append = begin(queue->incarnation);
@@ -333,8 +351,9 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
     Expected& expected = expected_[number];
     if (sink::is_sink_queue(queue->queue) || queue->queue == queue::kDelayedId) {
       expected.author = {publication.info.publisher, publisher.client_id(),
-                         Connection::of(publisher).identity()->user};
+                         Connection::of(publisher).identity()->user, is_rule(publisher)};
     }
+    if (leaves_out(publication, &publisher, *queue)) continue;
     expected.bytes = ClientPublish::credit_for(publication.size_bytes());
     expected.pipelines.push_back(&pipeline_of(publication.tenant, *queue));
     count_on_way(*expected.pipelines.back(), expected.bytes, &publisher);

@@ -21,6 +21,7 @@
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/queue/dead_letter.h"
+#include "mqtt/sink/envelope.h"
 
 namespace skald::broker {
 
@@ -35,6 +36,7 @@ class QueueAppends final : public ReceiverKind {
     mqtt::Publisher publisher;
     std::string client_id;
     std::string user;
+    bool is_rule = false;  ///< auth::ClientKind::rule
   };
 
   QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
@@ -62,6 +64,10 @@ class QueueAppends final : public ReceiverKind {
   /// Appends an undeliverable message to the sink's dead-letter queue. Reads the message from the
   /// payload of the publish that the sink has just sent (mqtt/sink/message.h).
   void add_dead_letter(session::Session& sink);
+  /// True if the queue takes no part in a publish of this session, which may be null: the rows of a
+  /// sink of type `mqtt` enter no such sink again.
+  bool leaves_out(const mqtt::PublicationView& publication, const session::Session* publisher,
+                  const dist::QueueReceiver& queue) const;
   /// Tells whether the queue has room for the publication, by its own limit and by its share of the
   /// tenant's `room`. A no is counted as a refusal. Absent: ask() first, and then pass `has_asked`.
   std::optional<bool> has_room(const mqtt::PublicationView& publication,
@@ -116,6 +122,7 @@ class QueueAppends final : public ReceiverKind {
     tenant::Pool::Holder* memory = nullptr;
     bool is_declared = false;
     std::uint8_t marks = queue::kMarksUnknown;  // of new messages
+    sink::Stamps stamps;
     // From the last answer:
     bool refuses = false;
     std::optional<queue::Fill> fill;
@@ -141,7 +148,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   void add_copy(Pipeline& pipeline, const Outgoing& outgoing);
-  mqtt::PublicationView with_envelope(const Outgoing& outgoing);
+  mqtt::PublicationView with_envelope(const Outgoing& outgoing, sink::Stamps& stamps);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
   queue::Append::Room room_for(const Pipeline& pipeline, const Outgoing& outgoing,

@@ -167,6 +167,113 @@ BOOST_AUTO_TEST_CASE(batches_grow_again_after_an_outage_of_a_target_that_is_alwa
   BOOST_TEST(sizes.back() == 10U);
 }
 
+/// Adds a message whose packet id is `n`, with one row for each letter.
+void add_rows(Batcher& batcher, std::uint16_t n, std::string_view letters) {
+  auto message = std::make_unique<Message>(Row{});
+  message->packet_id = n;
+  message->rows.emplace();
+  for (std::size_t i = 0; i < letters.size(); ++i)
+    message->rows->emplace_back().payload = letters.substr(i, 1);
+  batcher.add(std::move(message));
+}
+
+/// Waits for the next batch, and returns its letters.
+std::string next_letters(Batcher& batcher, std::uint64_t& now_ms) {
+  now_ms = std::max(now_ms, batcher.due_ms());
+  std::string letters;
+  for (const Row* row : rows_of(batcher.next(now_ms).value())) letters += row->payload;
+  return letters;
+}
+
+BOOST_AUTO_TEST_CASE(only_the_errors_of_one_message_count_as_its_tries) {
+  using Blame = Outcome::Blame;
+  const config::SinkOptions options{.max_tries = 2};
+  Batcher batcher(options, 1);
+  add_rows(batcher, 1, "ab");
+  add_rows(batcher, 2, "c");
+  std::uint64_t now_ms = 0;
+  const auto fail = [&](const char* letters, Blame blame, std::vector<bool> taken = {}) {
+    BOOST_TEST(next_letters(batcher, now_ms) == letters);
+    return batcher.answered({.kind = Kind::failed, .taken = taken, .blame = blame}, now_ms);
+  };
+  fail("abc", Blame::batch, {true});
+  for (int i = 0; i < 5; ++i) BOOST_TEST(!fail("b", Blame::none).dead);
+  BOOST_TEST(batcher.blocking() == nullptr);
+  for (int i = 0; i < 5; ++i) BOOST_TEST(!fail("b", Blame::unclear).dead);
+  BOOST_TEST(batcher.blocking()->packet_id == 1);
+  BOOST_TEST(!fail("b", Blame::batch).dead);
+  BOOST_TEST(fail("b", Blame::batch).dead->packet_id == 1);
+  BOOST_TEST(!fail("c", Blame::batch).dead);
+}
+
+BOOST_AUTO_TEST_CASE(confirmed_lines_go_again_until_they_count_as_written) {
+  const config::SinkOptions options{.resend_s = 10};
+  Batcher batcher(options, 1);
+  std::uint64_t now_ms = 0;
+  const auto answer = [&](const Outcome& outcome) {
+    const std::string letters = next_letters(batcher, now_ms);
+    batcher.answered(outcome, now_ms);
+    return letters;
+  };
+  add_rows(batcher, 1, "a");
+  BOOST_TEST(answer({}) == "a");
+  now_ms += 10'000;
+  add_rows(batcher, 2, "bc");
+  BOOST_TEST(answer({}) == "bc");
+  add_rows(batcher, 3, "d");
+  BOOST_TEST(answer({Kind::failed}) == "d");
+  for (int i = 0; i < 20; ++i) BOOST_TEST(answer({Kind::failed}) == "bc");
+  BOOST_TEST(answer({.is_new_connection = true}) == "bc");
+  BOOST_TEST(answer({}) == "d");
+  BOOST_TEST(answer({.is_new_connection = true}) == "");  // a restart while the sink was idle
+  BOOST_TEST(answer({}) == "bc");
+  BOOST_TEST(answer({}) == "d");
+  for (int i = 0; i < 10; ++i) BOOST_TEST(answer({}) == "");
+  BOOST_TEST(batcher.due_ms() == UINT64_MAX);
+
+  add_rows(batcher, 4, "e");
+  std::string all;
+  for (int i = 0; i < 100 && batcher.due_ms() != UINT64_MAX; ++i)
+    all += answer({.is_new_connection = true});
+  BOOST_TEST(all == std::string(1 + ResendLog::kMaxResends, 'e'));
+}
+
+BOOST_AUTO_TEST_CASE(a_sink_that_has_moved_still_resends_its_lines) {
+  const config::SinkOptions options{.type = config::SinkType::influxdb};
+  Sink sink(options, 1);
+  sink.connected();
+  std::string in("\x20\3\0\0\0\x90\4\0\1\0\1", 11), properties;
+  put_envelope(properties, {Id(0, 0, 1).text(), 1});
+  codec::PublishHead head;
+  head.topic = "t";
+  head.forward_properties = properties;
+  head.packet_id = 1;
+  head.qos = codec::QoS::at_least_once;
+  codec::encode_publish_head(head, 1, codec::Version::v5, in);
+  sink.received(in + "7", 0);
+  sink.output().clear();
+  const std::string line(rows_of(sink.next(0).value()).at(0)->payload);
+  sink.answered({.confirms_early = true}, 0);
+  sink.close("another node runs it", 0);
+  BOOST_TEST(sink.next(1000).value().empty());
+  sink.answered({Kind::failed}, 1000);
+  BOOST_TEST(rows_of(sink.next(2000).value()).at(0)->payload == line);
+}
+
+BOOST_AUTO_TEST_CASE(a_full_resend_log_holds_back_new_messages) {
+  const config::SinkOptions options{.resend_s = 10};
+  Batcher batcher(options, 1);
+  const std::string large(ResendLog::kMaxBytes, 'x');
+  auto message = std::make_unique<Message>(Row{{}, {}, large});
+  batcher.add(std::move(message));
+  std::uint64_t now_ms = 0;
+  next_letters(batcher, now_ms);
+  batcher.answered({}, now_ms);
+  add_rows(batcher, 1, "a");
+  while (next_letters(batcher, now_ms).empty()) batcher.answered({}, now_ms);
+  BOOST_TEST((now_ms >= 10'000 && now_ms < 12'000));
+}
+
 BOOST_AUTO_TEST_CASE(an_id_is_a_uuid_of_version_7) {
   // This is the example from RFC 9562, A.6.
   BOOST_TEST(Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==
@@ -198,6 +305,22 @@ BOOST_AUTO_TEST_CASE(a_wrong_key_is_named) {
   BOOST_TEST(fault(&O::filter, "") == "filter");
   BOOST_TEST(fault(&O::table, "readings") == "table");
   BOOST_TEST(fault(&O::password, "secret") == "user");
+  BOOST_TEST(fault(&O::token, "secret") == "token");
+}
+
+BOOST_AUTO_TEST_CASE(influxdb_needs_a_write_url_in_nanoseconds) {
+  const auto is_sound = [](const std::string& path) {
+    config::Options options;
+    options.sinks = {{.name = "a",
+                      .filter = "#",
+                      .type = config::SinkType::influxdb,
+                      .url = "http://far" + path}};
+    return !config::fault_of_sink(options, 0);
+  };
+  for (const char* path : {"/write", "/api/v2/write?bucket=b&precision=ns", "/api/v3/write_lp"})
+    BOOST_TEST(is_sound(path));
+  for (const char* path : {"", "/api/v1/import?write", "/write?db=d&precision=ms"})
+    BOOST_TEST(!is_sound(path));
 }
 
 }  // namespace

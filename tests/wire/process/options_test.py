@@ -37,6 +37,9 @@ REFUSED = (
     *((f"ctl --data data end a {other}", "excludes")
       for other in ("--prefix a", "--user a", "--offline 1d", "--dry-run")),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
+    *((f"ctl --data data sink test a {other}", "needs a topic")
+      for other in ("--payload 1", "--hex")),
+    ("ctl --data data sink skip a --topic b", "takes no topic"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
     ("ctl --data data user import a --generate --algorithm plain", "excludes"),

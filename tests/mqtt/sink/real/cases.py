@@ -14,9 +14,11 @@ SOON = 60
 
 
 def sink_table(target, **keys):
+    """A key that is None is left out."""
     keys = {"name": "out", "filter": "in/#", "user": "skald", "password": PASSWORD,
             "retry_max_s": 1, **target.keys, **keys}
-    return "[[sink]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items())
+    return "[[sink]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items()
+                                  if value is not None)
 
 
 def seen(data):

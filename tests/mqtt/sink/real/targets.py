@@ -31,10 +31,13 @@ class Target:
     payload) of each copy, in the order of arrival for each topic."""
 
     def __init__(self):
-        self.place = tempfile.mkdtemp(prefix="skald-target-")
+        self.place = self.make_place()
         self.port, self.server = free_ports(1)[0], None
         self.authority = Authority(self.place)
         self.certificate, self.key = self.authority.sign("target")
+
+    def make_place(self):
+        return tempfile.mkdtemp(prefix="skald-target-")
 
     def start(self):
         self.server = Server(self.command(), self.port, f"{self.place}/log", cwd=self.place)
@@ -114,13 +117,16 @@ class Postgresql(Target):
         if os.getuid() == 0:  # it refuses to run as root
             self.wrapper = ["setpriv", "--reuid", "nobody", "--pdeathsig", "KILL"]
             output("chown", "-R", "nobody", self.place)
-        output(*self.wrapper, f"{self.bin}/initdb", "-N", "-U", "postgres", "-E", "UTF8",
+        output(*self.program("initdb"), "-N", "-U", "postgres", "-E", "UTF8",
                "--no-locale", "--auth-host=scram-sha-256", "data", cwd=self.place)
         self.environment = {**os.environ, "PGHOST": self.place, "PGPORT": str(self.port),
                             "PGUSER": "postgres", "PGCLIENTENCODING": "UTF8"}
 
+    def program(self, name):
+        return [*self.wrapper, f"{self.bin}/{name}"]
+
     def command(self):
-        return [*self.wrapper, f"{self.bin}/postgres", "-D", "data", "-p", str(self.port), "-k",
+        return [*self.program("postgres"), "-D", "data", "-p", str(self.port), "-k",
                 self.place, "-h", "127.0.0.1", "--ssl=on", f"--ssl_cert_file={self.certificate}",
                 f"--ssl_key_file={self.key}", "--dynamic_shared_memory_type=mmap"]
 

@@ -20,7 +20,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def status_of(self, body):
         if self.headers["Authorization"] != LOGIN:
             return 401
-        if self.path != "/in":
+        if self.path not in ("/in", "/write"):
             return 404
         if len(body) > 1 << 20:
             return 413

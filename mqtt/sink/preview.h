@@ -1,0 +1,18 @@
+// Shows an operator what a sink would make of a message, for `skald ctl sink test`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "config/base/result.h"
+#include "config/options.h"
+
+namespace skald::sink {
+
+/// Returns printable lines: one for each row, and remarks. The message has QoS 1, and arrives at
+/// `now_ms` since 1970. Fails if it would miss the filter, or become a dead letter.
+Result<std::string> preview(const config::SinkOptions& options, std::string_view topic,
+                            std::string_view payload, std::uint64_t now_ms);
+
+}  // namespace skald::sink

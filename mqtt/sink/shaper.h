@@ -1,0 +1,93 @@
+// Makes the rows that a sink's target gets for a message: by `select`, in line protocol, or both
+// (docs/guides/rules.md). The same message always gives the same rows, ids and times.
+//
+// For InfluxDB, the payload of a row is its line. For an HTTP sink that sends JSON, it is the
+// finished object. Other targets get rows that look like messages.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "config/base/result.h"
+#include "config/load.h"
+#include "mqtt/sink/line_protocol.h"
+#include "mqtt/sink/message.h"
+#include "mqtt/sink/select.h"
+
+namespace skald::sink {
+
+/// True if the payloads of the sink's rows are the finished JSON objects.
+bool has_object_rows(const config::SinkOptions& options);
+
+class Shaper {
+ public:
+  /// Of all rows of one message, by MadeRow::size().
+  static constexpr std::size_t kMaxRowBytes = 16 << 20;
+
+  /// Fails if `select` is wrong. `options` must outlive the result.
+  static Result<Shaper> make(const config::SinkOptions& options);
+
+  /// Sets `message.rows`, unless the target takes the message as it is. An error may quote it.
+  Status shape(Message& message);
+  // About the last message.
+  /// True if a row was left out, because line protocol needs a field.
+  bool lacked_fields() const { return lacked_fields_; }
+  /// The name of a text that line protocol has left out; empty: none.
+  const std::string& left_out() const { return left_out_; }
+
+ private:
+  /// The meaning of a column. All but the last two stand for a part of the message.
+  enum Role : std::uint8_t {
+    id,
+    time,
+    topic,
+    client_id,
+    username,
+    qos,
+    retain,
+    properties,
+    payload,
+    payload_json,
+    measurement,
+    other
+  };
+  using Values = std::span<const Value>;
+
+  explicit Shaper(const config::SinkOptions& options) : options_(options) {}
+  Status assign_roles();
+  Status check_roles() const;
+  /// Null if there is no such column, or it is NULL.
+  const Value* column(Values values, Role role) const;
+  Status add_row(Message& message, Values values);
+  Result<bool> set_time(MadeRow& row, Values values) const;
+  void shift_time(MadeRow& row, std::string_view series);
+  Status fill_line(MadeRow& row, const Message& message, Values values, bool has_own_time);
+  void fill_object(MadeRow& row, Values values) const;
+  Status fill_message(MadeRow& row, const Message& message, Values values) const;
+  void fill_payload(MadeRow& row, const Message& message, Values values) const;
+
+  const config::SinkOptions& options_;
+  std::unique_ptr<Select> select_;
+  std::optional<LineWriter> line_;
+  std::vector<Role> roles_;                                   // of each column
+  std::array<std::optional<std::size_t>, other + 1> places_;  // the last column with each role
+  bool has_field_columns_ = false;  // without any, a line gets the fields of the message's payload
+  // Of the current message.
+  std::size_t count_ = 0;
+  std::size_t bytes_ = 0;
+  absl::flat_hash_map<std::string, std::uint32_t> rows_of_series_;
+  bool lacked_fields_ = false;
+  std::string left_out_;
+};
+
+/// Checks the `select` of each sink. The error has a line for each fault, with its place.
+Status check_selects(const config::Loaded& loaded);
+
+}  // namespace skald::sink
