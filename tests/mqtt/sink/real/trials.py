@@ -5,26 +5,36 @@ kills   300,000 messages on three nodes, while the sink's node and the target ar
 bad     one bad message among 1,000; faults of all messages, a wrong password for a minute; and
         what only Kafka has
 hang    a target stands still while 1 GiB fills the queue
+recipes what docs/guides/time-series.md says of a store and of devices, read back from the store
 speed   CPU and rate beside a consumer in Python; not among the default trials
+
+Time-series stores and PgBouncer have `recipes`, and most have `kills` with 100,000 readings.
 """
 import argparse
 import collections
 import contextlib
+import functools
 import json
 import sys
+import tempfile
 import threading
 import time
 
-from tests.mqtt.sink.real import cases
+from tests.mqtt.sink.real import cases, stores
 from tests.mqtt.sink.real.cases import Sinking, numbers, seen, send, sink_table
 from tests.mqtt.sink.real.targets import HERE, PASSWORD, Http, Kafka, Postgresql, output
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.certificates import Authority
+from tests.wire.harness import Skip
 from tools.testbed import Cluster, Node, Server, WireError, check, elapse, equal, until
-from tools.testbed.packets import publish, user
+from tools.testbed.packets import puback, publish, user
 
-TARGETS = {"http": Http, "postgresql": Postgresql, "kafka": Kafka}
 LONG = 180
+READINGS = {
+    "one field": b'{"celsius":21.5}',
+    "Zigbee2MQTT": b'{"battery":97,"humidity":48.25,"last_seen":"2026-01-02T03:04:05Z",'
+                   b'"linkquality":87,"power_outage_count":3,"pressure":1009.4,"temperature":21.53,'
+                   b'"update":{"state":"idle"},"occupancy":false,"voltage":2985}'}
 
 
 class Devices(threading.Thread):
@@ -76,6 +86,22 @@ def audit(target, acked):
     return words
 
 
+def audit_readings(store, acked):
+    with contextlib.suppress(WireError):  # a store shows its newest points a moment later
+        until(lambda: acked <= {one.value for one in store.points("mqtt")}, "all readings", 30)
+    points, times = store.points("mqtt"), collections.defaultdict(set)
+    for one in points:
+        times[one.value].add(one.exact_time)
+    wrong = {"lost": len(acked - set(times)),
+             "with two times": sum(len(one) > 1 for one in times.values()),
+             "in another series": sum(one.tags != {"topic": f"in/{int(one.value) % 50}"}
+                                      for one in points)}
+    words = f"{len(acked)} acknowledged, {len(points) - len(times)} second copies, {wrong}"
+    check(not any(wrong.values()), words)
+    check(len(points) == len(times) or isinstance(store, stores.VictoriaMetrics), words)
+    return words
+
+
 def campaign(target, count, faults):
     """Each fault comes while messages flow: "node", "target", or the seconds of an outage."""
     with Cluster(start=False, admin=True, loops=1) as cluster:
@@ -87,6 +113,8 @@ def campaign(target, count, faults):
         devices.start()
         for fault in faults:
             cluster.wait_until_ready(LONG)
+            if isinstance(target, stores.VictoriaMetrics):
+                elapse(15)  # two faults within `resend_s` are a known gap
             while (index := runner(cluster)) is None:
                 until(lambda: runner(cluster) is not None, "the sink runs", LONG)
             devices.wanted += share
@@ -105,7 +133,8 @@ def campaign(target, count, faults):
         cluster.wait_until_ready(LONG)
         until(lambda: [one["waiting"] + one["claimed"] for one in json.loads(
             ctl(cluster.data(0), "--json", "queues"))["queues"]] == [0, 0], "empty queues", LONG)
-    return audit(target, devices.acked)
+    has_lines = isinstance(target, stores.LineStore)
+    return (audit_readings if has_lines else audit)(target, devices.acked)
 
 
 def kills(target):
@@ -114,6 +143,10 @@ def kills(target):
         return words
     cases.restored(target)
     return words + "; after restores, each message is there once"
+
+
+def fewer_kills(target):
+    return campaign(target, 100_000, ["node", "target"] * 3)
 
 
 def only_kafka(target):
@@ -131,6 +164,11 @@ def only_kafka(target):
         send(node, numbers(1, 1000))
         node.drained()
         equal(cases.arrived(target), list(range(1000)))
+        target.clear()
+        node.change(select="SELECT 'rows' AS topic, value AS n FROM messages, json_each(payload)")
+        send(node, [b"[1,2]"])
+        node.until(delivered=1)
+        equal([row[1:] for row in target.rows()], [("rows", '{"n":1}'), ("rows", '{"n":2}')])
         node.change(sasl="SCRAM-SHA-256")
         if target.library.libversion()[1] < 0x020601ff:
             node.until("cannot log in to Kafka 4 with SCRAM", state="failing")
@@ -151,59 +189,111 @@ def hang(target):
     return f"acks until the queue was full; memory grew by {cases.hanging(target, 1024) >> 20} MB"
 
 
-def measure(servers, count, wait):
+def publish_noise(node, count):
+    output(Node.program, "bench", "pub", "-p", str(node.port), "-n", "10", "-q", "1", "-s", "200",
+           "-t", "in/%i", "-c", str(count // 10), "--quiet")
+
+
+def publish_readings(payload, node, count):
+    """Like publish_noise(): ten clients, each with 100 publishes in flight."""
+    clients = [(node.client(), b"".join(publish(f"in/{n}", payload, 1, i + 1) for i in range(100)))
+               for n in range(10)]
+    acks = [puback(i + 1) for i in range(100)]
+    for _ in range(count // 1000):
+        for client, packets in clients:
+            client.send(packets)
+        for client, _ in clients:
+            client.expect(*acks)
+
+
+def measure(servers, count, load, wait):
     """(microseconds of CPU for a message, messages a second), until the target has all."""
     began, cpu = time.monotonic(), sum(one.cpu_seconds() for one in servers)
-    output(Node.program, "bench", "pub", "-p", str(servers[0].port), "-n", "10", "-q", "1", "-s",
-           "200", "-t", "in/%i", "-c", str(count // 10), "--quiet")
+    load(servers[0], count)
     wait()
     return ((sum(one.cpu_seconds() for one in servers) - cpu) * 1e6 / count,
             count / (time.monotonic() - began))
 
 
-def speed(target, count=500_000):
-    kind = target.keys["type"]
-    if kind == "http":
-        return "not measured"
-    if kind == "kafka":
-        keys, to = {}, (target.client["bootstrap.servers"], target.keys["topic"])
-    else:
-        keys = {"table": "fast", "url": target.keys["url"] + "?sslmode=disable"}
-        to = (f"{keys['url']}&user=skald&password={PASSWORD}", "plain")
-        target.sql("CREATE TABLE plain (topic text, qos smallint, payload bytea)")
+def compare(target, keys, to, load, count=500_000):
+    """Returns the ratio of CPU, the sink's rate, and both in words."""
     with Sinking(target, **keys) as node:
         def delivered():
             while node.sink()["lag_messages"]:
                 elapse(0.25)  # each question costs the CPU of a thousand messages
         node.until(state="running")
-        ours = measure([node], count, delivered)
+        ours = measure([node], count, load, delivered)
         equal(node.sink()["delivered"], count, "delivered")
-    with Node(arguments=("--port", "0", "--data", f"{target.place}/node")) as node, \
-            Server([sys.executable, f"{HERE}/consumer.py", str(node.port), kind, *to,
+    with Node(arguments=("--port", "0", "--data", tempfile.mkdtemp(dir=target.place))) as node, \
+            Server([sys.executable, f"{HERE}/consumer.py", str(node.port), target.keys["type"], *to,
                     str(count // 5)]) as consumer:
         consumer.wait_for_log("ready")
-        theirs = measure([node, consumer], count // 5, lambda: consumer.wait_for_log("done", LONG))
-    words = (f"sink {ours[0]:.1f} us a message, {ours[1]:.0f}/s; with paho {theirs[0]:.1f} us, "
-             f"{theirs[1]:.0f}/s; ratio of CPU {ours[0] / theirs[0]:.2f}")
-    check(ours[0] <= 0.2 * theirs[0] and ours[1] >= 50_000, words)
+        theirs = measure([node, consumer], count // 5, load,
+                         lambda: consumer.wait_for_log("done", LONG))
+    return ours[0] / theirs[0], ours[1], (
+        f"sink {ours[0]:.1f} us a message, {ours[1]:.0f}/s; with paho {theirs[0]:.1f} us, "
+        f"{theirs[1]:.0f}/s; ratio of CPU {ours[0] / theirs[0]:.2f}")
+
+
+def speed(target):
+    if isinstance(target, Kafka):
+        keys, to = {}, (target.client["bootstrap.servers"], target.keys["topic"])
+    else:
+        keys = {"table": "fast", "url": target.keys["url"] + "?sslmode=disable"}
+        to = (f"{keys['url']}&user=skald&password={PASSWORD}", "plain")
+        target.sql("CREATE TABLE plain (topic text, qos smallint, payload bytea)")
+    ratio, rate, words = compare(target, keys, to, publish_noise)
+    check(ratio <= 0.2 and rate >= 50_000, words)
     return words
 
 
+def speed_of_readings(store):
+    ratios, words = [], ""
+    for name, payload in READINGS.items():
+        store.clear()
+        ratio, _, said = compare(store, {}, (f"{store.keys['url']}&u=skald&p={PASSWORD}", "plain"),
+                                 functools.partial(publish_readings, payload))
+        equal([set(one["values"][0][1:]) - {None} for one in store.query(
+            "SELECT count(*) FROM mqtt, plain")], [{500_000}, {100_000}], "stored readings")
+        ratios.append(ratio)
+        words += f"\n  {name}: {said}"
+    check(max(ratios) <= 0.3, words)
+    return words
+
+
+def trials_of_targets():
+    from tests.mqtt.sink.real import recipes  # it needs a package that only ./dev sinks installs
+    usual = {"bad": bad, "hang": hang, "kills": kills}
+    of_lines = {"recipes": recipes.line_store, "kills": fewer_kills}
+    return {Http: usual, Postgresql: {**usual, "speed": speed}, Kafka: {**usual, "speed": speed},
+            stores.Influxdb: {**of_lines, "speed": speed_of_readings},
+            stores.VictoriaMetrics: of_lines, stores.Questdb: of_lines,
+            stores.Pgbouncer: {"recipes": recipes.pgbouncer, "kills": fewer_kills},
+            stores.Timescaledb: {"recipes": recipes.timescaledb},
+            stores.Clickhouse: {"recipes": recipes.clickhouse}}
+
+
 def main():
-    trials = {one.__name__: one for one in (kills, bad, hang, speed)}
+    targets = {kind.__name__.lower(): (kind, its) for kind, its in trials_of_targets().items()}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("program")
-    parser.add_argument("trial", nargs="*", default=["bad", "hang", "kills"])
-    parser.add_argument("--only", choices=TARGETS, action="append")
+    parser.add_argument("trial", nargs="*", default=["bad", "hang", "recipes", "kills"])
+    parser.add_argument("--only", choices=targets, action="append")
     arguments = parser.parse_intermixed_args()
-    if not set(arguments.trial) <= set(trials):
+    if not set(arguments.trial) <= {name for _, trials in targets.values() for name in trials}:
         parser.error("there is no such trial")
     Node.program = arguments.program
-    for kind in arguments.only or TARGETS:
-        with TARGETS[kind]() as target:
-            for name in arguments.trial:
-                target.clear()
-                print(f"{kind} {name}: {trials[name](target)}", flush=True)
+    for title in arguments.only or targets:
+        kind, trials = targets[title]
+        if not set(arguments.trial) & set(trials):
+            continue
+        try:
+            with kind() as target:
+                for name in filter(trials.get, arguments.trial):
+                    target.clear()
+                    print(f"{title} {name}: {trials[name](target)}", flush=True)
+        except Skip as why:
+            print(f"{title}: skipped, {why}", flush=True)
 
 
 if __name__ == "__main__":
