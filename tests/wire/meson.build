@@ -33,7 +33,7 @@ wire_tests = {
               'workers_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
-  'sinks': ['sinks_test', 'quoted_payloads_test'],
+  'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
