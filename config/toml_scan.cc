@@ -30,8 +30,9 @@ class Scanner {
         return refused("has a quote where no string can begin");
       }
       const std::size_t before = at_;
+      const std::string_view quote_before = quote_;
       step(text_[at_]);
-      ascii_.append(text_.substr(before, at_ - before));
+      append(text_.substr(before, at_ - before), quote_before);
     }
     return {.problem = std::nullopt, .ascii = std::move(ascii_)};
   }
@@ -41,6 +42,18 @@ class Scanner {
     return {.problem = ScanProblem{line_, why}, .ascii = {}};
   }
 
+  /// Appends what step() has consumed. A literal string becomes a basic one, which has escapes.
+  void append(std::string_view piece, std::string_view quote_before) {
+    const std::string_view quote = quote_before.empty() ? quote_ : quote_before;
+    if (!quote.starts_with('\'')) {
+      ascii_.append(piece);
+    } else if (quote_.size() != quote_before.size() && piece != "\n") {
+      ascii_.append(piece.substr(quote.size())).append(quote.size(), '"');
+    } else {
+      ascii_.append(piece == "\\" || piece == "\"" ? "\\" : "").append(piece);
+    }
+  }
+
   /// Consumes the next character, which is not ASCII, and appends an ASCII substitute to the
   /// output. Returns null on success, or the reason why the character is not allowed here.
   const char* beyond_ascii() {
@@ -48,11 +61,10 @@ class Scanner {
     if (next.size == 0) return "is not UTF-8";
     if (in_comment_) {
       ascii_ += '?';
-    } else if (is_basic_string()) {
+    } else if (!quote_.empty()) {
       ascii_.append("\\U").append(hex_id(next.code), 8);
     } else {
-      return quote_.empty() ? "holds a character beyond ASCII outside of quotes"
-                            : "holds a character beyond ASCII in single quotes; use double ones";
+      return "holds a character beyond ASCII outside of quotes";
     }
     at_ += next.size;
     last_ = '?';

@@ -2,7 +2,7 @@
 //
 // toml++ 3.3 and 3.4 have undefined behaviour when a non-ASCII character appears in an unexpected
 // place: their check for white space hits __builtin_unreachable (found by tests/fuzz/config_fuzz).
-// So we keep such characters from the parser. They are escaped in "..." strings, replaced by
+// So we keep such characters from the parser. They are escaped in strings, replaced by
 // question marks in comments, and rejected elsewhere. Line numbers stay the same.
 #pragma once
 
