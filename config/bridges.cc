@@ -5,7 +5,6 @@
 
 #include "config/accounts.h"
 #include "config/base/text.h"
-#include "config/endpoint.h"
 #include "config/filters.h"
 #include "config/secret.h"
 
@@ -60,8 +59,12 @@ class BridgeFaults {
   void check_addresses(const BridgeOptions& bridge) {
     if (bridge.addresses.empty()) add("addresses", "must name the other broker, as host:port");
     for (const std::string& address : bridge.addresses) {
-      if (parse_endpoint(address, 1)) continue;
-      add("addresses", concealed(address, Secret::in_url) + " is not host:port");
+      if (parse_bridge_address(address, bridge.tls)) continue;
+      add("addresses",
+          concealed(address, Secret::in_url) + (!parse_bridge_address(address, !bridge.tls)
+                                                    ? " is not host:port, nor ws://host:port/path"
+                                                : bridge.tls ? " needs tls = false"
+                                                             : " needs tls = true"));
     }
   }
 
@@ -96,6 +99,24 @@ class BridgeFaults {
 };
 
 }  // namespace
+
+std::optional<BridgeAddress> parse_bridge_address(std::string_view text, bool tls) {
+  const std::string_view scheme = tls ? "wss://" : "ws://";
+  std::uint16_t port = tls ? 8883 : 1883;
+  std::string_view path;
+  if (text.starts_with(scheme)) {
+    text.remove_prefix(scheme.size());
+    const std::size_t slash = text.find('/');
+    path = slash == text.npos ? "/mqtt" : text.substr(slash);
+    text = text.substr(0, slash);
+    port = tls ? 443 : 80;
+  }
+  // A query is refused, because it tends to hold secrets, and addresses are logged.
+  const auto is_plain = [](char c) { return c > ' ' && c < 0x7F && c != '?' && c != '#'; };
+  const std::optional<Endpoint> endpoint = parse_endpoint(text, port);
+  if (!endpoint || !std::ranges::all_of(path, is_plain)) return std::nullopt;
+  return BridgeAddress{*endpoint, std::string(path)};
+}
 
 Result<BridgeTopic> parse_bridge_topic(std::string_view line) {
   std::vector<std::string_view> words = words_of(line);

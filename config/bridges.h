@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/base/result.h"
+#include "config/endpoint.h"
 #include "config/options.h"
 
 namespace skald::config {
@@ -32,6 +34,15 @@ struct BridgeTopic {
 
 /// Parses one entry of `topics`. An error describes the problem, but does not quote the line.
 Result<BridgeTopic> parse_bridge_topic(std::string_view line);
+
+/// One entry of `addresses`: `HOST:PORT`, or `ws://HOST:PORT/PATH`, which is `wss://` with TLS.
+struct BridgeAddress {
+  Endpoint endpoint;
+  std::string path{};  ///< empty without WebSocket
+};
+
+/// Returns nullopt if the text is malformed, or if its scheme does not agree with `tls`.
+std::optional<BridgeAddress> parse_bridge_address(std::string_view text, bool tls);
 
 struct BridgeFault {
   std::size_t bridge = 0;  // index in Options::bridges

@@ -478,7 +478,7 @@ constexpr Key kKeys[] = {
    "its name in the log, in metrics and in `$SYS/broker/connection/NAME/state`", {}, kReload},
   {"bridge", "addresses", in_bridge<&B::addresses>, 0, 16, "host:port",
    "the other broker; further addresses are tried in turn when one does not answer; without a "
-   "port: 1883, with `tls` 8883", {}, kReload, Secret::in_url},
+   "port: 1883, with `tls` 8883. For WebSocket: `ws://host:port/path`, with `tls` `wss://`", {}, kReload, Secret::in_url},
   {"bridge", "topics", in_bridge<&B::topics>, 0, kMaxBridgeTopics, "topic",
    "topics to forward, as in Mosquitto's `topic` lines: PATTERN [out|in|both [QOS [LOCAL_PREFIX "
    "[REMOTE_PREFIX]]]]", {}, kReload},

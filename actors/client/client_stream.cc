@@ -19,8 +19,6 @@ namespace skald::actors {
 namespace {
 
 constexpr std::size_t kReadSize = 64 * 1024;
-constexpr std::uint16_t kPlainPort = 1883;
-constexpr std::uint16_t kTlsPort = 8883;
 
 }  // namespace
 
@@ -42,10 +40,10 @@ void ClientStream::connect(const config::BridgeOptions& options, const std::stri
     if (!trust) return fail(trust.error().message);
     trust_ = std::move(*trust);
   }
-  const auto to = config::parse_endpoint(address, options.tls ? kTlsPort : kPlainPort);
+  const auto to = config::parse_bridge_address(address, options.tls);
   SKALD_ASSERT(to.has_value());  // validated when the configuration was loaded
-  host_ = to->host;
-  lookup_.start(*to);
+  to_ = *to;
+  lookup_.start(to_.endpoint);
 }
 
 void ClientStream::connect(const caf::actor& acceptor, auth::IdentityRef identity) {
@@ -90,31 +88,42 @@ void ClientStream::on_connected() {
   const int yes = 1;
   setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
   const int fd = std::exchange(fd_, -1);
-  net::Transport plain(fd);
-  if (!options_.tls) {
-    transport_ = std::make_unique<net::Transport>(std::move(plain));
-    state_ = State::open;
-    return;
+  transport_ = std::make_unique<net::Transport>(fd);
+  if (options_.tls) {
+    auto layer = std::make_unique<net::TlsLayer>(std::move(*transport_), trust_.get(),
+                                                 to_.endpoint.host, options_.check_host);
+    tls_ = layer.get();
+    *transport_ = net::Transport(fd, std::move(layer));
   }
-  auto layer =
-      std::make_unique<net::TlsLayer>(std::move(plain), trust_.get(), host_, options_.check_host);
-  tls_ = layer.get();
-  transport_ = std::make_unique<net::Transport>(fd, std::move(layer));
-  await(transport_->has_output() ? EV_READ | EV_WRITE : EV_READ);
+  go_on_connecting();
 }
 
-/// Advances the TLS handshake by reading. The read should yield no data, because a broker sends
+/// Advances the handshakes by reading. The read should yield no data, because a broker sends
 /// nothing before our CONNECT.
 void ClientStream::shake_hands() {
   char early = 0;
   const net::Io io = transport_->read(&early, 1);
   if (io.size > 0) return fail("sends data before CONNECT, so it is not an MQTT broker");
   if (io.is_over()) {
-    const char* reason = transport_->failure();
-    return fail(*reason == '\0' ? "ends the TLS handshake" : std::string("TLS: ") + reason);
+    const std::string reason = transport_->failure();
+    if (websocket_ != nullptr)
+      return fail(reason.empty() ? "ends the WebSocket handshake" : reason);
+    return fail(reason.empty() ? "ends the TLS handshake" : "TLS: " + reason);
   }
   if (transport_->has_output()) transport_->write(nullptr, 0);
-  if (tls_->is_ready()) {
+  go_on_connecting();
+}
+
+void ClientStream::go_on_connecting() {
+  const bool is_secured = tls_ == nullptr || tls_->is_ready();
+  if (is_secured && !to_.path.empty() && websocket_ == nullptr) {
+    const int fd = transport_->fd();
+    auto layer = std::make_unique<net::WebSocketClient>(std::move(*transport_),
+                                                        config::to_string(to_.endpoint), to_.path);
+    websocket_ = layer.get();
+    *transport_ = net::Transport(fd, std::move(layer));
+  }
+  if (is_secured && (websocket_ == nullptr || websocket_->is_ready())) {
     state_ = State::open;
   } else {
     await(transport_->has_output() ? EV_READ | EV_WRITE : EV_READ);
@@ -140,6 +149,7 @@ void ClientStream::close() {
   if (transport_) transport_->close();
   transport_.reset();
   tls_ = nullptr;
+  websocket_ = nullptr;
   sending_.clear();
   sent_ = 0;
   state_ = State::closed;

@@ -17,7 +17,8 @@
 #include "actors/net/client_tls.h"
 #include "actors/net/tls_layer.h"
 #include "actors/net/transport.h"
-#include "config/options.h"
+#include "actors/net/websocket_client.h"
+#include "config/bridges.h"
 #include "mqtt/auth/identity.h"
 
 namespace skald::actors {
@@ -62,6 +63,7 @@ class ClientStream {
   void try_next();
   void on_connected();
   void shake_hands();
+  void go_on_connecting();
   void flush();
   void await(short what);
 
@@ -70,13 +72,14 @@ class ClientStream {
   State state_ = State::closed;
   std::string why_;
   config::BridgeOptions options_;
-  std::string host_;
+  config::BridgeAddress to_;
   Lookup lookup_;
   std::vector<SocketAddress> addresses_;  // the host's addresses that are still to be tried
   int fd_ = -1;                           // the socket, until transport_ takes it over
   std::shared_ptr<SSL_CTX> trust_;
   std::unique_ptr<net::Transport> transport_;
   net::TlsLayer* tls_ = nullptr;  // the TLS layer of transport_
+  net::WebSocketClient* websocket_ = nullptr;
   event* event_ = nullptr;
   short awaited_ = 0;
   std::string sending_;

@@ -183,4 +183,28 @@ WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rul
   return answer;
 }
 
+std::string websocket_request(std::string_view host, std::string_view path, std::string_view key) {
+  return std::string("GET ")
+      .append(path)
+      .append(" HTTP/1.1\r\nHost: ")
+      .append(host)
+      .append("\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n")
+      .append("Sec-WebSocket-Protocol: mqtt\r\nSec-WebSocket-Key: ")
+      .append(key)
+      .append(kHeadEnd);
+}
+
+std::string fault_of_response(std::string_view head, const std::string& key) {
+  std::string_view line = take_until(head, "\r\n");
+  const bool is_http = take_until(line, " ").starts_with("HTTP/1.");
+  const std::string status(take_until(line, " "));
+  if (!is_http || status.size() != 3 || status.find_first_not_of("0123456789") != status.npos)
+    return "does not speak HTTP";
+  if (status != "101") return "answers " + status + " to the request for a WebSocket";
+  const bool is_valid = has_value(head, "Upgrade", "websocket") &&
+                        last_value(head, "Sec-WebSocket-Accept") == accept_key(key) &&
+                        !has_header(head, "Sec-WebSocket-Extensions");
+  return is_valid ? "" : "sends a malformed WebSocket handshake";
+}
+
 }  // namespace skald::actors::net

@@ -42,4 +42,10 @@ struct WebSocketAnswer {
 /// the request.
 WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules);
 
+/// A client's request (RFC 6455, 4.1). `key` is 16 random bytes in Base64.
+std::string websocket_request(std::string_view host, std::string_view path, std::string_view key);
+/// Why the response to that request opens no WebSocket for MQTT; empty if it does. `head` is the
+/// response up to its empty line.
+std::string fault_of_response(std::string_view head, const std::string& key);
+
 }  // namespace skald::actors::net

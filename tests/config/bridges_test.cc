@@ -49,6 +49,18 @@ BOOST_AUTO_TEST_CASE(keys_that_could_not_work_are_refused) {
   BOOST_TEST(testing::load_text(bridge + "tls = true\nca_dir = '/ca'\nstate_topic = 'a/b'").ok());
 }
 
+BOOST_AUTO_TEST_CASE(an_address_may_name_a_websocket) {
+  const auto parsed = [](const char* text, bool tls) {
+    const auto address = parse_bridge_address(text, tls);
+    return address ? to_string(address->endpoint) + address->path : "refused";
+  };
+  BOOST_TEST(parsed("far", true) == "far:8883");
+  BOOST_TEST(parsed("ws://far", false) == "far:80/mqtt");
+  BOOST_TEST(parsed("wss://[::1]/a/b", true) == "[::1]:443/a/b");
+  for (const char* bad : {"wss://far", "ws://", "ws://a:b@far", "ws://far/a b", "ws://far/?a=b"})
+    BOOST_TEST(parsed(bad, false) == "refused", bad);
+}
+
 BOOST_AUTO_TEST_CASE(a_password_is_not_printed) {
   const Result<Loaded> loaded = testing::load_text(
       "[[bridge]]\nname = 'b'\naddresses = ['far']\ntopics = ['x']\npassword = 'geheim'\n");

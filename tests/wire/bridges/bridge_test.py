@@ -40,7 +40,8 @@ class Near(Node):
         super().__init__(arguments=("--config", self.file))
 
     def configure(self, topics, more=""):
-        bridge = (f'[[bridge]]\nname = "far"\naddresses = ["localhost:{self.far}"]\n'
+        address = self.far if isinstance(self.far, str) else f"localhost:{self.far}"
+        bridge = (f'[[bridge]]\nname = "far"\naddresses = ["{address}"]\n'
                   f"retry_max_s = 1\ntopics = {topics}\n{more}\n") if topics else ""
         with open(self.file, "w", encoding="utf-8") as file:
             file.write(f'[node]\ndata_dir = "{self.place}/near"\n[[listener]]\nport = 0\n'
@@ -248,6 +249,37 @@ def test_tls_and_users():
                 near.configure(TOPICS, "tls = true\n" + shows + 'password = "geheim"')
                 near.process.send_signal(signal.SIGHUP)
                 near.wait_for_log("down: the other broker: TLS: ")
+
+
+@OWN
+@memory(100)
+def test_over_websocket():
+    with folder() as place:
+        authority = Authority(place)
+        (certificate, key), (plain, secure) = authority.sign("localhost"), free_ports(2)
+        with Mosquitto(place, f"allow_anonymous true\nlistener {plain} 127.0.0.1\n"
+                       f"protocol websockets\nlistener {secure} 127.0.0.1\nprotocol websockets\n"
+                       f"certfile {certificate}\nkeyfile {key}") as far:
+            for address, more in ((f"ws://127.0.0.1:{plain}", ""),
+                                  (f"wss://localhost:{secure}/mqtt",
+                                   f'tls = true\nca_file = "{authority.file}"')):
+                with Near(place, address, more=more) as near:
+                    near.wait_until_up()
+                    for source, sink, sent, got in (
+                            (near, far, "sensors/a", "sensors/a"),
+                            (far, near, "there/commands/a", "here/commands/a")):
+                        receiver = subscriber(sink.port, 5, (got, 2))
+                        payloads = ["", "x" * 125, "y" * 70_000, "z" * 3_000_000]
+                        sender = client(source.port)
+                        for payload in payloads:
+                            deliver(sender, sent, payload.encode(), 2)
+                        check(take_all(receiver, 4) == payloads, f"{sent} by {address}")
+                        receiver.close()
+        with Near(place, "", topics=None) as near:
+            near.far = f"ws://127.0.0.1:{near.admin}/none"
+            near.configure(TOPICS)
+            near.process.send_signal(signal.SIGHUP)
+            near.wait_for_log("down: the other broker: answers 404 to the request for a WebSocket")
 
 
 @OWN
