@@ -13,7 +13,7 @@
 namespace skald::actors::net {
 namespace {
 
-constexpr std::size_t kFrameMax = 64 * 1024;
+constexpr std::size_t kMessageMax = 64 * 1024;
 
 std::string random_key() {
   unsigned char bytes[16], text[25];
@@ -113,7 +113,7 @@ Io WebSocketClient::write(const iovec* pieces, std::size_t count) {
   if (count == 0) return {};
   const wslay_event_msg message{WSLAY_BINARY_FRAME,
                                 static_cast<const std::uint8_t*>(pieces->iov_base),
-                                std::min(pieces->iov_len, kFrameMax)};
+                                std::min(pieces->iov_len, kMessageMax)};
   if (wslay_event_queue_msg(context_, &message) != 0) return {Io::Status::failed, 0};
   return {send_frames(), message.msg_length};
 }

@@ -380,7 +380,7 @@ void pin_streams() {
   pin_value("answer", Answer{up_to(Answer::Result::fenced), declaration});
   pin_value("fetch", Fetch{207, "f/+", window, 208, flag(1), flag(2)});
   pin_value("fetched",
-            Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, "messages"});
+            Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, 208, "messages"});
 }
 
 /// So did receipts.

@@ -59,12 +59,12 @@ int status_of(const ApiHandler::Reply& reply) {
 
 BOOST_AUTO_TEST_SUITE(handler)
 
-/// The HTTP API leaves out seven questions that are meant only for programs on the node's machine.
-/// In particular, `fail` must not be reachable from the network.
-BOOST_AUTO_TEST_CASE(all_questions_but_seven_are_operations) {
-  BOOST_TEST(operations().size() == admin::descriptors().size() - 7);
-  for (const std::string name :
-       {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients"}) {
+/// The HTTP API leaves out eight questions that are meant only for other nodes, or for programs on
+/// the node's machine. In particular, `fail` must not be reachable from the network.
+BOOST_AUTO_TEST_CASE(all_questions_but_eight_are_operations) {
+  BOOST_TEST(operations().size() == admin::descriptors().size() - 8);
+  for (const std::string name : {"open_console", "copy_range", "copies", "open_client", "fail",
+                                 "health", "move_clients", "skip_blocking_message"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(
@@ -168,8 +168,8 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
     ++payloads;
   }
   // Seven payload fields are redacted (queue, two of peek, retained, three of receipts), two need
-  // the role `watch` (messages, history), and three are parameters.
-  BOOST_TEST(payloads == 12U);
+  // the role `watch` (messages, history), and four are parameters.
+  BOOST_TEST(payloads == 13U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;
