@@ -73,12 +73,13 @@ std::string about_syntax(const std::string& text, std::uint32_t line_number,
   std::string about(assigns ? usual_mistake(trimmed(at.line.substr(equals + 1))) : "");
   const bool usual = !about.empty();
   if (!usual) about = description;
-  if (at.secret) return about + " in a line that may hold a password";
-  about += " in: " + at.line.substr(0, kMaxShownBytes);
+  about += at.secret ? " in a line that may hold a password"
+                     : " in: " + at.line.substr(0, kMaxShownBytes);
   // Add the key's allowed values, which the parser cannot know. A number beyond 64 bits, for
   // example, is a syntax error in TOML.
   const Key* key = assigns ? find_key(at.section, trimmed(at.line.substr(0, equals))) : nullptr;
-  if (key != nullptr) about += "; " + std::string(key->name) + " must be " + allowed(*key);
+  if (key != nullptr && !(at.secret && key->secret != Secret::no))
+    about += "; " + std::string(key->name) + " must be " + allowed(*key);
   return about;
 }
 

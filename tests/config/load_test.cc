@@ -36,7 +36,8 @@ constexpr std::pair<std::string_view, std::string_view> kOfBridges[] = {
 bool is_needed(const Key& key) {
   if (key.section == kSinkSection)
     return key.name == "name" || key.name == "filter" || key.name == "url";
-  if (key.section == kQueueSection) return key.name == "name" || key.name == "filter";
+  if (key.section == kQueueSection || key.section == kStreamSection)
+    return key.name == "name" || key.name == "filter";
   return key.section == kBridgeSection &&
          std::any_of(std::begin(kOfBridges), std::end(kOfBridges),
                      [&key](const auto& one) { return one.first == key.name; });

@@ -379,8 +379,8 @@ void pin_streams() {
   pin_value("block", Block{201, 202, 203, "messages"});
   pin_value("answer", Answer{up_to(Answer::Result::fenced), declaration});
   pin_value("fetch", Fetch{207, "f/+", window, 208, flag(1), flag(2)});
-  pin_value("fetched",
-            Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, 208, "messages"});
+  pin_value("fetched", Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, 208,
+                               "messages"});
 }
 
 /// So did receipts.

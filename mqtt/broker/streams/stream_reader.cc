@@ -84,8 +84,6 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
   if (!session_.has_claim_room(qos)) return false;
   mqtt::PublicationView message = lane.front();
   message.tenant = session_.tenant();
-  if (options.no_local && message.info.publisher.epoch == session_.publisher().epoch)
-    return has_finished_some = true;  // [MQTT-3.8.3-3]
   Session::Offer offer = session_.judge_read(message, parsed_.prefix.size(), loop_.now_ms);
   const auto index = static_cast<std::size_t>(&lane - source_->scan.lanes().data());
   const std::uint64_t claim = lane.offset() * config::kMaxPartitions + index;

@@ -236,7 +236,8 @@ def test_slow_readers_hold_little_memory():
 @OWN
 @memory(150)
 def test_large_messages_are_fetched_one_at_a_time_and_in_order():
-    with Served(table("partitions = 64")) as broker:
+    with Served() as broker:
+        equal(broker.command("stream-add", name="past", filter="s/#", partitions=64)[0], 200)
         writer = broker.client()
         for key in range(24):
             store(writer, f"s/{key}", [b"%d " % key + bytes(500_000)])
@@ -253,13 +254,10 @@ def test_large_messages_are_fetched_one_at_a_time_and_in_order():
 
 
 @OWN
-def test_no_local_and_the_short_form_of_a_deleted_stream():
+def test_the_short_form_is_unsubscribed_after_its_stream_is_gone():
     with node() as (broker, data):
         ctl(data, "stream", "add", "past", "s/#")
-        reader = broker.subscriber(("$stream/past", 1 | 4))
-        store(reader, "s/a", [b"own"])
-        store(broker.client(), "s/a", [b"other"])
-        equal(take(reader, 1), [b"other"])
+        reader = broker.subscriber(("$stream/past", 1))
         ctl(data, "stream", "delete", "past", "--yes")
         equal([reader.ask(unsubscribe(1, "$stream/past")).codes for _ in range(2)], [[0], [0x11]])
 
