@@ -226,13 +226,15 @@ def test_every_metric_is_documented():
     there."""
     more = ("[tenant.t]\nTotalConnections = 5\n[[bridge]]\nname = 'b'\n"
             "addresses = ['127.0.0.1:1']\ntopics = ['x']\n[[queue]]\nname = 'q'\nfilter = 'q'\n"
-            "[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n")
+            "[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n"
+            "[[stream]]\nname = 'p'\nfilter = 'p'\n")
     with folder() as place, Seen(two_listeners(place) + more, data=True) as broker:
         until(lambda: "MQTT" in broker.ports, "the plain listener")  # the second one
         broker.port = broker.ports["MQTT"]
         broker.client("c").close()
         broker.until_metric(of("skald_client_connects_total"), 3)  # with bridge and sink
         broker.until_metric(of("skald_queues"), 3)
+        until(lambda: "skald_stream_messages{" in broker.http("/metrics")[1], "the stream")
         table = reference(broker.http("/metrics")[1])
     path = os.path.join(ROOT, "docs/reference/metrics.md")
     with open(path, encoding="utf-8") as file:
