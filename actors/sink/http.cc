@@ -9,6 +9,7 @@
 #include "actors/sink/target.h"
 #include "config/base/assert.h"
 #include "config/base/hex.h"
+#include "config/base/text.h"
 #include "mqtt/sink/http_exchange.h"
 
 namespace skald::actors {
@@ -34,12 +35,22 @@ class HttpTarget final : public Target {
   Outcome deliver(const sink::Rows& rows) override {
     if (rows.empty() && options().type == config::SinkType::http)
       return request({}, CURLOPT_CONNECT_ONLY);
+    if (options().type == config::SinkType::influxdb) return write_lines(rows);
     if (!sink::sends_bare_payloads(options())) return request(rows, CURLOPT_POST);
     for (std::size_t i = 0;; ++i) {
       Outcome outcome = request({rows[i]}, CURLOPT_POST);
       outcome.taken.assign(i, true);
       if (outcome.kind != Outcome::Kind::taken || i + 1 == rows.size()) return outcome;
     }
+  }
+
+  /// VictoriaMetrics ends each connection after two minutes, and says so. The next one is then made
+  /// at once, because a later one would look like a restart (Outcome::is_new_connection).
+  Outcome write_lines(const sink::Rows& rows) {
+    const Outcome outcome = request(rows, CURLOPT_POST);
+    if (outcome.kind == Outcome::Kind::taken && is_last_answer_ && !outcome.is_new_connection)
+      request({}, CURLOPT_POST);
+    return outcome;
   }
 
   /// Tests the server with an empty batch. With `format = "payload"`, sends HEAD instead of POST,
@@ -139,6 +150,9 @@ class HttpTarget final : public Target {
     curl_header* header = nullptr;
     answer_.has_hostname_header =
         curl_easy_header(easy_, "X-Server-Hostname", 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
+    is_last_answer_ =
+        curl_easy_header(easy_, "Connection", 0, CURLH_HEADER, -1, &header) == CURLHE_OK &&
+        equal_ignoring_case(header->value, "close");
     long connects = 0;
     curl_easy_getinfo(easy_, CURLINFO_NUM_CONNECTS, &connects);
     Outcome outcome = sink::outcome_of(answer_, rows, options());
@@ -158,6 +172,7 @@ class HttpTarget final : public Target {
   CURLM* multi_ = curl_multi_init();  // keeps the connection open between requests
   // The result of the last request.
   bool is_complete_ = false;
+  bool is_last_answer_ = false;  // of its connection
   sink::HttpAnswer answer_;
   char error_[CURL_ERROR_SIZE] = "";
 };

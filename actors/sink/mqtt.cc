@@ -21,7 +21,7 @@ class MqttTarget final : public Target {
       socket_.emplace(fd);
       core_.connected(options().name);
     }
-    core_.begin(rows);
+    core_.begin(rows, sent_ms());
     while (!core_.is_done() && may_wait()) exchange(kSliceMs);
     return core_.finish(timed_out().why);
   }

@@ -9,6 +9,7 @@
 #include "config/file.h"
 #include "config/secret.h"
 #include "config/sinks.h"
+#include "mqtt/auth/base64.h"
 
 namespace skald::actors {
 namespace {
@@ -20,6 +21,11 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
   const std::string url = options.url.substr(options.url.find("://") + 3);
   if (const std::size_t at = url.find('@'), colon = url.find(':'); at != url.npos && colon < at)
     all.push_back(url.substr(colon + 1, at - colon - 1));
+  // As in the header of HTTP's Basic authentication.
+  if (!options.password.empty())
+    all.push_back(auth::base64(options.user + ":" + options.password, false));
+  if (const std::size_t at = url.find('@'); at != url.npos)
+    all.push_back(auth::base64(url.substr(0, at), false));
   std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
   for (std::string one; std::getline(query, one, '&');) {
     const std::string value = one.substr(one.find('=') + 1);
@@ -92,7 +98,8 @@ Result<std::unique_ptr<Target>> Target::make(const config::SinkOptions& options,
   return target;
 }
 
-sink::Outcome Target::send(const sink::Batch& batch) {
+sink::Outcome Target::send(const sink::Batch& batch, std::uint64_t now_ms) {
+  sent_ms_ = now_ms;
   return in_time([&] { return deliver(sink::rows_of(batch)); });
 }
 

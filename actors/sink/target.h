@@ -31,8 +31,8 @@ class Target {
   virtual ~Target() = default;
 
   /// Delivers the batch to the target, and returns within `timeout_ms`. With an empty batch it only
-  /// connects, and runs the checks that need no message.
-  Outcome send(const sink::Batch& batch);
+  /// connects, and runs the checks that need no message. `now_ms` is of the sink::Sink's clock.
+  Outcome send(const sink::Batch& batch, std::uint64_t now_ms);
   /// Tests the target for an operator. On success, `why` says what was checked.
   Outcome test();
 
@@ -43,6 +43,7 @@ class Target {
   virtual Outcome deliver(const sink::Rows& rows) = 0;
   virtual Outcome examine() { return deliver({}); }
 
+  std::uint64_t sent_ms() const { return sent_ms_; }
   bool may_wait() const;
   Outcome timed_out() const;
   static Outcome failed(std::string why, std::string remote_text = {}) {
@@ -64,6 +65,7 @@ class Target {
   Outcome in_time(const std::function<Outcome()>& work);
 
   config::SinkOptions options_;
+  std::uint64_t sent_ms_ = 0;
   std::function<bool()> is_wanted_;
   std::uint64_t until_us_ = 0;
   bool has_sent_ = false;

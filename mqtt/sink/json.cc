@@ -1,6 +1,7 @@
 #include "mqtt/sink/json.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "config/base/json_writer.h"
@@ -23,10 +24,13 @@ void put_character(std::string& out, unsigned code) {
 /// Checks a text, and tells its leaves to the visitor, if there is one.
 class JsonWalk {
  public:
-  explicit JsonWalk(std::string_view text, std::string_view prefix = {},
-                    const LeafVisitor* visit = nullptr)
-      : rest_(text), path_(prefix), visit_(visit) {}
-  bool run() { return value(64) && rest_.empty(); }
+  JsonWalk(std::string_view text, bool is_lenient, std::string_view prefix = {},
+           const LeafVisitor* visit = nullptr)
+      : rest_(text), is_lenient_(is_lenient), path_(prefix), visit_(visit) {}
+  bool run() {
+    if (is_lenient_) take("\xEF\xBB\xBF");
+    return value(64) && rest_.empty();
+  }
 
  private:
   bool take(std::string_view word) {
@@ -51,7 +55,7 @@ class JsonWalk {
     return ok;
   }
   bool leaf() {
-    if (take("null")) return true;
+    if (take("null") || (is_lenient_ && no_number())) return true;
     const char* const begin = rest_.data();
     const bool is_string = take("\"");
     if (is_string ? !string() : !take("true") && !take("false") && !number()) return false;
@@ -59,6 +63,12 @@ class JsonWalk {
     (*visit_)(path_, is_string ? Value{Value::Kind::text, text_}
                                : Value{Value::Kind::json, {begin, rest_.data()}});
     return true;
+  }
+  /// As Python, C and Arduino print them.
+  bool no_number() {
+    return std::ranges::any_of(
+        std::array{"NaN", "nan", "-nan", "Infinity", "-Infinity", "inf", "-inf", "ovf"},
+        [this](const char* word) { return take(word); });
   }
   bool members(int levels, std::string_view end) {
     if (levels == 0) return false;
@@ -107,6 +117,11 @@ class JsonWalk {
       if (visit_ != nullptr) text_.append(rest_.substr(0, run));
       rest_.remove_prefix(run);
       if (take("\"")) return true;
+      if (is_lenient_ && !rest_.empty() && (rest_[0] != '\\' || rest_.starts_with("\\u0000"))) {
+        if (visit_ != nullptr && rest_[0] != '\\') text_ += rest_[0];
+        rest_.remove_prefix(rest_[0] == '\\' ? 6 : 1);
+        continue;
+      }
       if (rest_.size() < 2 || rest_[0] != '\\') return false;
       unsigned code = 0;
       if (const std::size_t at = kEscapes.find(rest_[1]); at != kEscapes.npos) {
@@ -126,6 +141,7 @@ class JsonWalk {
   }
 
   std::string_view rest_;
+  const bool is_lenient_;
   std::string path_;
   const LeafVisitor* const visit_;
   std::string text_;  // the last string, without its escapes; only for a visitor
@@ -178,10 +194,12 @@ void put_json(std::string& out, const Row& row, const config::SinkOptions& optio
   json.close();
 }
 
-bool is_jsonb(std::string_view text) { return JsonWalk(text).run(); }
+bool is_jsonb(std::string_view text) { return JsonWalk(text, false).run(); }
+
+bool is_json_of_device(std::string_view text) { return JsonWalk(text, true).run(); }
 
 void visit_leaves(std::string_view json, std::string_view prefix, const LeafVisitor& visit) {
-  JsonWalk(json, prefix, &visit).run();
+  JsonWalk(json, true, prefix, &visit).run();
 }
 
 }  // namespace skald::sink

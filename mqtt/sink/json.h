@@ -28,11 +28,14 @@ void put_payload_member(std::string& out, std::string_view payload,
 /// To be safe, it also rejects more than 64 levels of nesting, numbers of more than 1,000
 /// characters, and exponents of more than three digits.
 bool is_jsonb(std::string_view text);
+/// Like is_jsonb(), but it also takes a byte order mark, NaN and infinity, and any byte in a string.
+bool is_json_of_device(std::string_view text);
 
 /// Gets the keys and indexes that lead to a value, joined by `_`. The value is a text, or JSON for
 /// a number, `true` or `false`.
 using LeafVisitor = std::function<void(std::string_view path, const Value& value)>;
-/// Visits each string, number and boolean. Each path begins with `prefix`. Requires: is_jsonb().
+/// Visits each string, number and boolean. Each path begins with `prefix`. Requires:
+/// is_json_of_device().
 void visit_leaves(std::string_view json, std::string_view prefix, const LeafVisitor& visit);
 
 }  // namespace skald::sink

@@ -103,7 +103,7 @@ void LineWriter::add(std::string_view name, const Value& value) {
 
 void LineWriter::add_payload(std::string_view payload) {
   if (payload.ends_with('\0')) payload.remove_suffix(1);  // some firmware sends its C string whole
-  if (is_jsonb(payload)) return add("", {Value::Kind::json, payload});
+  if (is_json_of_device(payload)) return add("", {Value::Kind::json, payload});
   if (payload.empty()) return;
   add_leaf("", {read_number(payload) ? Value::Kind::json : Value::Kind::text, payload});
 }
@@ -117,7 +117,7 @@ void LineWriter::add_leaf(std::string_view path, const Value& value) {
   if (value.is_number()) number = value.number();
   if (value.kind == Value::Kind::json) number = read_number(value.bytes);
   if (number) return add_field(std::move(name), shortest_text(*number));
-  if (left_out_.empty()) left_out_ = std::move(name);
+  if (left_out_.empty() && !uses_.contains(lower_case(name))) left_out_ = std::move(name);
 }
 
 /// Returns false if the value is neither a tag nor a text field.

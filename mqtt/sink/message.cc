@@ -13,18 +13,20 @@ std::size_t MadeRow::size() const {
   return size;
 }
 
-Message::Message(std::string_view body) : bytes_(body) {
+Message::Message(std::string_view body, std::uint64_t now_ms) : bytes_(body) {
   Reader packet(bytes_);
   topic = packet.raw(packet.be16());
   packet_id = packet.be16();
   encoded_ = packet.bytes();
   payload = packet.rest();
   // The id of the Message Expiry Interval property. The encoder writes it before the publisher's
-  // own properties. The sink does not pass it on to the target.
+  // own properties.
   constexpr char kExpiry = 0x02;
   constexpr std::size_t kExpiryBytes = 5;
-  if (encoded_.starts_with(kExpiry))
+  if (encoded_.starts_with(kExpiry)) {
+    expiry_ms = now_ms + std::uint64_t{1000} * Reader(encoded_.substr(1)).be32();
     encoded_.remove_prefix(std::min(kExpiryBytes, encoded_.size()));
+  }
   std::string_view rest = encoded_;
   take_envelope(rest, *this);
   properties = read_properties(rest);

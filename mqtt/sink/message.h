@@ -18,6 +18,7 @@ struct Row : Envelope {
   std::string_view topic{};
   std::string_view payload{};
   Properties properties{};
+  std::uint64_t expiry_ms = 0;  ///< by the Sink's clock; 0: never. Only a Republisher heeds it
 };
 
 /// A row that the Shaper has made. Its views point into its message, or into the row itself.
@@ -43,7 +44,7 @@ class Message : public Row {
   /// `body` is the body of an MQTT 5 PUBLISH that this node has sent to the sink. It must have QoS
   /// 1, and no topic alias or subscription id. It is parsed without the codec, because the user
   /// properties added for sinks (envelope.h) may exceed the codec's limits.
-  explicit Message(std::string_view body);
+  explicit Message(std::string_view body, std::uint64_t now_ms = 0);
   /// A message that is in no queue. The views of `row` must outlive it.
   explicit Message(const Row& row) : Row(row) {}
   Message(const Message&) = delete;

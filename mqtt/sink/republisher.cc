@@ -28,7 +28,8 @@ void Republisher::lost() {
   }
 }
 
-void Republisher::begin(Rows rows) {
+void Republisher::begin(Rows rows, std::uint64_t now_ms) {
+  now_ms_ = now_ms;
   rows_ = std::move(rows);
   sent_ = open_ = pinged_ = 0;
   outcome_ = {.taken = std::vector<bool>(rows_.size())};
@@ -85,8 +86,14 @@ void Republisher::send_more() {
   while (sent_ < rows_.size() && open_ < link.receive_maximum &&
          outcome_.kind == Outcome::Kind::taken) {
     const Row& row = *rows_[sent_];
+    if (row.expiry_ms != 0 && row.expiry_ms <= now_ms_) {
+      outcome_.taken[sent_++] = true;
+      continue;
+    }
+    Properties passed = row.properties;
+    std::erase_if(passed, [](const Property& one) { return one.name == kIdProperty; });
     properties.clear();
-    put_properties(properties, row.properties);
+    put_properties(properties, passed);
     queue::put_user_property(properties, kIdProperty, row.id);
     codec::PublishHead head;
     head.topic = row.topic;
@@ -94,6 +101,8 @@ void Republisher::send_more() {
     head.packet_id = static_cast<std::uint16_t>(sent_ + 1);
     head.qos = std::min(static_cast<codec::QoS>(row.qos), link.max_qos);
     head.retain = row.retain;
+    if (row.expiry_ms != 0)
+      head.message_expiry_s = static_cast<std::uint32_t>((row.expiry_ms - now_ms_ + 999) / 1000);
     // The node would close the connection for these, and the acks of earlier rows would be lost.
     if (row.retain && !link.retains) {
       note_refusal(ReasonCode::retain_not_supported);
@@ -139,6 +148,8 @@ Outcome Republisher::finish(std::string why_unfinished) {
     if (!outcome_.taken[i]) behind.insert(rows_[i]->topic);
     if (behind.contains(rows_[i]->topic)) outcome_.taken[i] = false;
   }
+  // After a refusal for lack of room, the node takes no further row from this connection.
+  if (outcome_.kind == Outcome::Kind::failed) is_connected_ = false;
   rows_.clear();
   sent_ = pinged_ = 0;
   return std::exchange(outcome_, {});

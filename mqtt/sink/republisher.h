@@ -29,8 +29,9 @@ class Republisher {
   std::size_t received(std::string_view in);
   std::string& output() { return client_.output(); }
 
-  /// Begins a batch of at most kMaxRows, which must last until finish().
-  void begin(Rows rows);
+  /// Begins a batch of at most kMaxRows, which must last until finish(). Expired rows count as
+  /// taken. `now_ms` is of the Sink's clock.
+  void begin(Rows rows, std::uint64_t now_ms);
   /// True if no more answers are expected.
   bool is_done() const { return !is_connected_ || (is_accepted_ && open_ == 0); }
   /// Ends the batch. If is_done() is false, it has failed for `why_unfinished`.
@@ -46,6 +47,7 @@ class Republisher {
   bool is_accepted_ = false;
   // Of the current batch. Row n has the packet id n + 1.
   Rows rows_;
+  std::uint64_t now_ms_ = 0;
   std::size_t sent_ = 0;
   std::size_t open_ = 0;    // acks and pings that are awaited
   std::size_t pinged_ = 0;  // the rows before the last ping

@@ -231,6 +231,7 @@ Status Shaper::fill_message(MadeRow& row, const Message& message, Values values)
     if (const Status valid = check_topic_of_row(row.topic); !valid) return valid;
     row.qos = 1;
     row.retain = false;
+    if (places_[properties]) row.expiry_ms = message.expiry_ms;
   } else if (!places_[properties]) {
     row.properties = message.properties;
   }

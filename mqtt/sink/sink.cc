@@ -35,6 +35,7 @@ void Sink::connected() {
 void Sink::close(const std::string& why, std::uint64_t now_ms) {
   client_.disconnect();
   batcher_.clear();
+  open_dead_letters_ = 0;
   is_connected_ = is_subscribed_ = false;
   const bool lasts = ++tries_ > kQuietTries;
   if (lasts) note_error(why, now_ms);
@@ -54,7 +55,7 @@ std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
 
 void Sink::on_event(const Event& event, std::uint64_t now_ms) {
   if (event.kind == Event::Kind::message) {
-    on_message(std::make_unique<Message>(event.frame.body), now_ms);
+    on_message(std::make_unique<Message>(event.frame.body, now_ms), now_ms);
   } else if (event.kind == Event::Kind::ack) {
     on_dead_letter_ack(event, now_ms);
   } else if (event.kind == Event::Kind::accepted) {
@@ -110,6 +111,7 @@ void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std:
   head.packet_id = message.packet_id;
   head.qos = codec::QoS::at_least_once;
   client_.send(head, message.as_dead_letter(queue(), printable_reason(refusal.full_text())));
+  ++open_dead_letters_;
   if (is_dead_queue_full_) return;
   const std::string why = printable_reason(refusal.why);
   note_error(++refused_ < kSuspiciousRun ? "a message goes to " + to + ": " + why
@@ -119,6 +121,7 @@ void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std:
 }
 
 void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
+  --open_dead_letters_;
   is_dead_queue_full_ = ack.reason != codec::ReasonCode::success;
   if (!is_dead_queue_full_) {
     ++stats_.dead_letters;

@@ -10,7 +10,7 @@
 // milliseconds, and must never decrease.
 //
 // The sink holds at most queue::kMaxCredit messages, and stops reading while their size is at least
-// twice `batch_bytes`.
+// twice `batch_bytes`, or kAckRoomBytes more while it awaits the ack of a dead letter.
 #pragma once
 
 #include <cstdint>
@@ -52,6 +52,8 @@ class Sink {
   static constexpr std::uint32_t kSuspiciousRun = 10;
   static constexpr std::uint64_t kLogEveryMs = 10'000;
   static constexpr std::size_t kReasonBytes = 500;
+  /// The node's ack comes behind the messages that it has already sent.
+  static constexpr std::size_t kAckRoomBytes = 8 << 20;
 
   /// `options` must outlive this object.
   Sink(const config::SinkOptions& options, std::uint64_t seed)
@@ -64,7 +66,8 @@ class Sink {
   void close(const std::string& why, std::uint64_t now_ms);
   bool is_connected() const { return is_connected_; }
   bool reads() const {
-    return batcher_.bytes() + client_.output().size() < 2 * std::size_t{options_.batch_bytes};
+    return batcher_.bytes() + client_.output().size() <
+           2 * std::size_t{options_.batch_bytes} + (open_dead_letters_ > 0 ? kAckRoomBytes : 0);
   }
   /// Returns the number of bytes consumed. It leaves whole packets while reads() is false, so pass
   /// the rest again later.
@@ -108,6 +111,7 @@ class Sink {
   bool is_subscribed_ = false;
   bool target_fails_ = false;
   bool is_dead_queue_full_ = false;
+  std::size_t open_dead_letters_ = 0;  // without the node's ack
   std::uint32_t tries_ = 0;       // connections that have ended since the last successful SUBACK
   std::uint32_t refused_ = 0;     // dead letters since the last delivery
   std::uint64_t connect_ms_ = 0;  // earliest time to reconnect

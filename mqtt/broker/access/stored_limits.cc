@@ -64,9 +64,11 @@ std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, 
     return 0;
   }
   if (limits.queued_bytes == 0) return static_cast<std::size_t>(room);
-  // A delayed message leaves its own queue, which counts towards the same limit.
-  const std::uint64_t added =
-      room - (earlier == 0 && publication.info().publisher == queue::publisher_of_delayed(tenant));
+  // A delayed message or a row leaves its own queue, which counts towards the same limit.
+  const mqtt::Publisher& publisher = publication.info().publisher;
+  const bool moves =
+      publisher == queue::publisher_of_delayed(tenant) || rules_.contains(publisher.epoch);
+  const std::uint64_t added = room - (earlier == 0 && moves);
   if (added > 0 && !reserve(tenant, added * bytes, token)) return 0;
   return static_cast<std::size_t>(room);
 }

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,6 +55,8 @@ class StoredLimits {
   /// release_in_queues(), or nullopt if there is no room.
   std::optional<std::uint64_t> room_in_queue(std::string_view tenant, std::uint64_t bytes);
   void release_in_queues(std::string_view tenant, std::uint64_t bytes);
+  /// Notes that this is the publisher of a sink of type `mqtt`.
+  void note_rule(const mqtt::Publisher& publisher) { rules_.insert(publisher.epoch); }
 
  private:
   /// The limits of one tenant. A value of 0 means unlimited, except in `fan_out` and
@@ -82,6 +85,7 @@ class StoredLimits {
   std::map<std::string, Limits, std::less<>> tenants_;
   // The queue space reserved for each insert in flight, keyed by the insert's token.
   absl::flat_hash_map<std::uint64_t, Reserved> reserved_;
+  std::set<LivenessEpoch> rules_;  // one for each rule that has ever run here
 };
 
 }  // namespace skald::broker

@@ -164,12 +164,13 @@ class Connection : public TimingWheel::Timer {
   bool lazy = false;
   // True while PersistentSessions has it listed to try reading its queue on the next tick.
   bool behind = false;
-  bool consumes = false;     // it has had a shared subscription: see Consumers
-  bool reads = false;        // it has had a subscription to a stream: see StreamReaders
-  bool has_direct = false;   // it has direct messages that are unfinished: see DirectMessages
-  bool read_failed = false;  // the last read of its queue failed; the next tick retries it
-  bool resting = false;      // listed to have rested() called on each tick
-  bool tried_again = false;  // CONNECT is being retried; its refusal is already logged
+  bool consumes = false;      // it has had a shared subscription: see Consumers
+  bool reads = false;         // it has had a subscription to a stream: see StreamReaders
+  bool has_direct = false;    // it has direct messages that are unfinished: see DirectMessages
+  bool refuses_rows = false;  // it serves a rule, and PublishAdmission has refused a row
+  bool read_failed = false;   // the last read of its queue failed; the next tick retries it
+  bool resting = false;       // listed to have rested() called on each tick
+  bool tried_again = false;   // CONNECT is being retried; its refusal is already logged
   // The number of times that this client id was taken over in quick succession
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;

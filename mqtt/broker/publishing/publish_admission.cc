@@ -16,6 +16,10 @@ namespace {
 /// A full tenant's publish to more sessions than this is refused without asking them.
 constexpr std::size_t kMostAsked = 256;
 
+bool is_rule(const Connection* from) {
+  return from != nullptr && from->identity()->kind == auth::ClientKind::rule;
+}
+
 }  // namespace
 
 PublishAdmission::Verdict PublishAdmission::judge_new(Connection& from) {
@@ -27,7 +31,8 @@ PublishAdmission::Verdict PublishAdmission::judge_new(Connection& from) {
     account.admitted_room = room.share + room.allowance;
     return Verdict::admit;
   }
-  const Verdict verdict = judge(&from, publication, Verdict::wait);
+  const Verdict verdict = from.refuses_rows ? refusal("an earlier row was refused")
+                                            : judge(&from, publication, Verdict::wait);
   if (verdict == Verdict::refuse) refuse(from, publication, parts_.open.defer(session));
   return verdict;
 }
@@ -84,13 +89,20 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
   std::size_t sessions = sessions_in(to), queues = to.groups.size();
   const std::uint64_t written =
       (kept + StorageAccounts::cost_of_copies(bytes, sessions, queues)).disk;
-  if (std::size_t& moved = queues > 0 ? queues : sessions; from == nullptr && moved > 0) --moved;
+  // A delayed message and the row of a rule make room in their own queue. If they needed room
+  // first, a tenant that this queue has filled could never drain it.
+  const bool is_row = is_rule(from), moves = from == nullptr || is_row;
+  const bool exceeds_allowance =
+      is_row && !StorageAccounts::on_all(StorageAccounts::cost_of_copies(bytes, sessions, queues),
+                                         loop_.all_loops())
+                     .fits(room.share + room.allowance);
+  if (std::size_t& moved = queues > 0 ? queues : sessions; moves && moved > 0) --moved;
   Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
   const std::uint64_t loops = loop_.all_loops();
   Amount needed = StorageAccounts::on_all(cost, loops);
   const bool is_full = !needed.fits(room.share);
-  bool only_passes = is_full;
-  if (is_full && publication.info.retain) {
+  bool only_passes = is_row ? exceeds_allowance : is_full;
+  if (is_full && publication.info.retain && !is_row) {
     // Only new topics are refused: a full tenant may change and clear its retained messages.
     const Amount freed = parts_.held.replaced_by(publication);
     if (retains && freed == Amount{}) return refusal(StorageAccounts::kUsedUp);
@@ -107,7 +119,7 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
 
   const tenant::Room& of_inboxes = account.room(Place::inboxes);
   const Amount shared =
-      is_full || from == nullptr ? of_inboxes.share + of_inboxes.allowance : of_inboxes.share;
+      is_full || moves ? of_inboxes.share + of_inboxes.allowance : of_inboxes.share;
   const Verdict of_sessions =
       only_passes ? judge_sessions(publication.tenant, to, done) : Verdict::admit;
   if (of_sessions == Verdict::refuse) return of_sessions;
@@ -120,6 +132,7 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
       !(parts_.limits.has_space(publication.tenant, bytes, sessions, queues) &&
         parts_.appends.spend_fan_out(publication, to.groups)))
     return refusal("a limit of the tenant on queued messages is reached");
+  if (is_row) parts_.limits.note_rule(publication.info.publisher);
   account.admitted_room = shared;
   account.count_written(written, place, loops);
   loop_.accounts.admit(account, cost);
@@ -181,8 +194,10 @@ PublishAdmission::Verdict PublishAdmission::refusal(const char* why) {
   return Verdict::refuse;
 }
 
-void PublishAdmission::refuse(const Connection& from, const mqtt::PublicationView& publication,
+/// A rule has many rows in flight. None may overtake this one, so it has to connect again.
+void PublishAdmission::refuse(Connection& from, const mqtt::PublicationView& publication,
                               const ClientPublish& publish) {
+  from.refuses_rows = is_rule(&from);
   ++loop_.stats.totals().refused_disk_full;
   loop_.stats.refused(EventKind::out_of_tenant_resource, publication.tenant, from, why_);
   loop_.tell_tracer(trace::What::refused, publication.tenant, publication,

@@ -77,7 +77,7 @@ class PublishAdmission {
   Receivers receivers_of(const Connection* from, const mqtt::PublicationView& publication);
   std::size_t sessions_in(const Receivers& to) const;
   Verdict refusal(const char* why);
-  void refuse(const Connection& from, const mqtt::PublicationView& publication,
+  void refuse(Connection& from, const mqtt::PublicationView& publication,
               const ClientPublish& publish);
   void ask(std::uint64_t id, const Connection* from);
   void answered(std::uint64_t id, bool passes);

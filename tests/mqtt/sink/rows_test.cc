@@ -280,6 +280,8 @@ BOOST_AUTO_TEST_CASE(numbers_and_booleans_become_float_fields) {
   BOOST_TEST(lines("{\"a\":1}\0"s) == "mqtt,topic=t a=1 T");
   BOOST_TEST(lines(R"({"a":{"b":[true,null,"x",1e5]},"c":1e999,"d":"21"})") ==
              "mqtt,topic=t a_b_0=1,a_b_3=100000 T");
+  for (const char* flaw : {"NaN", "-inf", "\"\xb0\"", "\"\\u0000\"", "\"\t\""})
+    BOOST_TEST(lines("\xEF\xBB\xBF{\"a\":"s + flaw + ",\"b\":1}") == "mqtt,topic=t b=1 T", flaw);
   for (const char* payload : {"ON", "nan", "", "{}", R"({"a":"x"})", "\xff"})
     BOOST_TEST(lines(payload) == "");
 }

@@ -157,6 +157,26 @@ def test_lines_go_again_after_an_outage_and_messages_without_fields_are_shown():
 
 
 @OWN
+def test_an_announced_end_of_a_connection_repeats_no_line():
+    target = fresh(Http)
+    with Sinking(target, type="influxdb", url=target.keys["url"].replace("/in", "/write"),
+                 resend_s=600, text_fields=["value"]) as node:
+        for count, payload in enumerate((b"1", b"last-one", b"2", b"3"), 1):
+            send(node, [payload])
+            node.until(delivered=count)
+        equal(node.sink()["resent"], 0)
+
+
+@OWN
+def test_an_echoed_login_is_hidden():
+    with Sinking(fresh(Http)) as node:
+        send(node, [b"status-400 quote-login"])
+        node.until(dead_letters=1)
+        reason = dead_letters(node)[0]["dead_letter_reason"]
+        check("Basic " in reason and "c2thbGQ6" not in reason, reason)
+
+
+@OWN
 def test_rows_are_published_in_their_tenant_and_enter_no_rule_again():
     target = fresh(Http)
     again = "SELECT topic || '/again' AS topic, payload, qos, retain, properties FROM messages"
@@ -190,6 +210,51 @@ def test_a_rule_drains_its_own_full_queue_above_the_rate_of_a_client():
                  max_bytes=1024, linger_ms=0) as node:
         taken = sum(send(node, numbers(0, 10)).count(0) for _ in range(50))
         node.until(delivered=taken, lag_messages=0, failures=0)
+
+
+@OWN
+def test_a_rule_drains_a_tenant_that_its_own_queue_has_filled():
+    target = fresh(Http)
+    for limit in ("TotalQueueBytes", "TotalPersistentSessionSpaceBytes"):
+        more = f"[tenant.default]\n{limit} = 200000\n" + sink_table(target, name="db", filter="a")
+        with Sinking(target, more=more, **RULE, linger_ms=1000,
+                     select="SELECT 'a' AS topic, payload FROM messages") as node:
+            def delivered():
+                return [one["delivered"] for one in json.loads(node.ctl("--json", "sinks"))["sinks"]]
+            taken = send(node, [b"x" * 1000] * 600).count(0)
+            check(0 < taken < 600, taken)
+            until(lambda: delivered() == [taken, taken], "both sinks drain", SOON)
+
+
+@OWN
+def test_no_row_overtakes_a_refused_one():
+    more = "[[queue]]\nname = 'small'\nfilter = 'a'\nmax_bytes = 4096\nwhen_full = 'refuse'\n"
+    with Sinking(fresh(Http), more=more, **RULE, retry_max_s=1, linger_ms=500,
+                 select="SELECT 'a' AS topic, payload FROM messages") as node:
+        payloads = [b"0" * 2500, b"1" * 2500, b"2", b"3"]
+        send(node, payloads)
+        node.until("quota")
+        equal([one.payload for one in take(node.subscriber(("$queue/small", 1)), 4)], payloads)
+
+
+@OWN
+def test_the_properties_of_a_row_have_the_expiry_and_only_the_true_id():
+    with Sinking(fresh(Http), **RULE,
+                 select="SELECT 'a' AS topic, payload, properties FROM messages") as node:
+        reader = node.subscriber(("a", 1))
+        node.client().ask(publish("in/a", b"x", 1, 1,
+                                  properties=prop(2, 600) + user("skald-id", "forged")))
+        found = take(reader, 1)[0].properties
+        check(500 < found[2] <= 600 and [len(value) for _, value in found[0x26]] == [36], found)
+
+
+@OWN
+def test_a_skip_is_completed_behind_a_backlog():
+    with Sinking(fresh(Http), batch_bytes=4096, retry_max_s=1) as node:
+        send(node, [b"status-500", b"status-500"] + [b"1" * 1000] * 300)
+        node.until(blocked_topic="in/0")
+        node.ctl("sink", "skip", "out")
+        node.until(blocked_topic="in/1", dead_letters=1, lag_messages=301)
 
 
 @OWN

@@ -1,7 +1,8 @@
 """The HTTP target of tests: `python3 web_server.py PORT FILE [CERTIFICATE KEY AUTHORITY]`.
 
 It appends each request that it takes to FILE, before it answers. A body with "status-422" gets that
-status; one with "once-429" gets it the first time, with Retry-After.
+status; one with "once-429" gets it the first time, with Retry-After. One with "last-one" ends its
+connection, and "quote-login" is answered with the header Authorization.
 """
 import base64
 import http.server
@@ -44,6 +45,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if status == 429:
             self.send_header("Retry-After", "1")
         quote = body if status != 200 and b"quote-me" in body else b""
+        if b"quote-login" in body:
+            quote = LOGIN.encode()
+        if b"last-one" in body:
+            self.send_header("Connection", "close")
         self.send_header("Content-Length", str(len(quote)))
         self.end_headers()
         self.wfile.write(quote)
