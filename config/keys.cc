@@ -478,7 +478,8 @@ constexpr Key kKeys[] = {
    "its name in the log, in metrics and in `$SYS/broker/connection/NAME/state`", {}, kReload},
   {"bridge", "addresses", in_bridge<&B::addresses>, 0, 16, "host:port",
    "the other broker; further addresses are tried in turn when one does not answer; without a "
-   "port: 1883, with `tls` 8883. For WebSocket: `ws://host:port/path`, with `tls` `wss://`", {}, kReload, Secret::in_url},
+   "port: 1883, with `tls` 8883. For WebSocket: `ws://host:port/path`, with `tls` `wss://`", {},
+   kReload, Secret::in_url},
   {"bridge", "topics", in_bridge<&B::topics>, 0, kMaxBridgeTopics, "topic",
    "topics to forward, as in Mosquitto's `topic` lines: PATTERN [out|in|both [QOS [LOCAL_PREFIX "
    "[REMOTE_PREFIX]]]]", {}, kReload},
@@ -570,8 +571,8 @@ constexpr Key kKeys[] = {
   {"stream", "filter", in_stream<&StreamOptions::filter>, 0, kMaxQueueFilterBytes, "",
    "topic filter of the messages that it keeps, which cannot be changed", {}, kReload},
   {"stream", "max_bytes", in_stream<&StreamOptions::max_bytes>, kMinQueueBytes, kMaxStreamBytes,
-   "bytes", "size beyond which the oldest messages are erased; each partition has an equal part", {},
-   kReload},
+   "bytes", "size beyond which the oldest messages are erased; each partition has an equal part",
+   {}, kReload},
   {"stream", "max_age_s", in_stream<&StreamOptions::max_age_s>, 0, 4'294'967'295, "s",
    "older messages are erased, up to a sixteenth of this time late; 0 = no limit", {}, kReload},
   {"stream", "replay_rate", in_stream<&StreamOptions::replay_rate>, 0, kMaxReplayRate, "",

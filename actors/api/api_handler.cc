@@ -136,6 +136,7 @@ void ApiHandler::set_tokens(const std::vector<std::string>& tokens) {
 
 void ApiHandler::set_records(const records::Table& table, bool is_current) {
   const std::pair as_of(records::revision_of(table), is_current);
+  awaits_records_ = !is_current && as_of.first == 0;
   if (std::exchange(stored_as_of_, as_of) == as_of) return;
   stored_.clear();
   for (const auto& [name, value] : table.all(records::Kind::token)) {
@@ -175,13 +176,15 @@ ApiHandler::Reply ApiHandler::identify(const Request& request) const {
   if (request.path.substr(kRoot.size()) == "openapi.json") {
     return now(is_get(request) ? json_response(200, openapi_document()) : wrong_method("GET"));
   }
+  const config::ApiToken* const token = token_of(request);
+  if (token == nullptr && awaits_records_ && !request.authorization.empty())
+    return now(error_response(503, "no_majority", "this node cannot check stored tokens yet"));
   if (tokens_.empty() && stored_.empty()) {
     return now(error_response(
         403, "no_tokens",
         "this node has no API tokens. Run `skald ctl token add`; or run `skald token`, add the "
         "line that it prints to the configuration, and reload the node"));
   }
-  const config::ApiToken* const token = token_of(request);
   if (token == nullptr) return now(unknown_token(request));
   if (!token->tenant.empty() && !is_active_(token->tenant)) {
     return now(

@@ -67,6 +67,7 @@ class ApiHandler {
   std::vector<config::ApiToken> stored_;
   // The revision of the records from which stored_ was loaded, and whether they were up to date.
   std::pair<std::uint64_t, bool> stored_as_of_;
+  bool awaits_records_ = false;  // it has none, but the cluster may
 };
 
 /// Builds the response for this token. It has payloads only if the token's role includes `watch`.

@@ -24,7 +24,8 @@ namespace skald::actors {
 
 namespace {
 
-broker::Node node_of(NodeState& node, broker::Shared& shared, broker::Journal& journal) {
+broker::Node node_of(NodeState& node, std::uint16_t loop, broker::Shared& shared,
+                     broker::Journal& journal) {
   return {.options = node.options,
           .epoch = node.epoch,
           .seed = node.seed,
@@ -38,7 +39,8 @@ broker::Node node_of(NodeState& node, broker::Shared& shared, broker::Journal& j
           .budgets = node.budgets,
           .shared = shared,
           .journal = journal,
-          .in_memory_sessions = node.network == nullptr ? &node.in_memory_sessions : nullptr};
+          .in_memory_sessions = node.network == nullptr ? &node.in_memory_sessions : nullptr,
+          .stories = node.stories[loop]};
 }
 
 }  // namespace
@@ -46,7 +48,9 @@ broker::Node node_of(NodeState& node, broker::Shared& shared, broker::Journal& j
 LoopActor::LoopActor(caf::actor_config& config, NodeState& node)
     : Pinned(config),
       node_(node),
-      broker_(node_of(node, *this, log_), loop().index(), node.clock.now_ms()) {}
+      broker_(node_of(node, loop().index(), *this, log_), loop().index(), node.clock.now_ms()) {
+  node.stories[loop().index()] = broker_.stories();
+}
 
 caf::behavior LoopActor::make_behavior() {
   loop().set_client(this);

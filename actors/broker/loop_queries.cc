@@ -115,7 +115,7 @@ template <>
 admin::Part LoopQueries::part(const admin::ListClients& question, const std::string& resume) {
   admin::Clients found;
   if (question.state == "away") return {std::move(found), {}};
-  if (resume.empty()) found.clients = remembered_clients(broker_.stories(), question);
+  if (resume.empty()) found.clients = remembered_clients(*broker_.stories(), question);
   std::string next = each(resume, [&](const broker::Connection& connection) {
     const Session& session = connection.session();
     const bool fits =
@@ -150,7 +150,7 @@ admin::Part LoopQueries::part(const admin::ListSessions& question, const std::st
 template <>
 admin::Part LoopQueries::part(const admin::ShowClient& question, const std::string& resume) {
   admin::ClientDetail found;
-  if (resume.empty()) found.story = story_of(broker_.stories(), question.name, node_.epoch.node);
+  if (resume.empty()) found.story = story_of(*broker_.stories(), question.name, node_.epoch.node);
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name)) return;
     const admin::ClientInfo& one = found.client.emplace_back(describe(connection));
@@ -400,7 +400,8 @@ bool LoopQueries::call_receipts(const admin::Question& command,
                                 const std::function<void(admin::Answer)>& done) {
   const auto* send = command.get_if<admin::SendMessage>();
   const auto* cancel = command.get_if<admin::CancelMessage>();
-  const admin::OneReceipt* one = command.get_if<admin::ShowReceipt>();
+  const auto* show = command.get_if<admin::ShowReceipt>();
+  const admin::OneReceipt* one = show;
   if (send != nullptr) one = send;
   if (cancel != nullptr) one = cancel;
   if (one == nullptr) return false;
@@ -412,7 +413,8 @@ bool LoopQueries::call_receipts(const admin::Question& command,
   if (const Status known = check_tenant_may_exist(client.tenant, node_); !known) {
     told(known.error());
   } else if (send == nullptr) {
-    broker_.receipts().ask({client, one->id, cancel != nullptr}, 1000 * one->wait_s, told);
+    broker_.receipts().ask({client, one->id, cancel != nullptr},
+                           show != nullptr ? 1000 * show->wait_s : 0, told);
   } else {
     broker_.receipts().send(
         client,

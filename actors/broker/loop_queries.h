@@ -35,8 +35,9 @@ class LoopQueries {
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
   void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
-  /// Carries out an operator's `may`, `history`, or a command on a queue, stream or receipt. The first
-  /// loop handles these (admin::Handler::first_loop). `done` may be called before execute() returns.
+  /// Carries out an operator's `may`, `history`, or a command on a queue, stream or receipt. The
+  /// first loop handles these (admin::Handler::first_loop). `done` may be called before execute()
+  /// returns.
   void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
 
  private:

@@ -55,10 +55,10 @@ admin::Part busiest_of(const broker::Traffic& traffic, const admin::ShowBusiest&
   found.clients = largest_rows(std::move(clients), tenant, question);
   found.topics = largest_rows(sums(next->second.publishes, GroupKey::topic), tenant, question);
   std::vector<Estimate> connects = sums(next->second.connects, GroupKey::client);
-  keep_largest(connects, &Estimate::events, question.rows_of_part());
+  keep_largest(connects, &Estimate::events_if_seen, question.rows_of_part());
   for (const Estimate& one : connects) {
-    found.reconnects.push_back(
-        {tenant, std::string(one.name), rounded(one.events), Clock::wall_time().of(one.last_ms)});
+    found.reconnects.push_back({tenant, std::string(one.name), rounded(one.events_if_seen),
+                                Clock::wall_time().of(one.last_ms)});
   }
   return {std::move(found), question.tenant.empty() ? tenant : ""};
 }

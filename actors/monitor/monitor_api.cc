@@ -73,7 +73,8 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
 }
 
 api::Turns& Monitor::turns_of(const admin::Question& question) {
-  if (question.get_if<admin::SendMessage>() || question.get_if<admin::ShowReceipt>())
+  const auto* const receipt = question.get_if<admin::ShowReceipt>();
+  if (question.is<admin::SendMessage>() || (receipt != nullptr && !receipt->id.empty()))
     return receipt_turns_;
   return admin::messages_of(question).empty() ? question_turns_ : publish_turns_;
 }

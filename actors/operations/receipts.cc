@@ -49,7 +49,7 @@ Parameters OneReceipt::of_client() {
           {"client", &client.id, "client", "client id", kRequired, {}, {}, true}};
 }
 
-Parameter OneReceipt::wait_parameter() {
+Parameter AwaitedReceipt::wait_parameter() {
   return {"wait_s",      &wait_s,
           "--wait",      "seconds to wait for the ack, and for the answer if one was asked for",
           !kRequired,    {},
@@ -61,8 +61,12 @@ Status OneReceipt::check() const {
     return Error{"a client id has 1 to 65535 bytes"};
   if (id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
     return Error{"id must be text of at most 128 bytes"};
+  return {};
+}
+
+Status AwaitedReceipt::check() const {
   return wait_s > kMaxWaitS ? Error{"wait_s must be 10 at most; ask for the receipt to wait longer"}
-                            : Status();
+                            : OneReceipt::check();
 }
 
 std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
@@ -103,7 +107,7 @@ Status SendMessage::check() const {
     return Error{"response_topic must be a topic name, without wildcards"};
   if (qos != 1 && qos != 2) return Error{"qos must be 1 or 2, because QoS 0 has no ack"};
   if (expiry_s == 0 || expiry_s > UINT32_MAX) return Error{"expiry_s must be from 1 to 4294967295"};
-  return OneReceipt::check();
+  return AwaitedReceipt::check();
 }
 
 Parameters ShowReceipt::parameters() {

@@ -45,9 +45,6 @@ Receipts receipts_of(const inbox::ReceiptAnswer& answer, WallTime wall);
 /// What the three operations have in common.
 struct OneReceipt {
   using Answer = Receipts;
-  /// The HTTP server gives up on an answer a little later.
-  static constexpr int kMaxWaitS = 10;
-
   static constexpr OperationInfo info(const char* name, config::Role role, const char* help,
                                       const char* details) {
     return {name, help, details, role, Confinement::by_tenant, {Handler::first_loop}};
@@ -55,17 +52,27 @@ struct OneReceipt {
 
   ClientName client;
   std::string id;
-  std::uint64_t wait_s = 0;
 
   Status check() const;
   static std::string view(const Receipts& answer, const ClusterStatus& status);
 
  protected:
   Parameters of_client();
+};
+
+struct AwaitedReceipt : OneReceipt {
+  /// The HTTP server gives up on an answer a little later.
+  static constexpr int kMaxWaitS = 10;
+
+  std::uint64_t wait_s = 0;
+
+  Status check() const;
+
+ protected:
   Parameter wait_parameter();
 };
 
-struct SendMessage : OneReceipt {
+struct SendMessage : AwaitedReceipt {
   static constexpr OperationInfo kInfo = info(
       "send", config::Role::operate, "send a message to one client, with a receipt",
       "It waits in a persistent session until it expires. The same `id` again sends nothing, so a "
@@ -81,7 +88,7 @@ struct SendMessage : OneReceipt {
   Status check() const;
 };
 
-struct ShowReceipt : OneReceipt {
+struct ShowReceipt : AwaitedReceipt {
   static constexpr OperationInfo kInfo =
       info("receipt", config::Role::read, "what has become of a message from `send`",
            "Without an id, it lists the client's newest receipts. For the role read, the `payload` "

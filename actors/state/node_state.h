@@ -51,6 +51,10 @@
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/outlook.h"
 
+namespace skald::broker {
+class Stories;
+}
+
 namespace skald::actors {
 
 /// Keeps names permanently, so that a string_view of a name stays valid everywhere.
@@ -208,6 +212,8 @@ struct NodeState {
   caf::actor admin;
   caf::actor cluster;  // null without a network
   std::vector<caf::actor> loop_actors;
+  /// By loop, for the loops of the next epoch. Only the main thread uses the map.
+  std::map<std::uint16_t, std::shared_ptr<broker::Stories>> stories;
   caf::actor route_keeper;
   caf::actor authenticator;
   caf::actor acceptor;

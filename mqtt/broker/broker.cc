@@ -7,6 +7,7 @@
 
 #include "kv/timing.h"
 #include "mqtt/auth/bans.h"
+#include "mqtt/auth/stored_user.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
@@ -246,6 +247,14 @@ void Broker::take_records() {
   review_due_ |= before.admits_unlisted() ||
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
+  // A later tenant of the same name must not see them.
+  const auto is_gone = [this](std::string_view tenant) { return is_deleted(tenant); };
+  stories_->forget(is_gone);
+  traffic_.forget(is_gone);
+}
+
+bool Broker::is_deleted(std::string_view tenant) const {
+  return auth::is_deleted_tenant(loop_.authority.directory().tenant_state(tenant));
 }
 
 /// Closes the clients that have lost their access, and updates the rights of the others.
@@ -360,7 +369,7 @@ void Broker::remember_end(const Connection& connection) {
   const Session& session = connection.session();
   const codec::Connect* const refused = session.refused();
   const std::string& id = refused != nullptr ? refused->client_id : session.client_id();
-  if (!stories_.is_on() || id.empty() || connection.peer().own) return;
+  if (!stories_->is_on() || id.empty() || connection.peer().own) return;
   Episode episode{.began_ms = refused != nullptr ? loop_.now_ms : connection.connected_ms(),
                   .ended_ms = loop_.now_ms,
                   .address = connection.peer().address,
@@ -369,18 +378,19 @@ void Broker::remember_end(const Connection& connection) {
                   .port = connection.peer().port,
                   .end = session.end()};
   if (refused == nullptr) {
+    if (is_deleted(session.tenant())) return;
     episode.counts = connections_.counts(connection.position);
-    return stories_.add(session.tenant(), id, std::move(episode));
+    return stories_->add(session.tenant(), id, std::move(episode));
   }
   const auth::Directory& users = loop_.authority.directory();
   const std::string tenant = tenant_of_refused(connection, users);
   const bool is_known = connection.identity() || tenant == auth::kDefaultTenant ||
                         loop_.stats.knows(tenant) || users.has_tenant(tenant);
-  if (!is_known) return;
+  if (!is_known || is_deleted(tenant)) return;
   episode.refusals = 1;
   if (!connection.identity()) episode.user = refused->user_name.value_or("");
   if (episode.detail.empty()) episode.detail = connection.why_kept_out();
-  stories_.add(tenant, id, std::move(episode));
+  stories_->add(tenant, id, std::move(episode));
 }
 
 void Broker::session_over(Connection& connection) {
@@ -717,8 +727,8 @@ LoopLoad Broker::load() {
                                   inbox_.throttle().slow_total(),
           .sys_values = sys_.size(),
           .sample_bytes = traffic_.bytes(),
-          .story_bytes = stories_.bytes(),
-          .stories_forgotten_total = stories_.forgotten(),
+          .story_bytes = stories_->bytes(),
+          .stories_forgotten_total = stories_->forgotten(),
           .stalled = stalled_.size(),
           .delivery_channel_bytes = nodes_.waiting_bytes(),
           .delivery_channel_dropped_total = nodes_.dropped(),

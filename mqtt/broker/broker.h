@@ -193,7 +193,7 @@ class Broker {
 
   /// Accessors for the queries of operators.
   Connections& connections() { return connections_; }
-  const Stories& stories() const { return stories_; }
+  const std::shared_ptr<Stories>& stories() const { return stories_; }
   const Traffic& traffic() const { return traffic_; }
   Subscriptions& subscriptions() { return subscriptions_; }
   StorageAccounts& accounts() { return loop_.accounts; }
@@ -219,6 +219,7 @@ class Broker {
   void take_options(const config::Options& options);
   void set_users(const auth::DirectoryRef& users);
   void review_clients();
+  bool is_deleted(std::string_view tenant) const;
   void remember_end(const Connection& connection);
   LoopLoad load();
   bool admits_delay(Connection& from);
@@ -243,7 +244,10 @@ class Broker {
   Connections connections_;
   StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};
-  Stories stories_{loop_.node.options.admin.story_bytes / loop_.node.loops};
+  const std::shared_ptr<Stories> stories_ =
+      loop_.node.stories
+          ? loop_.node.stories
+          : std::make_shared<Stories>(loop_.node.options.admin.story_bytes / loop_.node.loops);
   Traffic traffic_{loop_.node.seed + loop_.index, loop_.now_ms};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;

@@ -31,6 +31,8 @@
 
 namespace skald::broker {
 
+class Stories;
+
 /// The deadlines of the node's leases, and the present time, by a monotonic clock. The defaults are
 /// those of a node without a cluster.
 struct Leases {
@@ -113,6 +115,8 @@ struct Node {
   /// where every session has such a record.
   inbox::InMemorySessions* in_memory_sessions = nullptr;
   dispatch::FleetOptions fleet{};
+  /// Broker::stories() of this loop in the node's previous epoch; may be null.
+  std::shared_ptr<Stories> stories{};
 
   /// True if no other node publishes to this node's clients, or takes over their sessions.
   bool is_alone() const { return in_memory_sessions != nullptr; }

@@ -113,20 +113,20 @@ struct ClaimsQuestion {
   }
 };
 
-/// Asks the leader of a stream's partition for messages. `asker` has the liveness epoch of the
+/// Asks the leader of a stream's partition for messages. `requester` has the liveness epoch of the
 /// loop, and its number for the question, whose low 8 bits are the index of the loop.
 struct StreamQuestion {
-  Owner asker;
+  Owner requester;
   Name name;
   stream::Fetch fetch;
 
-  void fields(auto& f) { f(asker, name, fetch); }
+  void fields(auto& f) { f(requester, name, fetch); }
 };
 struct StreamAnswer {
-  Owner asker;
+  Owner requester;
   stream::Fetched fetched;
 
-  void fields(auto& f) { f(asker, fetched); }
+  void fields(auto& f) { f(requester, fetched); }
 };
 
 /// The variant index is sent, so add new messages only at the end.

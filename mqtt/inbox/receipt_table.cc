@@ -36,8 +36,10 @@ std::vector<Receipt> ReceiptTable::newest(std::string_view prefix, std::size_t c
     return std::tie(one->created_ms, one->id) > std::tie(other->created_ms, other->id);
   });
   std::vector<Receipt> found;
-  for (auto at = all.begin(); at != end; ++at) {
+  std::size_t bytes = 0;
+  for (auto at = all.begin(); at != end && bytes < kListBytes; ++at) {
     if (auto& answer = found.emplace_back(**at).answer) answer->payload.clear();
+    bytes += (*at)->id.size() + (*at)->topic.size();
   }
   return found;
 }

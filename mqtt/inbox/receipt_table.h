@@ -21,6 +21,7 @@ namespace skald::inbox {
 class ReceiptTable {
  public:
   static constexpr std::size_t kMaxPerClient = 100'000;
+  static constexpr std::size_t kListBytes = 64 << 10;
   using Writes = std::vector<range::Write>;
 
   /// What a receipt costs in memory, and on disk.
@@ -33,7 +34,7 @@ class ReceiptTable {
   const Receipt* find(std::string_view prefix, std::uint64_t number) const;
   const Receipt* find_queued(std::string_view prefix, Seq seq) const;
   bool is_full(std::string_view prefix) const;
-  /// Newest first, and without their answers.
+  /// Newest first, and without their answers. The list ends once it has kListBytes.
   std::vector<Receipt> newest(std::string_view prefix, std::size_t count) const;
 
   /// Adds or replaces one in memory. `usage` must outlive it.

@@ -23,6 +23,7 @@
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
 #include "mqtt/inbox/end_reason.h"
+#include "mqtt/inbox/name.h"
 #include "mqtt/inbox/receipt.h"
 #include "mqtt/publication.h"
 #include "mqtt/queue/types.h"
@@ -50,28 +51,6 @@ inline constexpr std::size_t kMaxLifecycleOperations = 1000;
 /// The sequence number of a message in a session's queue. It starts at 1 and is never reused within
 /// the session. Packet ids are derived from it.
 using Seq = std::uint64_t;
-
-struct Name {
-  std::string tenant;
-  std::string client_id;
-
-  auto operator<=>(const Name&) const = default;
-  void fields(auto& f) { f(tenant, client_id); }
-};
-
-/// The connection that has the session.
-struct Owner {
-  LivenessEpoch epoch;
-  // Id of the connection, unique within the liveness epoch. The low 8 bits are the index of the
-  // connection's loop.
-  std::uint64_t session = 0;
-
-  auto operator<=>(const Owner&) const = default;
-  void fields(auto& f) {
-    epoch.fields_with_fixed_node(f);
-    f(session);
-  }
-};
 
 struct Will {
   /// The publisher, sequence and time stamp are filled in when the will is published. Until then,

@@ -28,7 +28,8 @@ void put_payload_member(std::string& out, std::string_view payload,
 /// To be safe, it also rejects more than 64 levels of nesting, numbers of more than 1,000
 /// characters, and exponents of more than three digits.
 bool is_jsonb(std::string_view text);
-/// Like is_jsonb(), but it also takes a byte order mark, NaN and infinity, and any byte in a string.
+/// Like is_jsonb(), but it also takes a byte order mark, NaN and infinity, and any byte in a
+/// string.
 bool is_json_of_device(std::string_view text);
 
 /// Gets the keys and indexes that lead to a value, joined by `_`. The value is a text, or JSON for

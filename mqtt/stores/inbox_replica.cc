@@ -47,9 +47,9 @@ void InboxReplica::applied() {
   usage_.tell_tenants(machine, range().leads_up_to_date());
 }
 
-/// If `key` stores message data (a shared payload, a block, or a stream's index), returns the common prefix of
-/// that group of records. Otherwise returns an empty string. For speed, it checks the tag byte
-/// before parsing the key.
+/// If `key` stores message data (a shared payload, a block, or a stream's index), returns the
+/// common prefix of that group of records. Otherwise returns an empty string. For speed, it checks
+/// the tag byte before parsing the key.
 std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
   if (const auto payloads = inbox::payload_prefix(key); !payloads.empty()) return payloads;
   const std::string_view prefix = key.substr(0, key.size() - sizeof(queue::Offset));

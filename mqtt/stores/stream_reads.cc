@@ -22,7 +22,7 @@ void StreamReads::ask(inbox::StreamQuestion question) {
   host::Store& store = service_.store();
   const NodeId at = store.placement().leader_elsewhere(inbox::inbox_prefix(question.name));
   if (!at) return hear(std::move(question));
-  passed_on_[question.asker] = {at, store.now_ms()};
+  passed_on_[question.requester] = {at, store.now_ms()};
   send_(at, std::move(question));
 }
 
@@ -33,11 +33,11 @@ void StreamReads::hear(inbox::StreamQuestion question) {
 }
 
 void StreamReads::hear(inbox::StreamAnswer answered) {
-  if (passed_on_.erase(answered.asker) > 0) answer(std::move(answered));
+  if (passed_on_.erase(answered.requester) > 0) answer(std::move(answered));
 }
 
 void StreamReads::lose(NodeId node, std::uint64_t before_ms) {
-  // The store asks on each tick, and there may be very many. Askers are not ordered by time.
+  // The store asks on each tick, and there may be very many. Requesters are not ordered by time.
   if (!node && before_ms / 1000 == std::exchange(swept_s_, before_ms / 1000)) return;
   std::erase_if(passed_on_, [&](const auto& one) {
     const bool is_lost = (!node || one.second.to == node) && one.second.since_ms <= before_ms;
@@ -47,11 +47,11 @@ void StreamReads::lose(NodeId node, std::uint64_t before_ms) {
 }
 
 void StreamReads::answer(inbox::StreamAnswer answered) {
-  const inbox::Owner asker = answered.asker;
-  if (asker.epoch.node != service_.epoch().node)
-    return send_(asker.epoch.node, std::move(answered));
-  if (asker.epoch == service_.epoch())
-    out_.batches.at(loop_of(asker.session)).fetched.push_back(std::move(answered));
+  const inbox::Owner requester = answered.requester;
+  if (requester.epoch.node != service_.epoch().node)
+    return send_(requester.epoch.node, std::move(answered));
+  if (requester.epoch == service_.epoch())
+    out_.batches.at(loop_of(requester.session)).fetched.push_back(std::move(answered));
 }
 
 const stream::Partition* StreamReads::led_here(const std::string& prefix) const {
@@ -79,12 +79,12 @@ void StreamReads::run(Read read, std::size_t& cost_bytes) {
   stream::Fetch& fetch = read.question.fetch;
   const std::string prefix = inbox::inbox_prefix(read.question.name);
   const stream::Partition* const partition = led_here(prefix);
-  if (partition == nullptr) return answer({read.question.asker, {}});
+  if (partition == nullptr) return answer({read.question.requester, {}});
   const range::Range& range = *store.placement().led_here(prefix);
   const auto get = [&](const std::string& key) { return value_of(key, range, store.data()); };
   stream::Fetched fetched = stream::read(*partition, fetch, get, cost_bytes);
   if (!fetched.at_end || !fetched.messages.empty() || store.now_ms() >= read.until_ms)
-    return answer({read.question.asker, std::move(fetched)});
+    return answer({read.question.requester, std::move(fetched)});
   fetch.window = fetched.rest;
   const auto key = partition->declaration().layout().key_fixed_by(fetch.filter);
   Waiting& waiting = waiting_[prefix];

@@ -68,7 +68,7 @@ class StreamReads {
   std::map<std::string, std::deque<Read>> lines_;  // by tenant
   std::string served_;                             // the tenant that had the last turn
   std::map<std::string, Waiting> waiting_;         // by the partition's prefix
-  std::map<inbox::Owner, PassedOn> passed_on_;     // by asker
+  std::map<inbox::Owner, PassedOn> passed_on_;     // by requester
   std::uint64_t review_ms_ = 0;
   std::uint64_t swept_s_ = 0;  // see lose()
 };

@@ -1,4 +1,4 @@
-stream_sources = files('lane.cc', 'layout.cc', 'log.cc', 'machine.cc', 'partition.cc', 'read.cc',
+stream_sources = files('cursor.cc', 'layout.cc', 'log.cc', 'machine.cc', 'partition.cc', 'read.cc',
   'scan.cc', 'start.cc')
 stream_dependencies = [publication, topic, dependency('absl_time'), dependency('snappy')]
 stream_lib = static_library('skald_stream', stream_sources, include_directories: root,

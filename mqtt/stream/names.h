@@ -1,7 +1,7 @@
 // The names of a stream in the dist range, and those of its partitions in the inbox ranges.
 //
-// A stream's *id* is `$stream/NAME/FILTER`. It has the two routes of a declared queue. A partition's
-// id is `$partition/NAME/INDEX`, and becomes an inbox's name as that of a queue does
+// A stream's *id* is `$stream/NAME/FILTER`. It has the two routes of a declared queue. A
+// partition's id is `$partition/NAME/INDEX`, and becomes an inbox's name as that of a queue does
 // (mqtt/queue/names.h).
 #pragma once
 

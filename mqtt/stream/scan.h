@@ -1,15 +1,15 @@
 // Reads a stream through a filter: decides what to fetch from each partition, and merges their
 // messages by the time of receipt. The order within a partition, and so within a key, is kept.
 //
-// Pure. Its lanes together buffer about 1.5 times Options::buffer_bytes. A message that is
-// larger than a lane's share of that is fetched only when it is the next one of all.
+// Pure. Its cursors together buffer about 1.5 times Options::buffer_bytes. A message that is
+// larger than a cursor's share of that is fetched only when it is the next one of all.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "mqtt/stream/lane.h"
+#include "mqtt/stream/cursor.h"
 
 namespace skald::stream {
 
@@ -34,20 +34,20 @@ class Scan {
   Scan(const Scan&) = delete;
   Scan& operator=(const Scan&) = delete;
 
-  /// The Fetch that the lane needs now, if any. A postponed lane gets one only if `retries`.
-  std::optional<Fetch> wanted_by(const Lane& lane, bool retries) const;
-  /// The lane that has the next message; null if there is none, or if that is not known yet.
-  Lane* next();
+  /// The Fetch that the cursor needs now, if any. A postponed cursor gets one only if `retries`.
+  std::optional<Fetch> wanted_by(const Cursor& cursor, bool retries) const;
+  /// The cursor that has the next message; null if there is none, or if that is not known yet.
+  Cursor* next();
   /// Changes Options::buffer_bytes.
   void resize(std::uint64_t buffer_bytes) { options_.buffer_bytes = buffer_bytes; }
-  /// Drops the messages of the lanes that have fetched far more than their present share.
+  /// Drops the messages of the cursors that have fetched far more than their present share.
   void shed();
 
-  std::vector<Lane>& lanes() { return lanes_; }
+  std::vector<Cursor>& cursors() { return cursors_; }
   const std::string& filter() const { return options_.filter; }
   bool follows() const { return options_.follows; }
   Position position() const;
-  bool has_lane(Lane::State state) const;
+  bool has_cursor(Cursor::State state) const;
   /// True if no message is left, for now.
   bool is_at_end() const;
   /// True if nothing can happen before a Fetch is answered.
@@ -55,12 +55,12 @@ class Scan {
   std::size_t memory() const;
 
  private:
-  std::uint64_t share() const { return options_.buffer_bytes / lanes_.size(); }
+  std::uint64_t share() const { return options_.buffer_bytes / cursors_.size(); }
 
   const std::uint64_t birth_;
   Options options_;
-  std::vector<Lane> lanes_;
-  const Lane* awaited_ = nullptr;  // has the next message, which is still to be fetched
+  std::vector<Cursor> cursors_;
+  const Cursor* awaited_ = nullptr;  // has the next message, which is still to be fetched
 };
 
 /// True if the position is one of this stream and filter.

@@ -255,7 +255,8 @@ def nats(options):
             subjects = [(TOPIC % one).replace("/", ".").encode() for one in range(DEVICES)]
             cpu, seconds = timed(server, lambda: [client.ask(list(zip(subjects, fleet.readings())))
                                                   for _ in range(turns)])
-            yield (f"{count:,} stored at {count / seconds:,.0f}/s, {cpu * 1e6 / count:.1f} us each; "
+            yield (f"{count:,} stored at {count / seconds:,.0f}/s, "
+                   f"{cpu * 1e6 / count:.1f} us each; "
                    f"disk {used_mb(folder)[0] * 1e6 / count / MESSAGE_BYTES:.2f}"), None
             cpu, seconds = timed(server, client.replay, "all", "sensors.>", count)
             yield f"replayed at {count / seconds:,.0f}/s, {cpu * 1e6 / count:.1f} us each", None

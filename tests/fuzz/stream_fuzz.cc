@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "mqtt/stream/lane.h"
+#include "mqtt/stream/cursor.h"
 #include "mqtt/stream/start.h"
 #include "tests/fuzz/fault.h"
 #include "tests/mqtt/stream/replica.h"
@@ -23,8 +23,8 @@ Replica& filled() {
 }
 
 void take_all(Fetched fetched) {
-  Lane lane(0, {}, false);
-  for (lane.hear(std::move(fetched)); !lane.empty();) lane.pop();
+  Cursor cursor(0, {}, false);
+  for (cursor.hear(std::move(fetched)); !cursor.empty();) cursor.pop();
 }
 
 void try_all(std::string_view bytes) {

@@ -42,7 +42,7 @@ class Streams:
         self.acked = {}  # by topic
         self.writers = [Publisher(world, "w10-pub-%d" % i, ["w10/%d-%d" % (i, n) for n in range(8)],
                                   [1 + i % 2], True, absences=i > 1) for i in range(4)]
-        self.readers = [Reader(world, "w10-read-%d" % version, "all", version) for version in (4, 5)]
+        self.readers = [Reader(world, "w10-read-%d" % one, "all", one) for one in (4, 5)]
 
     def start(self):
         for client in self.writers + self.readers + [Reader(self.world, "w10-behind", "last")]:

@@ -93,7 +93,7 @@ class World:
         limit = now_us() - milliseconds * 1000
         for connection in self.connections:
             if connection.open and connection.last_received < limit:
-                self.history.log("drained c=%d quiet=%d" % (connection.number, milliseconds))
+                connection.history.log("drained c=%d quiet=%d" % (connection.number, milliseconds))
                 self.count("drained")
 
     def check_tasks(self):

@@ -23,7 +23,8 @@ class ReceiptCalls {
   static constexpr std::uint32_t kQuickAsks = 4;
   /// A call fails if the range has not answered this long after its wait has ended.
   static constexpr mqtt::TimeMs kTimeoutMs = 4000;
-  /// A send to a transient session waits up to this long, because only its connection can refuse it.
+  /// A send to a transient session waits up to this long, because only its connection can refuse
+  /// it.
   static constexpr mqtt::TimeMs kVerdictMs = 500;
 
   struct Message {

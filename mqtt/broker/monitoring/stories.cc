@@ -78,6 +78,14 @@ void Stories::make_room() {
   if (holder.clients.empty()) holders_.erase(largest);
 }
 
+void Stories::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
+  std::erase_if(holders_, [&](const auto& one) {
+    if (!is_gone(one.first.first)) return false;
+    bytes_ -= one.second.bytes;
+    return true;
+  });
+}
+
 std::vector<Episode> Stories::of(std::string_view tenant, std::string_view client_id) const {
   std::vector<Episode> found;
   for (const bool refused : {false, true}) {

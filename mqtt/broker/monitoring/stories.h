@@ -1,14 +1,16 @@
 // The ended and refused connections of one loop's clients, for operators who ask what has happened
 // to a client.
 //
-// A part of the loop's broker. A client keeps its last kPerClient connections, and apart from those
-// its last kPerClient refusals, so one that reconnects all the time displaces only its own. The
-// holders of the memory are each tenant's connections, and each tenant's refusals. When it is used
-// up, the largest holder forgets the clients that it has not seen for the longest time. So a flood
-// of refused strangers, or of one tenant's clients, cannot take another holder's equal part.
+// A part of the loop's broker, which it outlasts. A client keeps its last kPerClient connections,
+// and apart from those its last kPerClient refusals, so one that reconnects all the time displaces
+// only its own. The holders of the memory are each tenant's connections, and each tenant's
+// refusals. When it is used up, the largest holder forgets the clients that it has not seen for the
+// longest time. So a flood of refused strangers, or of one tenant's clients, cannot take another
+// holder's equal part.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -50,6 +52,7 @@ class Stories {
 
   bool is_on() const { return bytes_max_ > 0; }
   void add(std::string_view tenant, std::string_view client_id, Episode episode);
+  void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   std::vector<Episode> of(std::string_view tenant, std::string_view client_id) const;
   /// Calls visit(tenant, client id, its newest Episode) for the clients of `tenant`, or of all if
   /// that is empty. A client with both connections and refusals is visited twice.

@@ -45,6 +45,11 @@ void Traffic::connected(std::string_view tenant, std::string_view client_id) {
   trim(*last_);
 }
 
+void Traffic::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
+  std::erase_if(tenants_, [&](const auto& one) { return is_gone(one.first); });
+  last_name_ = nullptr;
+}
+
 void Traffic::trim(Tenant& tenant) const {
   const std::size_t share = std::max(kTenantBytesLeast, kBytesMax / active_);
   tenant.connects.trim(share / kConnectsPart, now_ms_);
@@ -86,6 +91,7 @@ std::vector<Estimate> estimate(const Sampler& sampler, const Grouping& by, mqtt:
     if (is_new) found.push_back({.name = *name, .last_ms = one->at_ms});
     Estimate& sum = found[known->second];
     sum.events += one->weight;
+    sum.events_if_seen += is_new ? 1 : one->weight;
     sum.events_per_hour += one->weight * per_hour;
     sum.bytes_per_hour += one->weight * per_hour * one->bytes;
   }

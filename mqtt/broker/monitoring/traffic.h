@@ -6,6 +6,8 @@
 // kTenantBytesLeast. A tenant at its limit loses its oldest samples.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -43,6 +45,7 @@ class Traffic {
       keep(client_id, publication);
   }
   void connected(std::string_view tenant, std::string_view client_id);
+  void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   void tick();
 
   const ByTenant& tenants() const { return tenants_; }
@@ -67,6 +70,9 @@ class Traffic {
 struct Estimate {
   std::string_view name;  ///< valid until the sampler changes
   double events = 0;      ///< within the samples
+  /// Like `events`, but the first sample counts as one. So a rare name that happens to be sampled
+  /// does not look frequent.
+  double events_if_seen = 0;
   double events_per_hour = 0;
   double bytes_per_hour = 0;
   mqtt::TimeMs last_ms = 0;

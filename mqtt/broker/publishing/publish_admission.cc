@@ -78,9 +78,15 @@ PublishAdmission::Verdict PublishAdmission::judge(const Connection* from,
                                                Place::everywhere, loop_.all_loops()))
     return Verdict::wait;
   if (!is_stored) return Verdict::admit;
-  if (const Verdict transit = judge_transit(publication, to); transit != Verdict::admit)
-    return transit;
+  const Verdict transit = judge_transit(publication, to);
+  return transit == Verdict::admit ? judge_room(from, publication, to, done) : transit;
+}
 
+PublishAdmission::Verdict PublishAdmission::judge_room(const Connection* from,
+                                                       const mqtt::PublicationView& publication,
+                                                       const Receivers& to, Verdict done) {
+  const bool retains = publication.info.retain && !publication.payload.empty();
+  const bool clears = publication.info.retain && !retains;
   StorageAccounts::Account& account = loop_.accounts.of(publication.tenant);
   const Place place = retains ? Place::everywhere : Place::inboxes;
   const tenant::Room& room = account.room(place);

@@ -71,6 +71,8 @@ class PublishAdmission {
   // Here and below, `from` is null for a delayed message.
   Verdict judge(const Connection* from, const mqtt::PublicationView& publication, Verdict done);
   Verdict judge_transit(const mqtt::PublicationView& publication, const Receivers& to);
+  Verdict judge_room(const Connection* from, const mqtt::PublicationView& publication,
+                     const Receivers& to, Verdict done);
   Verdict judge_sessions(std::string_view tenant, const Receivers& to, Verdict done);
   Verdict judge_queues(const Connection* from, const mqtt::PublicationView& publication,
                        const Receivers& to, tenant::Amount room, Verdict done);

@@ -2,8 +2,8 @@
 // admitting the commands of operators.
 //
 // Owned by DeclaredQueues and DeclaredStreams. The first loop declares the tables of the file at
-// startup and on each reload. Removing a table deletes nothing. At startup, every loop also declares
-// any that it cannot find. Its clients wait meanwhile, so that no publish misses one.
+// startup and on each reload. Removing a table deletes nothing. At startup, every loop also
+// declares any that it cannot find. Its clients wait meanwhile, so that no publish misses one.
 //
 // Bound: at most kCommandsMax commands are in progress at once. Further ones are refused.
 #pragma once

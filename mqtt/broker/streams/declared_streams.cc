@@ -112,7 +112,9 @@ void DeclaredStreams::spread(const Name& name, const stream::Declaration& declar
                              QueueCalls::Done done) {
   auto first = &DeclaredStreams::tell_partitions, second = &DeclaredStreams::change_routes;
   if (declaration.is_deleted) std::swap(first, second);
-  (this->*first)(name, declaration, [=, this] { (this->*second)(name, declaration, done); });
+  (this->*first)(name, declaration, [this, second, name, declaration, done] {
+    (this->*second)(name, declaration, done);
+  });
 }
 
 void DeclaredStreams::spread(RangeId range, const stream::Changed& changed) {
@@ -154,13 +156,15 @@ void DeclaredStreams::declare_of_file(const StreamOptions& wanted, const Told& t
   const stream::Settings settings = stream_settings(wanted);
   const auto answered = [this, name, told, words = added_words(wanted)](
                             const stream::Answer& answer) { finish(name, answer, words, told); };
-  call(name, 0, stream::Declare{settings}, [=, this](const stream::Answer& answer) {
-    if (answer.result != stream::Answer::Result::exists ||
-        !differ_in_limits_only(answer.declaration.settings, settings))
-      return answered(answer);
-    const stream::Limits& limits = settings.limits;
-    call(name, 0, stream::Change{limits.max_bytes, limits.max_age_s, limits.replay_rate}, answered);
-  });
+  call(name, 0, stream::Declare{settings},
+       [this, name, settings, answered](const stream::Answer& answer) {
+         if (answer.result != stream::Answer::Result::exists ||
+             !differ_in_limits_only(answer.declaration.settings, settings))
+           return answered(answer);
+         const stream::Limits& limits = settings.limits;
+         call(name, 0, stream::Change{limits.max_bytes, limits.max_age_s, limits.replay_rate},
+              answered);
+       });
 }
 
 bool DeclaredStreams::is_in_file(const Name& name) const {
@@ -203,8 +207,9 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
       (purges                                              ? " is empty"
        : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
                                                            : " has these limits now");
-  call(name, 0, std::move(operation),
-       [=, this](const stream::Answer& answer) { finish(name, answer, words, told); });
+  call(name, 0, std::move(operation), [this, name, words, told](const stream::Answer& answer) {
+    finish(name, answer, words, told);
+  });
 }
 
 }  // namespace skald::broker

@@ -110,13 +110,13 @@ void Histories::begin(const std::string& tenant, const dist::QueueReceiver& stre
 
 /// Moves messages to the page. Returns true if it is full, and another message follows.
 bool Histories::fill(Open& open) {
-  while (stream::Lane* const lane = open.source->scan.next()) {
-    mqtt::PublicationView message = lane->front();
+  while (stream::Cursor* const cursor = open.source->scan.next()) {
+    mqtt::PublicationView message = cursor->front();
     open.bytes += message.size_bytes();
     std::vector<Row>& rows = open.page.rows;
     if (rows.size() == open.limit || (open.bytes > kPageBytes && !rows.empty())) return true;
-    rows.push_back({lane->partition(), lane->offset(), message.share()});
-    lane->pop();
+    rows.push_back({cursor->partition(), cursor->offset(), message.share()});
+    cursor->pop();
   }
   return false;
 }
@@ -125,8 +125,8 @@ void Histories::go_on(std::uint64_t id, bool retries) {
   Open& open = open_.at(id);
   stream::Scan& scan = open.source->scan;
   const bool is_full = fill(open);
-  const bool is_readable = !scan.has_lane(stream::Lane::State::unheard) &&
-                           std::ranges::none_of(scan.lanes(), &stream::Lane::is_postponed);
+  const bool is_readable = !scan.has_cursor(stream::Cursor::State::unheard) &&
+                           std::ranges::none_of(scan.cursors(), &stream::Cursor::is_postponed);
   const bool is_enough = open.limit == 0 || loop_.now_ms >= open.since_ms + kSearchMs;
   if (is_full || scan.is_at_end() || (is_readable && is_enough)) {
     open.page.more = !scan.is_at_end();

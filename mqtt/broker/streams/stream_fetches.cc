@@ -17,7 +17,7 @@ StreamFetches::Source::Source(StreamFetches& fetches, std::string tenant, std::s
       scans_(fetches.scans_.of(tenant_)),
       buffers_(fetches.buffers_.of(tenant_)),
       own_bytes_(sizeof(Source) + scan.filter().size() +
-                 scan.lanes().size() * sizeof(stream::Lane)) {
+                 scan.cursors().size() * sizeof(stream::Cursor)) {
   scans_.add(own_bytes_);
 }
 
@@ -36,17 +36,17 @@ void StreamFetches::recount(Source& source) {
 
 void StreamFetches::ask(const SourceRef& source, bool retries) {
   recount(*source);
-  std::vector<stream::Lane>& lanes = source->scan.lanes();
-  for (std::size_t i = 0; i < lanes.size(); ++i) {
-    std::optional<stream::Fetch> fetch = source->scan.wanted_by(lanes[i], retries);
+  std::vector<stream::Cursor>& cursors = source->scan.cursors();
+  for (std::size_t i = 0; i < cursors.size(); ++i) {
+    std::optional<stream::Fetch> fetch = source->scan.wanted_by(cursors[i], retries);
     if (!fetch) continue;
     const bool is_small = fetch->waits || fetch->max_bytes == 0;
     tenant::Pool::Holder& holder = is_small ? waiting_.of(source->tenant_) : source->buffers_;
     if (holder.room() == 0) {
-      lanes[i].is_postponed = true;
+      cursors[i].is_postponed = true;
       continue;
     }
-    lanes[i].is_asked = true;
+    cursors[i].is_asked = true;
     const std::size_t reserved =
         sizeof(inbox::StreamQuestion) + fetch->filter.size() + (is_small ? 0 : fetch->max_bytes);
     holder.add(reserved);
@@ -55,23 +55,23 @@ void StreamFetches::ask(const SourceRef& source, bool retries) {
     loop_.ready.inbox.emplace_back(inbox::StreamQuestion{
         {loop_.node.epoch, number},
         {source->tenant_,
-         queue::inbox_of(stream::partition_id(source->name_, lanes[i].partition()))},
+         queue::inbox_of(stream::partition_id(source->name_, cursors[i].partition()))},
         std::move(*fetch)});
   }
 }
 
 void StreamFetches::hear(const inbox::StreamAnswer& answer) {
-  if (answer.asker.epoch != loop_.node.epoch) return;
-  const auto found = open_.extract(answer.asker.session);
+  if (answer.requester.epoch != loop_.node.epoch) return;
+  const auto found = open_.extract(answer.requester.session);
   if (!found) return;
   const Open& open = found.mapped();
   open.holder->remove(open.reserved);
   const SourceRef source = open.source.lock();
   if (!source) return;
-  stream::Lane& lane = source->scan.lanes()[open.lane];
+  stream::Cursor& cursor = source->scan.cursors()[open.cursor];
   if (answer.fetched.was_overtaken && source->scan.follows())
     ++loop_.stats.of(source->tenant_).overtaken;
-  lane.hear(answer.fetched);
+  cursor.hear(answer.fetched);
   recount(*source);
   source->heard_();
 }

@@ -63,7 +63,7 @@ class StreamFetches {
  private:
   struct Open {
     std::weak_ptr<Source> source;
-    std::size_t lane = 0;
+    std::size_t cursor = 0;
     tenant::Pool::Holder* holder = nullptr;
     std::size_t reserved = 0;
   };

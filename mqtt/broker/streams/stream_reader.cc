@@ -45,7 +45,7 @@ StreamReader::StreamReader(LoopState& loop, StreamFetches& fetches, Session& ses
             is_waiting_ = false;
             heard();
           })),
-      sent_(source_->scan.lanes().size()),
+      sent_(source_->scan.cursors().size()),
       replay_rate_(layout.replay_rate),
       due_ns_(loop.now_ms * kNsPerMs) {}
 
@@ -55,10 +55,10 @@ void StreamReader::send(session::WireForms& forms, bool retries) {
     if (!session_.has_claim_room(granted_.options.qos)) return;
     blocked_ms_ = 0;
   }
-  while (stream::Lane* const lane = source_->scan.next()) {
-    if (!is_within_rate() || !send_one(forms, *lane)) break;
-    taken_bytes_ += lane->front().size_bytes();
-    lane->pop();
+  while (stream::Cursor* const cursor = source_->scan.next()) {
+    if (!is_within_rate() || !send_one(forms, *cursor)) break;
+    taken_bytes_ += cursor->front().size_bytes();
+    cursor->pop();
     blocked_ms_ = 0;
   }
   resize_buffer();
@@ -78,23 +78,23 @@ bool StreamReader::is_within_rate() {
 }
 
 /// Returns false if the message has to wait.
-bool StreamReader::send_one(session::WireForms& forms, stream::Lane& lane) {
+bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
   const auto& [options, id] = granted_;
-  const codec::QoS qos = std::min(lane.front().info.qos, options.qos);
+  const codec::QoS qos = std::min(cursor.front().info.qos, options.qos);
   if (!session_.has_claim_room(qos)) return false;
-  mqtt::PublicationView message = lane.front();
+  mqtt::PublicationView message = cursor.front();
   message.tenant = session_.tenant();
   Session::Offer offer = session_.judge_read(message, parsed_.prefix.size(), loop_.now_ms);
-  const auto index = static_cast<std::size_t>(&lane - source_->scan.lanes().data());
-  const std::uint64_t claim = lane.offset() * config::kMaxPartitions + index;
+  const auto index = static_cast<std::size_t>(&cursor - source_->scan.cursors().data());
+  const std::uint64_t claim = cursor.offset() * config::kMaxPartitions + index;
   if (offer == Session::Offer::taken) {
     if (!parsed_.prefix.empty())
       message.topic = topic_.assign(parsed_.prefix).append(message.topic);
     if (session_.is_v5()) {
       properties_ = message.properties;
       put_number(properties_, "ts", message.info.stamp_ms * 1000);
-      put_number(properties_, "partition", lane.partition());
-      put_number(properties_, "offset", lane.offset());
+      put_number(properties_, "partition", cursor.partition());
+      put_number(properties_, "offset", cursor.offset());
       message.properties = properties_;
     }
     forms.reset(message, loop_.now_ms);
@@ -138,7 +138,7 @@ void StreamReader::pause(bool pauses) {
 }
 
 void StreamReader::drop_messages() {
-  for (stream::Lane& lane : source_->scan.lanes()) lane.drop();
+  for (stream::Cursor& cursor : source_->scan.cursors()) cursor.drop();
   fetches_.recount(*source_);
   std::string().swap(topic_);
   std::string().swap(properties_);

@@ -14,8 +14,8 @@ namespace skald::broker {
 
 class StreamReader {
  public:
-  /// The lanes of a reader ask for what its client has taken in the last one or two periods, within
-  /// these bounds. So many slow readers need little memory.
+  /// The cursors of a reader ask for what its client has taken in the last one or two periods,
+  /// within these bounds. So many slow readers need little memory.
   static constexpr std::size_t kLeastBufferBytes = 32 << 10;
   static constexpr std::size_t kBufferBytes = 1 << 20;
   static constexpr mqtt::TimeMs kPeriodMs = 1000;
@@ -50,7 +50,7 @@ class StreamReader {
   stream::Position position() const;
   bool awaits_acks() const;
   /// See stream::Fetched::Result::beyond.
-  bool is_beyond() const { return source_->scan.has_lane(stream::Lane::State::beyond); }
+  bool is_beyond() const { return source_->scan.has_cursor(stream::Cursor::State::beyond); }
 
   // These are maintained by the owner.
   bool is_subscribed = true;
@@ -58,7 +58,7 @@ class StreamReader {
   mqtt::TimeMs committed_ms = 0;
 
  private:
-  bool send_one(session::WireForms& forms, stream::Lane& lane);
+  bool send_one(session::WireForms& forms, stream::Cursor& cursor);
   bool is_within_rate();
   void resize_buffer();
   void drop_messages();
@@ -71,7 +71,7 @@ class StreamReader {
   const topic::StreamFilter parsed_;  // points into filter_
   session::Session::Subscription granted_;
   const StreamFetches::SourceRef source_;
-  std::vector<SentClaims> sent_;  // for each lane. A claim is offset * kMaxPartitions + lane
+  std::vector<SentClaims> sent_;  // for each cursor. A claim is offset * kMaxPartitions + cursor
   std::string topic_;             // of the message that is being sent
   std::string properties_;
   std::uint32_t replay_rate_;

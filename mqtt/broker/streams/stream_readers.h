@@ -3,8 +3,8 @@
 //
 // A part of the loop's broker. A position is committed before SUBACK, then within kCommitMs of an
 // ack, and before Detach. A subscription without a position has had no SUBACK, and reads nothing
-// until it is made again. A reader whose stream is deleted waits; if one of the same name is made, it
-// begins at the oldest message.
+// until it is made again. A reader whose stream is deleted waits; if one of the same name is made,
+// it begins at the oldest message.
 //
 // Bound: a connection has at most kReadersMax such subscriptions. For memory, see StreamFetches.
 #pragma once

@@ -98,6 +98,15 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_awaits_its_records_calls_no_token_invalid) {
+  ApiHandler handler({}, is_shop);
+  for (const bool is_current : {false, true}) {
+    handler.set_records({}, is_current);
+    BOOST_TEST(handler.take(request("GET", "/api/status", "till")).response->status ==
+               (is_current ? 403 : 503));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(restricted_tokens_gain_nothing_without_a_majority) {
   ApiHandler handler({"own operate " + hash_of(kOperator) + " tenant=shop"}, is_shop);
   records::Table table;

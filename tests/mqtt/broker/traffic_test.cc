@@ -90,6 +90,14 @@ BOOST_AUTO_TEST_CASE(a_quiet_tenant_is_exact_beside_a_busy_one_and_so_is_that_on
   BOOST_TEST(loop.traffic.bytes() == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(one_connect_in_a_storm_is_no_reconnect) {
+  Loop loop;
+  for (unsigned i = 0; i < 5000; ++i) loop.traffic.connected(kRed, std::to_string(i));
+  const auto all = estimate(loop.traffic.tenants().at(kRed).connects, {}, 60'000, loop.now_ms);
+  BOOST_TEST(std::ranges::max(all, {}, &Estimate::events).events > 2);
+  BOOST_TEST(std::ranges::max(all, {}, &Estimate::events_if_seen).events_if_seen == 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_rare_large_message_is_not_missed) {
   Loop loop;
   for (unsigned second = 0; second < 10; ++second, loop.next_second()) {

@@ -18,20 +18,20 @@ struct OneStream : Replica {
   Offsets scan(Scan::Options& options, std::size_t most = SIZE_MAX, Random* random = nullptr) {
     if (options.buffer_bytes == 0) options.buffer_bytes = 1 << 20;
     Scan reading(partition().declaration().layout(), options);
-    Lane& lane = reading.lanes().at(0);
+    Cursor& cursor = reading.cursors().at(0);
     Offsets found;
     while (!reading.is_at_end() && found.size() < most) {
-      if (const std::optional<Fetch> wanted = reading.wanted_by(lane, true)) {
+      if (const std::optional<Fetch> wanted = reading.wanted_by(cursor, true)) {
         const Fetched fetched = fetch(*wanted);
         BOOST_REQUIRE(fetched.result == Fetched::Result::done);
         BOOST_REQUIRE(fetched.messages.size() <= wanted->max_bytes);
-        lane.is_asked = true;
-        if (random != nullptr && random->one_in(20)) lane.drop();
-        lane.hear(fetched);
+        cursor.is_asked = true;
+        if (random != nullptr && random->one_in(20)) cursor.drop();
+        cursor.hear(fetched);
       }
       if (reading.next() == nullptr) continue;
-      found.push_back(lane.offset());
-      lane.pop();
+      found.push_back(cursor.offset());
+      cursor.pop();
     }
     options.position = reading.position();
     return found;

@@ -135,6 +135,15 @@ def test_errors_say_why_and_leave_the_id_free():
 
 
 @OWN
+def test_a_list_of_long_topics_is_short():
+    with node() as (broker, data):
+        go_away(data, device(broker))
+        for _ in range(5):
+            ask(data, "send", "door", "cmd/" + "a" * 40_000, "x")
+        equal(len(ask(data, "receipt", "door")["receipts"]), 2)
+
+
+@OWN
 def test_only_the_client_itself_can_answer():
     with Served() as broker, concurrent.futures.ThreadPoolExecutor() as pool:
         for version, kept in ((5, True), (4, False)):

@@ -1,5 +1,6 @@
 """A client's story, its counters and its certificate, and the search for parts of ids."""
 import json
+import signal
 import ssl
 import time
 
@@ -7,7 +8,7 @@ from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main
-from tools.testbed import check, equal, free_ports, until
+from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.client import Client
 from tools.testbed.packets import connect, disconnect, prop, publish
 
@@ -61,6 +62,26 @@ def test_a_clean_session_has_a_story_from_all_nodes():
         equal(site.ask("client", id="meter-17")["story"], [], "another tenant")
         refuse(site.node, "meter-17", "ghost/bob")
         equal(site.ask("client", tenant="ghost", id="meter-17")["story"], [], "an unknown tenant")
+
+
+@OWN
+def test_a_story_outlasts_a_pause_of_its_node_but_not_its_tenant():
+    with Site(3) as site:
+        site.ctl("tenant", "add", "shop")
+        login = {"user_name": "shop/bob", "password": site.add("user", "shop/bob")}
+        name, node = {"tenant": "shop", "id": "meter"}, site.nodes[2]
+        client = node.client("meter", **login)
+        wait_for_events(site, 1, **name)
+        node.process.send_signal(signal.SIGSTOP)
+        elapse(5)  # longer than its epoch lasts
+        node.process.send_signal(signal.SIGCONT)
+        equal(client.next().type, 14, "DISCONNECT")
+        equal(wait_for_events(site, 2, **name)[0]["event"], "disconnected")
+        site.nodes[0].client("other", **login).ask(publish("secret", b"", 1, 1))
+        site.ctl("tenant", "delete", "shop", "--yes")
+        site.ctl("tenant", "add", "shop")
+        equal(site.ask("clients", tenant="shop", contains="e")["clients"], [])
+        equal(site.ask("topics", tenant="shop")["topics"], [])
 
 
 @OWN

@@ -47,7 +47,7 @@ def test_each_question_takes_at_most_three_clicks():
                           ["messages"]) == 2, "its presence events")
         lamp = broker.client("lamp", clean=False, properties=prop(0x11, 3600))
         lamp.ask(subscribe(1, ("lamp/set", 1)))
-        equal(broker.command("send", client="lamp", topic="lamp/set", payload="on", id="job-7")[0], 200)
+        equal(broker.command("send", client="lamp", topic="lamp/set", id="job-7")[0], 200)
         lamp.send(puback(lamp.next().packet_id))
         log_in(page, broker, broker.token)
 

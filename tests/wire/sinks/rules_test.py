@@ -220,7 +220,8 @@ def test_a_rule_drains_a_tenant_that_its_own_queue_has_filled():
         with Sinking(target, more=more, **RULE, linger_ms=1000,
                      select="SELECT 'a' AS topic, payload FROM messages") as node:
             def delivered():
-                return [one["delivered"] for one in json.loads(node.ctl("--json", "sinks"))["sinks"]]
+                sinks = json.loads(node.ctl("--json", "sinks"))["sinks"]
+                return [one["delivered"] for one in sinks]
             taken = send(node, [b"x" * 1000] * 600).count(0)
             check(0 < taken < 600, taken)
             until(lambda: delivered() == [taken, taken], "both sinks drain", SOON)

@@ -118,7 +118,8 @@ def test_bad_subscriptions_are_refused_with_a_reason():
         for pattern, words in (("$stream/none", "no stream"), ("$replay/+/1h/s/#", "no stream"),
                                ("$replay/past/yesterday/s/#", "must be earliest"),
                                ("$replay/past/#", "must be earliest"),
-                               ("$replay/past/1h", "must follow"), ("$replay/past/1h/#", "narrower"),
+                               ("$replay/past/1h", "must follow"),
+                               ("$replay/past/1h/#", "narrower"),
                                ("$stream/past/t/#", "narrower"),
                                ("$share/g/$stream/past", "cannot share")):
             answer = client.ask(subscribe(1, pattern))
@@ -242,12 +243,13 @@ def test_large_messages_are_fetched_one_at_a_time_and_in_order():
         for key in range(24):
             store(writer, f"s/{key}", [b"%d " % key + bytes(500_000)])
             elapse(0.005)  # partitions are merged by the millisecond of receipt
-        equal(broker.ask("history", filter="s/#", newest_first="true")["messages"][0]["topic"], "s/23")
+        newest = broker.ask("history", filter="s/#", newest_first="true")["messages"][0]
+        equal(newest["topic"], "s/23")
         equal(broker.command("stream-set", name="past", replay_rate="5")[0], 200)
         reader = broker.subscriber((ALL, 0))
         found = [reader.next()]
         until_metrics(broker, "skald_stream_readers 1")
-        check(metric(broker, "skald_stream_buffer_bytes") < 2_000_000, "each lane holds one")
+        check(metric(broker, "skald_stream_buffer_bytes") < 2_000_000, "each partition holds one")
         equal(broker.command("stream-set", name="past", replay_rate="0")[0], 200)
         found += [reader.next() for _ in range(23)]
         equal([one.payload.split()[0] for one in found], numbers(24))
@@ -308,8 +310,8 @@ def test_a_file_creates_and_changes_and_never_deletes():
         broker.reload(table(), "the stream past keeps s/#")
         broker.reload(table("max_bytes = 5000"))
         until(lambda: described(data)["max_bytes"] == 5000, "the new size")
-        check("configuration declares" in ctl(data, "stream", "delete", "past", "--yes", fails=True),
-              "the next reload would undo it")
+        refusal = ctl(data, "stream", "delete", "past", "--yes", fails=True)
+        check("configuration declares" in refusal, "the next reload would undo it")
         broker.reload(table("partitions = 2"), r"node.toml:\d+: \[\[stream\]\]: .* other settings")
         broker.reload("")
         equal(described(data)["partitions"], 8)

@@ -11,7 +11,7 @@
 
 namespace skald::stream {
 
-class Lane {
+class Cursor {
  public:
   enum class State : std::uint8_t {
     unheard,  ///< no Fetch has succeeded yet
@@ -20,7 +20,7 @@ class Lane {
     beyond,  ///< see Fetched::Result
   };
 
-  Lane(std::uint32_t partition, const Window& window, bool backward)
+  Cursor(std::uint32_t partition, const Window& window, bool backward)
       : partition_(partition), backward_(backward), window_(window) {}
 
   /// Takes the answer to the open Fetch.

@@ -1,4 +1,4 @@
-#include "mqtt/stream/lane.h"
+#include "mqtt/stream/cursor.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 
 namespace skald::stream {
 
-void Lane::hear(Fetched fetched) {
+void Cursor::hear(Fetched fetched) {
   is_asked = false;
   if (std::exchange(ignores_answer_, false) && SKALD_GUARD(Guard::kDroppedFetchedAgain)) return;
   is_postponed = fetched.result == Fetched::Result::failed;
@@ -24,7 +24,7 @@ void Lane::hear(Fetched fetched) {
   pop();
 }
 
-void Lane::pop() {
+void Cursor::pop() {
   Reader reader(std::string_view(buffer_).substr(front_at_ = at_));
   offset_ = reader.varint();
   if (mqtt::read_publication(reader, front_)) {
@@ -35,7 +35,7 @@ void Lane::pop() {
   front_at_ = at_ = 0;
 }
 
-void Lane::drop() {
+void Cursor::drop() {
   ignores_answer_ = is_asked;
   if (empty()) return;
   (backward_ ? window_.to : window_.from) = {position()};
@@ -45,7 +45,7 @@ void Lane::drop() {
   pop();
 }
 
-Offset Lane::position() const {
+Offset Cursor::position() const {
   if (backward_) return empty() ? window_.to.offset : offset_ + 1;
   return empty() ? window_.from.offset : offset_;
 }
