@@ -11,6 +11,11 @@ add_project_arguments(cpp.get_supported_arguments('-Wconversion', '-Wno-sign-con
   language: 'cpp')
 # This and b_staticpic=false save CPU: with -fPIC, GCC would inline no public function.
 add_project_arguments('-fno-plt', language: 'cpp')
+# Replicas must come to the same state on every processor. So compute as on x86-64: with a signed
+# char, and without fusing a multiplication and an addition.
+if host_machine.cpu_family() != 'x86_64'
+  add_project_arguments('-fsigned-char', '-ffp-contract=off', language: 'cpp')
+endif
 # SKALD_ASSERT stays on. The libraries' own assertions are left to builds with sanitizers: with
 # them, Abseil's B-trees compare everything four times.
 is_sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
