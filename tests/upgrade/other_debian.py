@@ -6,11 +6,10 @@ FOLDER/skald is a program that runs that build here, among its own libraries. Wh
 debootstrap) may be missing: then this says so, and there is no such program.
 """
 import os
-import shutil
 import subprocess
 import sys
 
-from tests.tools.deb.debian import Debian, Failed, suite_of_this_machine, why_not
+from tools.testbed.debian import Debian, Failed, suite_of_this_machine, why_not
 
 # It has its own view of files: that Debian, with the processes, devices and /tmp of this machine.
 PROGRAM = """#!/bin/sh
@@ -31,14 +30,8 @@ def main():
         return 0
     suite = "trixie" if suite_of_this_machine() == "bookworm" else "bookworm"
     root = os.path.join(folder, suite)
-    debian = Debian(root + "-new")
     try:
-        if not os.path.exists(root):
-            print(f"making a Debian in {root}", flush=True)
-            shutil.rmtree(debian.path, ignore_errors=True)
-            debian.create(suite)
-            os.rename(debian.path, root)
-        debian = Debian(root)
+        debian = Debian.kept(root, suite)
         debian.copy_source()
     except Failed as error:
         print(error)

@@ -9,6 +9,7 @@
     client.py    a blocking client
     crowd.py     thousands of impatient devices
     fleet.py     many persistent sessions that are away
+    debian.py    a fresh Debian in a folder
     checks.py    expectations, and waits with a deadline
 
 It needs nothing but the standard library. docs/internals/development.md says how its users are run.

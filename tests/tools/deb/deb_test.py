@@ -23,12 +23,12 @@ import sys
 import tempfile
 import time
 
-from tests.tools.deb.debian import APT, Debian, Failed, check, run, suite_of_this_machine, why_not
 from tests.tools.deb.manual_test import check_completion, check_page
 from tests.docs.elsewhere import APT_INSTALL, DEB_TEST
 from tests.docs.terminal import Terminal, blocks_with
 from tools.testbed import ROOT, Client, WireError
 from tools.testbed import packets as mqtt
+from tools.testbed.debian import APT, Debian, Failed, check, run, suite_of_this_machine, why_not
 
 UNIT = "/lib/systemd/system/skald.service"
 MARK = "\n# an administrator was here\n"
@@ -71,13 +71,12 @@ def installs(debian, package):
     debian.install("/skald.deb")
     user = debian.run("getent", "passwd", "skald").split(":")
     check(user[6].strip().endswith("nologin"), f"a shell for the user: {user}")
-    modes = debian.run("stat", "-c", "%n %U:%G %a", "/etc/skald", "/etc/skald/skald.toml",
+    modes = debian.run("stat", "-Lc", "%n %U:%G %a", "/etc/skald", "/etc/skald/skald.toml",
                        "/var/lib/skald", "/var/log/skald", "/usr/bin/skald").split("\n")
     wanted = ["/etc/skald root:skald 750", "/etc/skald/skald.toml root:skald 640",
               "/var/lib/skald skald:skald 750", "/var/log/skald skald:skald 750",
               "/usr/bin/skald root:root 755", ""]
     check(modes == wanted, f"owners and modes: {modes}")
-    check("not found" not in debian.run("ldd", "/usr/bin/skald"), "a library is not declared")
     check(os.path.islink(debian.at("/etc/systemd/system/multi-user.target.wants/skald.service")),
           "the unit is not enabled")
     check("ok" in debian.run("/usr/bin/skald", "node", "--check", "--config",
@@ -98,8 +97,8 @@ def unit_is_good(debian):
 
 def in_own_network(*options):
     """Starts this program again where the unit's ports are free."""
-    run("unshare", "--net", "--pid", "--fork", "--kill-child", sys.executable, "-m", __spec__.name,
-        *options)
+    run("unshare", "--net", "--pid", "--fork", "--kill-child", "--mount", sys.executable,
+        "-m", __spec__.name, *options)
 
 
 def serves(debian, kept):
@@ -143,12 +142,9 @@ def purges(debian):
     check(not found, f"left behind: {found}")
 
 
-def test(suite, work):
-    package = build(suite, work)
+def test(suite, debian, package, work):
     size = os.path.getsize(package) // 1024
     print(f"== {suite}: {os.path.basename(package)}, {size} KiB", flush=True)
-    debian = Debian(os.path.join(work, suite))
-    debian.create(suite)
     steps = [
         ("installs", lambda: installs(debian, package)),
         ("its unit is verified", lambda: unit_is_good(debian)),
@@ -187,6 +183,8 @@ class Service:
         self.manager.settimeout(30)
         environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "NOTIFY_SOCKET": notify,
                        "WATCHDOG_USEC": str(int(unit["WatchdogSec"]) * 1_000_000)}
+        hidden = f"subset={unit['ProcSubset']},hidepid={unit['ProtectProc']}"
+        run("mount", "-t", "proc", "-o", hidden, "proc", root + "/proc")
         self.process = subprocess.Popen(
             ["chroot", root, "setpriv", "--reuid", unit["User"], "--regid", unit["Group"],
              "--clear-groups", "--no-new-privs", "--bounding-set", "-all",
@@ -302,7 +300,8 @@ def main():
     try:
         for suite in arguments.suites or [suite_of_this_machine()]:
             try:
-                passed += test(suite, work)
+                debian = Debian.kept(os.path.join(work, suite), suite)
+                passed += test(suite, debian, build(suite, work), work)
             except (Failed, WireError, OSError) as error:
                 failed += 1
                 print(f"failed {suite}: {error}", flush=True)

@@ -10,9 +10,9 @@ import urllib.request
 
 from tests.docs.page import blocks
 from tests.mqtt.sink.real.targets import HERE, PASSWORD, Postgresql, Target, output
-from tests.tools.deb.debian import Debian, why_not
 from tests.wire.harness import Skip
 from tools.testbed import ROOT, Server, free_ports
+from tools.testbed.debian import Debian, why_not
 
 GUIDE = "docs/guides/time-series.md"
 INSTALLED = f"{ROOT}/build-clients"

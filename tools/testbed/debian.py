@@ -7,7 +7,7 @@ import shlex
 import shutil
 import subprocess
 
-from tools.testbed import ROOT
+from .node import ROOT
 
 MIRROR = os.environ.get("DEBIAN_MIRROR")
 APT = ["env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "apt-get", "-q", "-y",
@@ -57,6 +57,16 @@ class Debian:
     def __init__(self, path):
         self.path = path
 
+    @classmethod
+    def kept(cls, path, suite):
+        """Creates it only the first time. A run that is interrupted leaves no half of one."""
+        if not os.path.exists(path):
+            print(f"making a Debian in {path}", flush=True)
+            shutil.rmtree(path + "-new", ignore_errors=True)
+            cls(path + "-new").create(suite)
+            os.rename(path + "-new", path)
+        return cls(path)
+
     def create(self, suite):
         run("debootstrap", "--variant=minbase", suite, self.path, *([MIRROR] if MIRROR else []))
         with open(self.at("/usr/sbin/policy-rc.d"), "w", encoding="utf-8") as file:
@@ -94,7 +104,6 @@ class Debian:
         run("tar", "-C", ROOT, "--null", "-T", "-", "-cf", self.at("/src.tar"), input=files)
         run("tar", "-C", self.at("/src"), "-xf", self.at("/src.tar"))
 
-    def dev(self, command):
+    def dev(self, *command):
         """./dev COMMAND in the copy."""
-        jobs = os.environ.get("JOBS", str(os.cpu_count()))
-        return self.inside("env", "JOBS=" + jobs, "/src/dev", command)
+        return self.inside("/src/dev", *command)
