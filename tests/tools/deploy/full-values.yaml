@@ -1,4 +1,5 @@
-# Every option of the chart but `edge`, for pods_test.py. That adds the image and the hash of the token.
+# Every option of the chart but `edge` and those of added-values.yaml, for pods_test.py. That adds the image
+# and the hash of the token.
 image: {pullPolicy: Always, pullSecrets: [registry]}
 replicas: 4
 listeners:
@@ -39,3 +40,9 @@ affinity:
     requiredDuringSchedulingIgnoredDuringExecution:
       nodeSelectorTerms: [{matchExpressions: [{key: spot, operator: DoesNotExist}]}]
 priorityClassName: system-cluster-critical
+ingress:
+  {enabled: true, listener: web, host: mqtt.example.org, secret: site, className: own, annotations: {example.org/a: b}}
+serviceAccount: {name: own-account, annotations: {example.org/a: b}}
+commonLabels: {site: north, team: all, release: all, app.kubernetes.io/name: other}
+extraVolumes: [{name: extra, secret: {secretName: users}}]
+extraVolumeMounts: [{name: extra, mountPath: /etc/extra, readOnly: true}]

@@ -6,6 +6,7 @@ takes the commands from that page.
 """
 import argparse
 import base64
+import json
 import os
 import re
 import signal
@@ -39,6 +40,9 @@ MISTAKES = {
     "listeners.mqtt.protocol=tls": "listeners.mqtt",
     "listeners.mqtt.secret=site": "listeners.mqtt",
     "config.cluster.bootstrap=true": "config.cluster.bootstrap",
+    "ingress.enabled=true,ingress.listener=mqtt,ingress.host=a": "ingress.listener",
+    "ingress.enabled=true,ingress.listener=mqtt,listeners.mqtt.protocol=ws": "ingress.host",
+    "fullnameOverride=a.b": "fullnameOverride",
     "apiToken.existingSecret=own": "apiToken.sha256",
 }
 
@@ -66,6 +70,8 @@ class Story:
     def __init__(self, program, folder):
         self.folder, network, image = folder, Network(folder, DNS_CACHE), Image(program, folder)
         self.program, self.api = program, ControlPlane(folder)
+        for kind in ("ServiceMonitor", "PrometheusRule"):
+            self.api.define("monitoring.coreos.com", kind)
         self.kubelet = Kubelet(self.api, network, image)
         self.release, self.load, self.killed = Release(self.kubelet, "plain"), None, False
         self.terminal = Terminal(image.sources(), "kubectl", self.kubectl)
@@ -301,8 +307,6 @@ class Story:
         self.load.verify_away(self.load.acknowledged)
         self.release.uninstall()
         self.release = release = Release(self.kubelet, "full")
-        for kind in ("ServiceMonitor", "PrometheusRule"):
-            self.api.define("monitoring.coreos.com", kind)
         self.set_secrets("third")
         printed = self.terminal.follow("kubectl create secret")[-1]
         release.install(*full_values(re.search(r"\b[0-9a-f]{64}\b", printed)[0]))
@@ -330,6 +334,43 @@ class Story:
         rules = self.api.call("GET", release.path("prometheusrules/skald", group))["spec"]
         equal(sum(len(one["rules"]) for one in rules["groups"]),
               read(f"{ROOT}/tools/grafana/alerts.yml").count("- alert:"), "alert rules")
+        check(release.pod(0).container.run("cat", "/etc/extra/passwords").startswith(b"bob:"),
+              "the extra volume")
+
+    def added_values(self):
+        """What the API server makes of them, without storing it."""
+        def accepted(*words):
+            text = run("helm", "template", "skald", CHART, "-n", "default", *full_values("a" * 64),
+                       "-f", f"{ROOT}/tests/tools/deploy/added-values.yaml",
+                       "--set", "image.repository=skald", *words)
+            items = run("jq", "--slurp", "[.[] | .items[]? // .]", input=run(
+                "kubectl", "create", "--dry-run=server", "-o", "json", "-f", "-", input=text))
+            return {(one["kind"], one["metadata"]["name"]): one for one in json.loads(items)}
+
+        things = accepted()
+        for (kind, name), thing in things.items():
+            check("broker" in name or name == "own-account", f"{kind} {name} keeps its name")
+            for part in (thing, thing.get("spec", {}).get("template", thing)):
+                labels = part["metadata"]["labels"]
+                equal((labels["site"], labels["app.kubernetes.io/name"][:5]), ("north", "skald"))
+        equal(things["ServiceMonitor", "broker"]["metadata"]["labels"]["release"], "prometheus")
+        for key in (("StatefulSet", "broker"), ("Deployment", "broker-edge")):
+            check("site" not in things[key]["spec"]["selector"]["matchLabels"], "the selector")
+            pod = things[key]["spec"]["template"]
+            containers = pod["spec"]["initContainers"] + pod["spec"]["containers"]
+            equal([one["name"] for one in containers], ["prepare", "fetch", "skald", "beside"])
+            equal((pod["spec"]["serviceAccountName"], pod["metadata"]["labels"]["team"]),
+                  ("own-account", "things"))
+        equal(things["ServiceAccount", "own-account"]["metadata"]["annotations"],
+              {"example.org/a": "b"})
+        ingress = things["Ingress", "broker"]["spec"]
+        equal(ingress["tls"], [{"hosts": ["mqtt.example.org"], "secretName": "site"}])
+        equal([(one["path"], one["backend"]) for one in ingress["rules"][0]["http"]["paths"]],
+              [("/mqtt", {"service": {"name": "broker", "port": {"name": "web"}}})])
+        things = accepted("--set", "serviceAccount.create=false,serviceAccount.name=")
+        equal([name for kind, name in things if kind == "ServiceAccount"], ["broker-shrink"])
+        equal(things["StatefulSet", "broker"]["spec"]["template"]["spec"]["serviceAccountName"],
+              "default")
 
     def down_to_one(self):
         self.scale(1)
@@ -339,10 +380,10 @@ class Story:
         self.load.verify_away(self.load.acknowledged)
 
 
-STEPS = ["rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow", "shrink", "grow",
-         "eviction", "rollback", "edge_pool", "late_wills", "all_killed", "lost_volume",
-         "replaced_volume", "restore_in_place", "reinstall", "restore", "options", "lost_volume",
-         "down_to_one", "session_away"]
+STEPS = ["added_values", "rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow",
+         "shrink", "grow", "eviction", "rollback", "edge_pool", "late_wills", "all_killed",
+         "lost_volume", "replaced_volume", "restore_in_place", "reinstall", "restore", "options",
+         "lost_volume", "down_to_one", "session_away"]
 
 
 def fail_with_thread(failure):

@@ -73,6 +73,21 @@ service:
   loadBalancerClass: ""
   loadBalancerSourceRanges: []
 
+# For MQTT over WebSocket. An Ingress carries only HTTP, so other listeners need `service`.
+ingress:
+  enabled: false
+  listener: ""          # one of `listeners`, with the protocol ws or wss
+  host: ""
+  secret: ""            # with tls.crt and tls.key for the host; empty: no TLS
+  className: ""
+  annotations: {}       # let the controller's idle timeout exceed the keep-alive of clients
+
+# Of the nodes. The chart's Jobs do not use it.
+serviceAccount:
+  create: true
+  name: ""              # empty: the name of the StatefulSet; without `create`, "default"
+  annotations: {}
+
 # From Kubernetes 1.35 on, a pod is told its zone. Before, it has to ask for its Node, for which the
 # chart makes a ClusterRole. Zones matter with four nodes or more.
 zoneFromNode: false
@@ -114,6 +129,13 @@ podSecurityContext:
 bind: 0.0.0.0           # "::" where pods have IPv6 addresses
 clusterDomain: cluster.local
 env: []                 # further variables of the node, as in a container
+# These four are added to the pod of each node, as they stand.
+initContainers: []      # run after the chart's own
+extraContainers: []
+extraVolumes: []
+extraVolumeMounts: []   # of the node's container
+fullnameOverride: ""    # all names begin with it. Never change it: the volume claims would be new ones
+commonLabels: {}        # of all objects and pods, but not of volume claims
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}

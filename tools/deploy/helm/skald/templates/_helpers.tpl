@@ -1,8 +1,9 @@
 {{/* Short enough for every suffix, and for the name in a node's certificate. */}}
 {{- define "skald.name" -}}
 {{- $name := ternary .Release.Name (print .Release.Name "-skald") (contains "skald" .Release.Name) -}}
+{{- $name = .Values.fullnameOverride | default $name -}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,49}$" $name) -}}
-{{- fail (print $name ": choose a shorter name for the release, with a letter first and no dots") -}}
+{{- fail (print $name ": choose a shorter name for the release or fullnameOverride, with a letter first and no dots") -}}
 {{- end -}}
 {{- $name -}}
 {{- end }}
@@ -20,6 +21,15 @@
 {{ .Values.apiToken.existingSecret | default (print (include "skald.name" .) "-token") }}
 {{- end }}
 
+{{/* With --reuse-values, a release of an older chart has no `serviceAccount`. */}}
+{{- define "skald.makesAccount" -}}
+{{ if dig "create" true (.Values.serviceAccount | default dict) }}yes{{ end }}
+{{- end }}
+
+{{- define "skald.account" -}}
+{{ (.Values.serviceAccount).name | default (include "skald.makesAccount" . | empty | ternary "default" (include "skald.name" .)) }}
+{{- end }}
+
 {{- define "skald.selector" -}}
 app.kubernetes.io/name: skald
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
@@ -35,17 +45,24 @@ matchExpressions:
   - {key: skald/role, operator: {{ if .isEdge }}In{{ else }}NotIn{{ end }}, values: [edge]}
 {{- end }}
 
+{{/* Takes a list: the context, and further labels if there are any. The chart's own labels win. */}}
 {{- define "skald.labels" -}}
-{{ include "skald.selector" . }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ print .Chart.Name "-" .Chart.Version | replace "+" "_" }}
+{{- with first . }}
+{{- $own := dict "app.kubernetes.io/managed-by" .Release.Service "helm.sh/chart" (print .Chart.Name "-" .Chart.Version | replace "+" "_") }}
+{{- merge $own (include "skald.selector" . | fromYaml) (rest $ | first | default dict) (.Values.commonLabels | default dict) | toYaml }}
+{{- end }}
 {{- end }}
 
-{{/* Takes a list: the context, and the suffix of the name. Further labels may follow. */}}
+{{/* Takes a list: the context, and the pod's own labels. */}}
+{{- define "skald.podLabels" -}}
+{{ merge (last .) ((first .).Values.podLabels | default dict) ((first .).Values.commonLabels | default dict) | toYaml }}
+{{- end }}
+
+{{/* Takes a list: the context, the suffix of the name, and further labels if there are any. */}}
 {{- define "skald.metadata" -}}
-name: {{ include "skald.name" (first .) }}{{ last . }}
+name: {{ include "skald.name" (first .) }}{{ index . 1 }}
 namespace: {{ (first .).Release.Namespace | quote }}
-labels: {{- include "skald.labels" (first .) | nindent 2 }}
+labels: {{- include "skald.labels" (list (first .) (rest . | rest | first)) | nindent 2 }}
 {{- end }}
 
 {{/* The fields that all containers share. toJson writes a tag of digits without an exponent. */}}

@@ -8,10 +8,8 @@ spec:
   activeDeadlineSeconds: {{ add $.timeout 15 }}
   template:
     metadata:
-      labels:
-        app.kubernetes.io/name: skald-{{ $.task }}
-        app.kubernetes.io/instance: {{ quote .Release.Name }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- $labels := dict "app.kubernetes.io/name" (print "skald-" $.task) "app.kubernetes.io/instance" .Release.Name }}
+      labels: {{- include "skald.podLabels" (list . $labels) | nindent 8 }}
     spec:
       {{- include "skald.pod" . | nindent 6 }}
       {{- if $.usesKubernetes }}

@@ -5,13 +5,11 @@
 {{- range .Values.listeners }}
   {{- if and . .secret }}{{ $secrets = append $secrets .secret }}{{ end }}
 {{- end }}
-{{- $secrets = uniq $secrets -}}
+{{- $secrets = uniq $secrets }}
+{{- $labels := include "skald.selector" . | fromYaml }}
+{{- if .isEdge }}{{ $_ := set $labels "skald/role" "edge" }}{{ end -}}
 metadata:
-  labels: {{- include "skald.selector" . | nindent 4 }}
-    {{- if .isEdge }}
-    skald/role: edge
-    {{- end }}
-    {{- with .Values.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
+  labels: {{- include "skald.podLabels" (list . $labels) | nindent 4 }}
   annotations:
     # Nodes reload the sections that are omitted here. Any other change restarts them one by one.
     checksum/config: {{ list (omit .Values.config "user" "tenant" "queue" "bridge" "sink") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
@@ -22,7 +20,7 @@ metadata:
     {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   {{- include "skald.pod" . | nindent 2 }}
-  serviceAccountName: {{ $name }}
+  serviceAccountName: {{ include "skald.account" . }}
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: {{ add .Values.stopSeconds 5 }}
   {{- with .Values.affinity }}
@@ -56,6 +54,7 @@ spec:
         {{- if .Values.zoneFromNode }}
         - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
         {{- end }}
+    {{- with .Values.initContainers }}{{ toYaml . | nindent 4 }}{{ end }}
   containers:
     - name: skald
       {{- include "skald.container" . | nindent 6 }}
@@ -118,6 +117,8 @@ spec:
         {{- range $index, $secret := $secrets }}
         - {name: secret-{{ $index }}, mountPath: /etc/secrets/{{ $secret }}, readOnly: true}
         {{- end }}
+        {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- with .Values.extraContainers }}{{ toYaml . | nindent 4 }}{{ end }}
   volumes:
     {{- if .isEdge }}
     - {name: data, emptyDir: {}}
@@ -135,4 +136,5 @@ spec:
           - serviceAccountToken: {path: token}
           - configMap: {name: kube-root-ca.crt}
     {{- end }}
+    {{- with .Values.extraVolumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}

@@ -1,8 +1,7 @@
 {{- if .Values.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "skald.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "skald.metadata" (list . "" .Values.serviceMonitor.labels) | nindent 2 }}
 spec:
   # The alert rules expect the job "skald".
   jobLabel: app.kubernetes.io/name
@@ -25,7 +24,6 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: {{- include "skald.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.alertRules.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "skald.metadata" (list . "" .Values.alertRules.labels) | nindent 2 }}
 spec: {{- .Files.Get "files/alerts.yml" | nindent 2 }}
 {{- end }}

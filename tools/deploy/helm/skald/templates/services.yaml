@@ -1,7 +1,6 @@
 apiVersion: v1
 kind: Service
-metadata: {{- include "skald.metadata" (list . "-nodes") | nindent 2 }}
-    app.kubernetes.io/component: nodes
+metadata: {{- include "skald.metadata" (list . "-nodes" (dict "app.kubernetes.io/component" "nodes")) | nindent 2 }}
 spec:
   clusterIP: None
   # No node is ready before it has found the others.
