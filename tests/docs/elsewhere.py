@@ -32,7 +32,7 @@ FOLLOWED_BY = {
 TESTED_BY = [
     (r"\./dev deb", DEB_TEST, "def build("),
     (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
-    (r"\./dev image", "tests/tools/deploy/container.py", "write_archive(program"),
+    (r"\./dev image", "tests/tools/deploy/container.py", "write_native_archive(program"),
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=2",
      PODS_TEST, "def next_release("),
     (r"skald ctl level 2", "tests/upgrade/pinned_test.py", '"level", "2"'),  # needs level 1
@@ -56,8 +56,7 @@ NOT_RUN = [
     r"\./dev test",
     # They need a running systemd.
     r"systemctl (status|restart --no-block) skald",
-    # They need a container engine.
-    r"docker build .*",
+    # It needs a container engine.
     r"skopeo copy oci-archive:build/skald-image.tar docker-daemon:\S+",
 ]
 

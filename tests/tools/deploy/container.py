@@ -7,7 +7,7 @@ import shutil
 import subprocess
 import tempfile
 
-from tools.deploy.image.archive import write_archive
+from tools.deploy.image.archive import write_native_archive
 from tools.testbed import PATIENCE, ROOT, check
 
 from .machine import attempt, read, run, write
@@ -21,7 +21,7 @@ def password_in(printed):
 class Image:
     def __init__(self, program, folder):
         self.folder, self.archive = folder, f"{folder}/image.tar"
-        self.tag = write_archive(program, self.archive)
+        self.tag = write_native_archive(program, self.archive)
         source = f"oci-archive:{self.archive}"
         run("skopeo", "copy", source, f"oci:{folder}/layout:skald")
         run("umoci", "unpack", "--image", f"{folder}/layout:skald", f"{folder}/bundle")

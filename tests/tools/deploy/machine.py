@@ -1,4 +1,5 @@
 """What these tests need of their machine: programs, and namespaces that end with the test."""
+import glob
 import os
 import shlex
 import shutil
@@ -43,12 +44,13 @@ def certificate(stem, name):
     return {"tls.crt": read(f"{stem}.crt"), "tls.key": read(f"{stem}.key")}
 
 
-def unpack_program(name):
-    """Takes a program out of its Debian package. Installing the package would start a service."""
+def unpack_programs(name, to):
+    """Takes them out of a Debian package. Installing it would change the machine."""
     with tempfile.TemporaryDirectory() as folder:
         run("apt-get", "download", name, cwd=folder)
         run("dpkg-deb", "-x", os.listdir(folder)[0], "root", cwd=folder)
-        shutil.copy(f"{folder}/root/usr/bin/{name}", f"{HOME}/bin")
+        for program in glob.glob(f"{folder}/root/**/bin/*", recursive=True):
+            shutil.copy(program, to)
 
 
 def isolated(test):
@@ -69,7 +71,7 @@ def isolated(test):
             raise SystemExit(f"micromamba is needed to install {', '.join(PACKAGES)}")
         run("micromamba", "create", "-y", "-q", "-p", HOME, "-c", "conda-forge", *PACKAGES)
     if not os.path.exists(f"{HOME}/bin/docker-registry"):
-        unpack_program("docker-registry")
+        unpack_programs("docker-registry", f"{HOME}/bin")
     folder = tempfile.mkdtemp(prefix="skald-deploy-")
     # The shell is the first process, and collects the orphans.
     code = subprocess.call(
