@@ -15,6 +15,7 @@ import json
 import os
 import random
 import socket
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -199,8 +200,11 @@ def passing(options):
         for _ in range(10):
             fleet.store(node, turns)
             sizes.append(used_mb(config.data)[0])
+    # Single passes are higher, while erased blocks wait for a compaction.
+    is_level = statistics.median(sizes[5:]) < 1.25 * statistics.median(sizes[:5])
     yield (f"max_bytes is {max_bytes / 1e6:.0f} MB; the disk after each pass: "
-           f"{' '.join(f'{one:.0f}' for one in sizes)} MB"), max(sizes[5:]) < 1.25 * max(sizes[:5])
+           f"{' '.join(f'{one:.0f}' for one in sizes)} MB",
+           is_level and max(sizes) * 1e6 < max_bytes)
 
 
 class Nats:

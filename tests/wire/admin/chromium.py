@@ -128,7 +128,8 @@ class Chromium:
                 found.append(str(about["exceptionDetails"])[:500])
             if event.get("method") == "Log.entryAdded" and about["entry"]["level"] == "error":
                 found.append(about["entry"]["text"] + " " + about["entry"].get("url", ""))
-        return found
+        # Without a stream, the API refuses a topic's history, and the page shows its advice.
+        return [one for one in found if not ("status of 409" in one and "/api/history?" in one)]
 
     def requested(self):
         """The addresses of all requests."""

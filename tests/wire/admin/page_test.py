@@ -128,9 +128,7 @@ def test_views_on_a_screen_and_a_phone():
             page.run("location.hash = '#/'")
             page.until("document.querySelector('.tiles')")
             views(page, publisher, f"{width}{'-dark' if dark else ''}")
-        # Without a stream, the API refuses a topic's history, and the page shows its advice.
-        equal([one for one in page.complaints() if not ("409" in one and "/api/history" in one)],
-              [], "errors of the page")
+        equal(page.complaints(), [], "errors of the page")
         equal(page.run("document.title"), "Skald")
         stays_at_home(page, broker)
 

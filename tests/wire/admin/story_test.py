@@ -69,15 +69,17 @@ def test_a_story_outlasts_a_pause_of_its_node_but_not_its_tenant():
     with Site(3) as site:
         site.ctl("tenant", "add", "shop")
         login = {"user_name": "shop/bob", "password": site.add("user", "shop/bob")}
-        name, node = {"tenant": "shop", "id": "meter"}, site.nodes[2]
+        name, node = {"tenant": "shop", "id": "meter"}, site.nodes[1]
         client = node.client("meter", **login)
         wait_for_events(site, 1, **name)
         node.process.send_signal(signal.SIGSTOP)
         elapse(5)  # longer than its epoch lasts
         node.process.send_signal(signal.SIGCONT)
         equal(client.next().type, 14, "DISCONNECT")
+        until(lambda: len(node.logged("Skald listens on")) == 2, "its next epoch")
         equal(wait_for_events(site, 2, **name)[0]["event"], "disconnected")
         site.nodes[0].client("other", **login).ask(publish("secret", b"", 1, 1))
+        site.ctl("user", "delete", "shop/bob")
         site.ctl("tenant", "delete", "shop", "--yes")
         site.ctl("tenant", "add", "shop")
         equal(site.ask("clients", tenant="shop", contains="e")["clients"], [])
