@@ -191,6 +191,7 @@ class WorkloadTest(unittest.TestCase):
             connection = type("Fake", (), {})()
             connection.last_received = received
             connection.open = is_open
+            connection.history = history
             connection.number = len(world.connections)
             world.connections.add(connection)
         world.drained(1000)
