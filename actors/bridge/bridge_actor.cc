@@ -48,7 +48,7 @@ void BridgeActor::take(const BridgeWanted& wanted) {
     actor_stats().say({});
   }
   if (!wanted.settings) return core_.reset();
-  core_ = std::make_unique<bridge::Bridge>(*wanted.settings, random_u64(), core_.get());
+  core_ = std::make_unique<bridge::Bridge>(*wanted.settings, random_u64());
   tick();
 }
 

@@ -20,8 +20,7 @@ constexpr std::uint64_t kStableMs = 30 * kSecond;
 /// A repeated failure is logged again at this interval.
 constexpr std::uint64_t kRemindMs = 600 * kSecond;
 constexpr std::uint64_t kRefusalLineMs = 60 * kSecond;
-/// The bridge sends PUBRELs to clear stale QoS 2 packet ids, and waits up to this long for the
-/// PUBCOMPs. Some brokers never answer for an unknown id.
+/// The time limit for Relay::is_releasing().
 constexpr std::uint64_t kReleaseMs = 30 * kSecond;
 
 /// If the broker has read a request and not answered it for this long, the bridge reconnects, so
@@ -53,16 +52,11 @@ bool is_about_the_connection(ReasonCode reason) {
 
 }  // namespace
 
-Bridge::Bridge(Settings settings, std::uint64_t seed, const Bridge* earlier)
+Bridge::Bridge(Settings settings, std::uint64_t seed)
     : settings_(std::move(settings)),
       dialects_(settings_.options.protocol),
       random_(seed),
-      relay_(settings_) {
-  if (earlier == nullptr) return;
-  for (const Side side : {Side::local, Side::remote}) {
-    relay_.subscriber(side).inherit(earlier->relay_.subscriber(side));
-  }
-}
+      relay_(settings_) {}
 
 void Bridge::start(std::uint64_t now_ms) {
   if (phase_ != Phase::stopped) return;
@@ -77,11 +71,8 @@ void Bridge::start(std::uint64_t now_ms) {
 }
 
 void Bridge::stop() {
-  for (const Side side : {Side::local, Side::remote}) {
-    say_goodbye(side);
-    relay_.pending(side).end();
-    stuck_[side].clear();
-  }
+  hang_up();
+  stuck_ = {};
   phase_ = Phase::stopped;
 }
 
@@ -117,6 +108,7 @@ bool Bridge::wants(Side side) const {
       return side == Side::local;
     case Phase::calling_local:
     case Phase::greeting_local:
+    case Phase::releasing:
     case Phase::up:
       return true;
   }
@@ -125,6 +117,7 @@ bool Bridge::wants(Side side) const {
 
 bool Bridge::reads(Side side) const {
   if (phase_ == Phase::greeting_remote) return side == Side::remote;
+  if (phase_ == Phase::releasing) return side == stale_ids_.awaited();
   if (phase_ != Phase::up) return side == Side::local && wants(side);
   // Stop reading from the other broker while the output buffer to the local node is full. Do not
   // pause the local node in the same way, because that could deadlock. Receive Maximum already
@@ -164,13 +157,16 @@ void Bridge::tick(std::uint64_t now_ms) {
     if (!heard && reads(Side::remote)) return down("the other broker is silent", now_ms);
     return ping(Side::remote);
   }
+  if (phase_ == Phase::releasing) stale_ids_.tick(now_ms);
   if (now_ms < deadline_ms_) return;
   if (phase_ == Phase::resting) {
     const bool tells = std::exchange(tell_next_, false);
     return enter(tells ? Phase::calling_teller : Phase::calling_remote, now_ms + kAnswerMs);
   }
   const std::string why =
-      std::string(name_of(wants(Side::local) ? Side::local : Side::remote)) + " does not answer";
+      std::string(
+          name_of(wants(Side::local) && !reads(Side::remote) ? Side::local : Side::remote)) +
+      " does not answer";
   phase_ == Phase::greeting_remote ? greeting_failed(false, why, now_ms) : down(why, now_ms);
 }
 
@@ -218,7 +214,11 @@ std::vector<std::string> Bridge::troubles() const {
   std::vector<std::string> all;
   if (!orphan_.empty()) all.push_back(orphan_);
   if (phase_ == Phase::stopped) return all;
-  if (!is_up() && !why_down_.empty()) all.push_back("down: " + why_down_);
+  if (phase_ == Phase::releasing) {
+    all.emplace_back("down: a session may be lost; the bridge clears its packet ids");
+  } else if (!is_up() && !why_down_.empty()) {
+    all.push_back("down: " + why_down_);
+  }
   for (const Side side : {Side::remote, Side::local}) {
     if (!stuck_[side].empty()) all.push_back(stuck_[side]);
     for (const std::string& filter : relay_.subscriber(side).refused()) {
@@ -242,6 +242,8 @@ void Bridge::note_refusals(std::uint64_t now_ms) {
 
 void Bridge::connected(Side side, std::uint64_t now_ms) {
   if (side == Side::remote && phase_ == Phase::calling_remote) {
+    // If the last CONNACK was lost, it may have told of a new session, without subscriptions.
+    if (std::exchange(awaits_connack_, true)) relay_.subscriber(side).forget();
     end(side).connect(hello_to_remote(settings_, dialects_.current()));
     enter(Phase::greeting_remote, now_ms + kAnswerMs);
   } else if (side == Side::local && phase_ == Phase::calling_local) {
@@ -274,13 +276,17 @@ void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
 }
 
 /// Ends both connections, but keeps their sessions.
-void Bridge::down(const std::string& why, std::uint64_t now_ms) {
-  const bool was_up = phase_ == Phase::up;
-  const bool told = phase_ >= Phase::calling_teller;  // the failure is already reported
+void Bridge::hang_up() {
   for (const Side side : {Side::local, Side::remote}) {
     say_goodbye(side);
     relay_.pending(side).end();
   }
+}
+
+void Bridge::down(const std::string& why, std::uint64_t now_ms) {
+  const bool was_up = phase_ == Phase::up;
+  const bool told = phase_ >= Phase::calling_teller;  // the failure is already reported
+  hang_up();
   if (told) return rest(now_ms, next_pause_ms());
   const std::size_t address = was_up ? 0 : (address_ + 1) % settings_.options.addresses.size();
   if (std::exchange(address_, address) != address) dialects_.forget();
@@ -323,15 +329,24 @@ std::size_t Bridge::received(Side side, std::string_view in, std::uint64_t now_m
 }
 
 bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
+  if (side == Side::remote && (event.kind == Kind::accepted || event.kind == Kind::refused))
+    awaits_connack_ = false;
   if (event.is_end()) {
     on_end(side, event, now_ms);
   } else if (event.kind == Kind::accepted) {
     fresh_[side] |= link(side).fresh;
-    if (phase_ == Phase::greeting_teller) {
-      on_teller(now_ms);
-    } else {
-      side == Side::remote ? on_remote(now_ms) : on_local(now_ms);
+    if (side == Side::remote) {
+      on_remote(now_ms);
+      return true;
     }
+    session_ = LocalSession::of(event.user_properties);
+    fresh_[side] |= session_.has_release_note();
+    phase_ == Phase::greeting_teller ? on_teller(now_ms)
+                                     : follow(stale_ids_.begin(session_), now_ms);
+  } else if (phase_ == Phase::releasing) {
+    // The node's messages are no progress, so they must not extend the deadline.
+    if (side == Side::remote || event.kind != Kind::message) follow(stale_ids_.take(event), now_ms);
+    return phase_ != Phase::up;
   } else if (phase_ == Phase::telling) {  // ignore messages: they stay queued in the session
     if (event.frame.type() != codec::PacketType::puback) return true;
     state_told_ = true;
@@ -376,19 +391,27 @@ void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms)
   greeting_failed(ruled_out, why, now_ms);
 }
 
-/// Called when the other broker is unreachable, and the bridge has connected only to the local
-/// node. Subscribes there, and then publishes that the bridge is down. The PUBACK of this message
-/// also shows that the subscriptions are done.
-void Bridge::on_teller(std::uint64_t now_ms) {
+/// Subscribes at the local node, so that it queues messages while they cannot be forwarded.
+void Bridge::collect() {
   Both<Link> links;
   links[Side::remote].retains = settings_.options.outgoing_retain;
-  Subscriber subscriber(Side::local, TopicMap(settings_.topics).subscriptions(Side::local));
+  Subscriber subscriber(Side::local, wanted_at(Side::local, TopicMap(settings_.topics)));
+  // With these subscriptions, the session would no longer look new.
+  if (session_.is_new())
+    end(Side::local).send(codec::Subscribe{2, 0, {{std::string(kReleaseNote), {}}}, {}});
   // If the session is new, request no retained messages now. They are requested once the other
   // broker is connected and they can be forwarded.
   subscriber.begin(links,
                    fresh_[Side::local] ? Subscriber::Replay::none : Subscriber::Replay::missed);
   for (; subscriber.next(true) != nullptr; subscriber.sent())
     end(Side::local).send(*subscriber.next(true));
+}
+
+/// Called when the other broker is unreachable, and the bridge has connected only to the local
+/// node. Subscribes there, and then publishes that the bridge is down. The PUBACK of this message
+/// also shows that the subscriptions are done.
+void Bridge::on_teller(std::uint64_t now_ms) {
+  collect();
   tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, end(Side::local));
   enter(Phase::telling, now_ms + kAnswerMs);
 }
@@ -418,7 +441,16 @@ void Bridge::on_remote(std::uint64_t now_ms) {
   enter(Phase::calling_local, now_ms + kAnswerMs);
 }
 
-void Bridge::on_local(std::uint64_t now_ms) {
+void Bridge::follow(StaleIds::Next next, std::uint64_t now_ms) {
+  if (next == StaleIds::Next::forward) return go_up(now_ms);
+  if (next == StaleIds::Next::collect) collect();
+  fresh_[Side::remote] |= next == StaleIds::Next::lost;
+  if (next != StaleIds::Next::reconnect) return enter(Phase::releasing, now_ms + kAnswerMs);
+  hang_up();
+  rest(now_ms, 0);
+}
+
+void Bridge::go_up(std::uint64_t now_ms) {
   enter(Phase::up, 0);
   up_ms_ = now_ms;
   announced_ = false;
@@ -438,6 +470,7 @@ void Bridge::on_local(std::uint64_t now_ms) {
     // With `clean_start`, a new session at the other broker is expected, and does not mean that it
     // has lost its retained messages.
     const bool is_wanted = side == Side::local && settings_.options.clean_start;
+    relay_.subscriber(side).found(session_.subscriptions_at(side));
     relay_.subscriber(side).begin(relay_.links(), !lost_[other(side)] ? Subscriber::Replay::missed
                                                   : is_wanted         ? Subscriber::Replay::own
                                                                       : Subscriber::Replay::all);
@@ -494,6 +527,8 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
     if (aside) subscriber.answered(id, false);
   }
   if (subscriber.is_done()) lost_[other(side)] = false;
+  // The local session's note about a filter must outlast the subscription at the other broker.
+  if (side == Side::local && relay_.subscriber(Side::remote).is_removing()) return;
   for (const codec::Unsubscribe& packet : subscriber.take_removed()) end(side).send(packet);
 }
 

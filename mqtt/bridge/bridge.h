@@ -24,9 +24,11 @@
 #include "config/base/random.h"
 #include "mqtt/bridge/dialects.h"
 #include "mqtt/bridge/hello.h"
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/bridge/relay.h"
 #include "mqtt/bridge/settings.h"
 #include "mqtt/bridge/side.h"
+#include "mqtt/bridge/stale_ids.h"
 
 namespace skald::bridge {
 
@@ -45,9 +47,7 @@ class Bridge {
   /// A request that has waited this long is reported as stuck.
   static constexpr std::uint64_t kStuckMs = 30'000;
 
-  /// After a reload, pass the Bridge that this one replaces as `earlier`. The new bridge then
-  /// unsubscribes from the filters that are no longer configured.
-  Bridge(Settings settings, std::uint64_t seed, const Bridge* earlier = nullptr);
+  Bridge(Settings settings, std::uint64_t seed);
 
   /// Starts running the bridge in this process, until stop() is called.
   void start(std::uint64_t now_ms);
@@ -98,6 +98,7 @@ class Bridge {
     greeting_remote,  // waiting for the other broker's CONNACK
     calling_local,
     greeting_local,
+    releasing,  // see stale_ids.h
     up,
     // The next three phases are used if the first connection attempt fails. The bridge then
     // connects only to the local node. It subscribes there, so that the node queues messages for
@@ -115,7 +116,9 @@ class Bridge {
   void on_end(Side side, const client::Event& event, std::uint64_t now_ms);
   void greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms);
   void on_remote(std::uint64_t now_ms);
-  void on_local(std::uint64_t now_ms);
+  void follow(StaleIds::Next next, std::uint64_t now_ms);
+  void go_up(std::uint64_t now_ms);
+  void collect();
   void on_teller(std::uint64_t now_ms);
   void on_suback(Side side, const client::Event& suback, std::uint64_t now_ms);
   void hung_up(Side side, const std::string& why, std::uint64_t now_ms);
@@ -131,6 +134,7 @@ class Bridge {
   void note_refusals(std::uint64_t now_ms);
   /// Disconnects so that the broker publishes the will, which announces that the bridge is down.
   void say_goodbye(Side side) { end(side).disconnect(codec::ReasonCode::disconnect_with_will); }
+  void hang_up();
   void down(const std::string& why, std::uint64_t now_ms);
   void rest(std::uint64_t now_ms, std::uint64_t pause_ms);
   std::uint64_t next_pause_ms();
@@ -140,6 +144,8 @@ class Bridge {
   Dialects dialects_;
   Random random_;
   Relay relay_;
+  StaleIds stale_ids_{relay_};
+  LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // when the current phase times out
   std::size_t address_ = 0;
@@ -160,9 +166,10 @@ class Bridge {
   std::string remote_text_;
   // The session expiry that the other broker granted.
   std::optional<std::uint32_t> granted_expiry_s_;
-  std::uint64_t up_ms_ = 0;  // when Phase::up began
-  bool announced_ = false;   // this connection has been announced as up
-  bool tell_next_ = false;   // publish that the bridge is down before the next attempt
+  std::uint64_t up_ms_ = 0;      // when Phase::up began
+  bool awaits_connack_ = false;  // the other broker has not answered the last CONNECT
+  bool announced_ = false;       // this connection has been announced as up
+  bool tell_next_ = false;       // publish that the bridge is down before the next attempt
   bool state_told_ = false;  // the bridge has published its state at the local node since start()
   unsigned failures_ = 0;    // failures since the last stable connection
   std::uint64_t connects_ = 0;

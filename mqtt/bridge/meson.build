@@ -1,6 +1,7 @@
 bridge_lib = static_library('skald_bridge',
   files('bridge.cc', 'dialects.cc', 'hello.cc', 'relay.cc', 'retained_sync.cc', 'settings.cc',
-        'state_guard.cc', 'subscriber.cc', 'topic_map.cc', 'pending_requests.cc'),
+        'state_guard.cc', 'subscriber.cc', 'topic_map.cc', 'pending_requests.cc',
+        'local_session.cc', 'stale_ids.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [auth, client, topic])
+  dependencies: [auth, client, topic, dependency('absl_strings')])
 bridge = declare_dependency(link_with: bridge_lib, dependencies: [auth, client, topic])

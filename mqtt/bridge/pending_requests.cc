@@ -91,6 +91,7 @@ std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
 }
 
 void PendingRequests::end() {
+  pings_ = pongs_;
   if (!began_ms_) return;
   if (const Request* waiting = oldest(); waiting != nullptr && !carried_) carried_ = *waiting;
   began_ms_.reset();
@@ -100,7 +101,6 @@ void PendingRequests::end() {
   careful_messages_ = without_ack_ = unconfirmed_ = unpinged_bytes_ = 0;
   careful_otherwise_ = alone_ = told_state_ = urgent_ = false;
   confirming_pong_ = 0;
-  pings_ = pongs_;
 }
 
 void PendingRequests::tick(std::uint64_t now_ms) {

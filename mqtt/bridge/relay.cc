@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 
@@ -57,45 +58,27 @@ Relay::Relay(const Settings& settings)
       state_topic_(settings.local_state_topic()),
       watches_(PendingRequests(settings.options.set_aside_after),
                PendingRequests(settings.options.set_aside_after)),
-      subscribers_(Subscriber(Side::local, topics_.subscriptions(Side::local)),
-                   Subscriber(Side::remote, topics_.subscriptions(Side::remote))) {}
+      subscribers_(Subscriber(Side::local, wanted_at(Side::local, topics_)),
+                   Subscriber(Side::remote, wanted_at(Side::remote, topics_))) {}
 
 void Relay::forget() {
-  knows_held_ = false;
   retained_.forget();
   for (const Side side : {Side::local, Side::remote}) {
     watches_[side].forget();
     subscribers_[side].forget();
     lowered_[side].reset();
+    held_[side].set();
   }
 }
 
 void Relay::begin(std::uint64_t now_ms) {
   for (const Side side : {Side::local, Side::remote}) {
-    if (!knows_held_) held_[side].set();
     releasing_[side].reset();
     received_[side].clear();
     watches_[side].begin(now_ms);
-    if (link_to(side).fresh) {
-      held_[side].reset();
-    } else if (link_to(other(side)).fresh) {
-      release(side);
-    }
   }
-  knows_held_ = true;
   if (link_to(Side::remote).fresh) retained_.forget();
   retained_.begin(watches_[Side::remote].pongs(), now_ms);
-}
-
-void Relay::release(Side side) {
-  if (link_to(side).max_qos == QoS::exactly_once) {
-    releasing_[side] = std::exchange(held_[side], {});
-    releasing_[side].reset(0);
-    for (std::size_t id = 1; id < releasing_[side].size(); ++id) {
-      if (releasing_[side][id])
-        clients_[side].send(PacketType::pubrel, static_cast<std::uint16_t>(id));
-    }
-  }
 }
 
 Relay::Outcome Relay::take(Side from, const client::Event& event, bool may_wait,

@@ -6,9 +6,7 @@
 // the bridge dies between two steps, the sender repeats the last step and the receiver knows the
 // packet id: nothing is lost, and no QoS 2 message is duplicated.
 //
-// A sender that has lost its session numbers its messages from the start again. The receiver may
-// still hold ids of unfinished QoS 2 messages, and would mistake new messages for duplicates. So
-// the relay first releases those ids.
+// If a sender has lost its session, stale_ids.h makes the receiver forget the old packet ids.
 #pragma once
 
 #include <bitset>
@@ -48,13 +46,17 @@ class Relay {
   /// Forgets which packet ids the brokers hold, and assumes that any id may be in use. Call it if
   /// another process may have run the bridge meanwhile.
   void forget();
-  /// Call this when both brokers have accepted the bridge's CONNECT.
+  /// Call this before the first take() of a connection.
   void begin(std::uint64_t now_ms);
-  /// True while the bridge is clearing stale QoS 2 packet ids at `side`, and waits for the
-  /// PUBCOMPs. During this time, do not call take() with messages bound for that side.
+  /// True while the bridge awaits the PUBCOMP of a QoS 1 message that `side` has answered with
+  /// PUBREC. During this time, do not call take() with messages bound for that side.
   bool is_releasing(Side side) const { return releasing_[side].any(); }
-  /// Stops waiting for a broker that does not answer the PUBREL of an unknown id.
+  /// Stops waiting for a broker that does not send that PUBCOMP.
   void give_up_releasing(Side side) { releasing_[side].reset(); }
+
+  using Ids = std::bitset<65536>;
+  /// The ids of the QoS 2 messages that `side` may have received and not yet released.
+  Ids& held(Side side) { return held_[side]; }
 
   struct Outcome {
     /// The packet may not be forwarded yet (PendingRequests::admits). Offer it again later.
@@ -84,7 +86,6 @@ class Relay {
   RetainedSync& retained() { return retained_; }
 
  private:
-  using Ids = std::bitset<65536>;
   /// The source and arrival time of the packet that take() is handling, and whether it may wait.
   struct Arrival {
     Side from = Side::local;
@@ -103,7 +104,6 @@ class Relay {
   Outcome released(const Arrival& arrival, std::uint16_t id);
   void completed(Side from, std::uint16_t id);
   Outcome acked(Side from, codec::PacketType type, std::uint16_t id, codec::ReasonCode reason);
-  void release(Side side);
 
   const TopicMap topics_;
   const std::string state_topic_;  // the bridge's state topic at this node
@@ -113,10 +113,7 @@ class Relay {
   Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
   Both<DirectionCounters> passages_;
   std::string refusal_;
-  /// For each side, the ids of the QoS 2 messages that its broker may have received and not yet
-  /// released. Initially these are all ids.
   Both<Ids> held_{};
-  bool knows_held_ = false;
   Both<Ids> releasing_;
   /// For each receiving side, one bit per packet id. It is set if the last message with that id
   /// reached the bridge with QoS 2.

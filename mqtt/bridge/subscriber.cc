@@ -48,7 +48,6 @@ void Subscriber::begin(const Both<Link>& links, Replay replay) {
   plan_.clear();
   open_.clear();
   needless_.clear();
-  std::erase_if(removed_, [](const auto& one) { return one.second.tries_left == 0; });
   for (auto& [filter, removed] : removed_) removed.packet_id = 0;
   packet_id_ = 0;
   for (Filter& one : filters_) {
@@ -78,6 +77,7 @@ void Subscriber::plan() {
   for (std::size_t i = 0; i < filters_.size(); ++i) {
     if (!is_covered(filters_[i]) && !std::exchange(filters_[i].planned, true)) plan(i);
   }
+  if (side_ == Side::local) return;
   std::stable_partition(plan_.begin(), plan_.end(),
                         [this](const Step& step) { return !filters_[step.filter].wanted.two_way; });
 }
@@ -157,16 +157,21 @@ std::string Subscriber::answered(std::uint16_t packet_id, bool granted) {
   return filter.wanted.filter;
 }
 
-void Subscriber::inherit(const Subscriber& earlier) {
-  removed_ = earlier.removed_;
-  for (const Filter& one : earlier.filters_) removed_.try_emplace(one.wanted.filter);
+void Subscriber::found(const std::vector<std::string>& filters) {
+  for (const std::string& filter : filters) removed_.try_emplace(filter);
   for (const Filter& one : filters_) removed_.erase(one.wanted.filter);
+}
+
+bool Subscriber::is_removing() const {
+  return std::ranges::any_of(removed_, [](const auto& one) {
+    return one.second.packet_id != 0 || one.second.tries_left > 0;
+  });
 }
 
 std::vector<codec::Unsubscribe> Subscriber::take_removed() {
   std::vector<codec::Unsubscribe> packets;
   for (auto& [filter, removed] : removed_) {
-    if (removed.packet_id != 0 || !is_done()) continue;
+    if (removed.packet_id != 0 || removed.tries_left == 0 || !is_done()) continue;
     removed.packet_id = --packet_id_;
     --removed.tries_left;
     packets.push_back({removed.packet_id, {filter}, {}});

@@ -30,7 +30,7 @@ class Subscriber {
  public:
   Subscriber(Side side, std::vector<TopicMap::Wanted> wanted);
 
-  /// Forgets which subscriptions the session has, because another process may have changed them.
+  /// Forgets which subscriptions the session has, because they may have changed unseen.
   void forget();
   /// The retained messages that a connection asks for.
   enum class Replay : std::uint8_t {
@@ -58,10 +58,12 @@ class Subscriber {
   /// packet is returned once.
   std::vector<codec::Unsubscribe> take_needless() { return std::exchange(needless_, {}); }
 
-  /// After a reload, remembers which filters of `earlier` are no longer configured, so that they
-  /// can be unsubscribed.
-  void inherit(const Subscriber& earlier);
-  /// Returns UNSUBSCRIBE packets for the filters that a reload has removed, once per connection.
+  /// Takes the subscriptions that the session may have, to unsubscribe those that are no longer
+  /// configured. Call it before begin().
+  void found(const std::vector<std::string>& filters);
+  /// True until the broker has confirmed the removal of those, or we have given up.
+  bool is_removing() const;
+  /// Returns UNSUBSCRIBE packets for the filters that were removed, once per connection.
   /// They are held back until all SUBSCRIBEs are acknowledged, so that no message is missed when a
   /// new filter replaces an old one.
   std::vector<codec::Unsubscribe> take_removed();
@@ -109,12 +111,12 @@ class Subscriber {
   std::vector<Filter> filters_;  // the highest QoS first
   Both<Link> links_;
   Replay replay_ = Replay::missed;
-  std::deque<Step> plan_;  // the SUBSCRIBEs still to send, with two-way filters last
+  std::deque<Step> plan_;  // the SUBSCRIBEs still to send, in the order of next()
   // Unanswered SUBSCRIBEs: packet id -> index into filters_.
   std::map<std::uint16_t, std::size_t> open_;
   std::uint16_t packet_id_ = 0;
   std::vector<codec::Unsubscribe> needless_;
-  // Filters that a reload has removed, and whose UNSUBSCRIBE is not acknowledged yet.
+  // Filters that are no longer configured, and whose UNSUBSCRIBE is not acknowledged yet.
   std::map<std::string, Removed> removed_;
 };
 

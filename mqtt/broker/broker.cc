@@ -8,6 +8,7 @@
 #include "kv/timing.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/stored_user.h"
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
@@ -315,6 +316,11 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
       .first_sequence = connection.incarnation,
       .response_information = response,
       .authentication_data = connection.proof()};
+  if (state != nullptr && connection.identity()->kind == auth::ClientKind::bridge) {
+    bridge::LocalSession told{state->last > 0, !state->accepted.empty()};
+    for (const auto& one : state->subscriptions) told.filters.push_back(one.first);
+    identity.user_properties = told.to_properties();
+  }
   loop_.stats.count_in(session, tenant);
   connections_.set_placed(connection, true);  // a takeover may have got its place only now
   if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;

@@ -87,7 +87,7 @@ Event Client::on_connack(const codec::Frame& frame) {
           .takes_subscription_ids = connack.subscription_identifiers_available.value_or(true),
           .receive_maximum = connack.receive_maximum.value_or(link.receive_maximum),
           .session_expiry_s = connack.session_expiry_s};
-  return {.kind = Kind::accepted};
+  return {.kind = Kind::accepted, .user_properties = connack.user_properties};
 }
 
 /// Turns a packet that follows CONNACK into an Event. Acks bypass the strict decoder, because some
@@ -105,6 +105,8 @@ Event Client::on_packet(const codec::Frame& frame) {
   if (type == PacketType::suback && frame.body.size() >= 3) {
     return {.kind = Kind::suback, .id = id, .reason = reason_at(frame.body.size() - 1)};
   }
+  if (type == PacketType::unsuback && frame.body.size() >= 4)
+    return {.kind = Kind::other, .id = id, .reason = reason_at(frame.body.size() - 1)};
   if (type == PacketType::suback || type == PacketType::unsuback)
     return {.kind = Kind::other, .id = id};
   if (type == PacketType::pingresp) return {.kind = Kind::pong};

@@ -56,6 +56,7 @@ struct Event {
   std::string why{};
   /// The Reason String of that end, escaped. Another broker may quote a payload in it.
   std::string remote_text{};
+  codec::UserProperties user_properties{};  ///< of a CONNACK
 
   std::string full_text() const {
     return remote_text.empty() ? why : why + " (" + remote_text + ")";

@@ -131,6 +131,7 @@ void Session::accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume
     connack.authentication_method = std::move(connect_->authentication_method);
     connack.authentication_data = std::string(identity.authentication_data);
   }
+  connack.user_properties = identity.user_properties;
   if (is_traced()) trace_connect();
   write_control(connack);
   if (state_ == State::closed) return;  // the CONNACK was too large

@@ -153,6 +153,7 @@ class Session {
     // If not null, accept() switches to these limits. Unlike use_limits(), it does not check the
     // CONNECT against them.
     const Limits* limits = nullptr;
+    codec::UserProperties user_properties{};  // for the CONNACK
   };
   /// Sends a successful CONNACK. Requires: state connecting. Without `resume` the session ends with
   /// its connection, whatever expiry the client requested.

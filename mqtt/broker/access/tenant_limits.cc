@@ -40,15 +40,15 @@ session::Limits for_operators(session::Limits limits, const session::Limits& of_
   return limits;
 }
 
-/// A rule publishes for all clients of its tenant, so the rates of a single client do not apply.
-session::Limits limits_of_rule(session::Limits limits) {
-  limits.publishes_per_second = 0;
-  limits.bytes_in_per_second = 0;
+session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
+  // A rule publishes for all clients of its tenant, so the rates of a single client do not apply.
+  if (kind == auth::ClientKind::rule) {
+    limits.publishes_per_second = 0;
+    limits.bytes_in_per_second = 0;
+  }
+  // The configuration limits a bridge's filters, and its notes must not displace any of them.
+  if (kind == auth::ClientKind::bridge) limits.max_subscriptions = UINT32_MAX;
   return limits;
-}
-
-bool serves_rule(const Connection& connection) {
-  return connection.peer().own && connection.peer().own->kind == auth::ClientKind::rule;
 }
 
 }  // namespace
@@ -89,12 +89,16 @@ const session::Limits& TenantLimits::of(std::string_view tenant) const {
   return found == tenants_.end() ? *node_limits_ : *found->second;
 }
 
+const session::Limits& TenantLimits::of(const Connection& connection, std::string_view tenant) {
+  if (!connection.peer().own) return of(tenant);
+  return *keep(for_own_client(connection.peer().own->kind, of(tenant)));
+}
+
 ReasonCode TenantLimits::enter(Connection& connection) {
   if (connection.identity()->kind == auth::ClientKind::sink)
     return connection.session().use_limits(kSinkLimits);
   const std::string& tenant = connection.identity()->tenant;
-  const ReasonCode reason = connection.session().use_limits(
-      serves_rule(connection) ? *keep(limits_of_rule(of(tenant))) : of(tenant));
+  const ReasonCode reason = connection.session().use_limits(of(connection, tenant));
   if (reason != ReasonCode::success || connection.identity()->is_own()) return reason;
   if (!loop_.node.usage.spend(tenant, TenantKey::total_connect_per_second, 1, loop_.now_ms)) {
     if (!connection.tried_again) {
@@ -118,9 +122,7 @@ bool TenantLimits::has_place(const Connection& connection) {
 void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
   if (&before == &kSinkLimits) return;
-  const session::Limits& of_tenant = of(session.tenant());
-  const session::Limits& now =
-      serves_rule(Connection::of(session)) ? *keep(limits_of_rule(of_tenant)) : of_tenant;
+  const session::Limits& now = of(Connection::of(session), session.tenant());
   if (Connection::of(session).identity()->kind == auth::ClientKind::operator_)
     return session.renew_limits(*keep(for_operators(session::limits_after(before, now), now)));
   const session::Limits*& renewed = renewed_[{&before, &now}];

@@ -54,6 +54,7 @@ class TenantLimits final : private dispatch::FanOutLimits {
   dispatch::FanOut fan_out_of(std::string_view tenant) const override;
   bool may_hand_out(const mqtt::PublicationView& publication, std::size_t receivers) override;
   void left_out(std::string_view tenant, std::size_t groups) override;
+  const session::Limits& of(const Connection& connection, std::string_view tenant);
   const session::Limits* keep(const session::Limits& limits);
 
   LoopState& loop_;

@@ -6,6 +6,7 @@
 
 #include "config/keys.h"
 #include "config/queues.h"
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
@@ -295,8 +296,11 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       return reason;
     entry.options.qos = std::min(entry.options.qos, codec::QoS::at_least_once);
   }
-  const topic::Filter parsed = topic::parse_filter(
-      reads ? topic::topics_of(entry.filter) : entry.filter, topic_limits(session.limits()));
+  const bool is_note =
+      from.identity()->kind == auth::ClientKind::bridge && bridge::is_note(entry.filter);
+  const topic::Filter parsed =
+      topic::parse_filter(reads ? topic::topics_of(entry.filter) : entry.filter,
+                          is_note ? topic::Limits{} : topic_limits(session.limits()));
   const ReasonCode judged =
       judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;

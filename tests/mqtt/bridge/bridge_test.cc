@@ -1,5 +1,6 @@
 // Tests how a bridge connects, reports its state, and handles messages that one side refuses.
 #include <boost/test/unit_test.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,33 +27,52 @@ BOOST_AUTO_TEST_CASE(both_sessions_are_persistent_and_nothing_comes_back) {
   BOOST_TEST(world.brokers[Side::local].hello->client_id == "$bridge/cloud");
   const auto& here = world.brokers[Side::local].subscriptions;
   const auto& there = world.brokers[Side::remote].subscriptions;
-  BOOST_REQUIRE_EQUAL(here.size(), 2);
+  BOOST_REQUIRE_EQUAL(here.size(), 4);
   BOOST_REQUIRE_EQUAL(there.size(), 2);
-  BOOST_TEST(here[1].filter == "here/a/#");
+  BOOST_TEST(here[2].filter == "$CONTROL/bridge/there/a/%23");
+  BOOST_TEST(here[0].filter == "here/a/#");
   BOOST_TEST(there[1].filter == "there/a/#");
   BOOST_TEST(there[0].filter == "b/+");
   BOOST_TEST((there[0].options.qos == QoS::exactly_once));
-  for (const auto& entry : {here[1], there[1]}) {
+  for (const auto& entry : {here[0], there[1]}) {
     BOOST_TEST(entry.options.no_local);
     BOOST_TEST(entry.options.retain_as_published);
   }
   BOOST_TEST(world.logged("Bridge cloud: connected to first:1883 with MQTT 5"));
 }
 
-BOOST_AUTO_TEST_CASE(a_reload_ends_the_subscriptions_of_removed_lines) {
-  for (std::size_t steps = 0; steps < 60; ++steps) {
-    World world(settings_of({"a both 1", "b both 1", "c both 1"}));
+BOOST_AUTO_TEST_CASE(a_new_process_ends_the_subscriptions_of_removed_lines) {
+  for (std::size_t steps = 0; steps < 80; ++steps) {
+    World world(settings_of({"a both 1", "b/%23/+/# both 1", "c both 1"}));
     world.settle();
     // The second reload replaces this bridge before it can connect.
     world.reload(settings_of({"c both 1"}));
     world.reload(settings_of({"a both 1"}));
     world.run(steps);
-    world.cut(Side::remote);
+    world.restart_bridge();
     world.settle();
-    for (const Side side : {Side::local, Side::remote}) {
-      BOOST_REQUIRE_EQUAL(world.brokers[side].subscriptions.size(), 1);
-      BOOST_TEST(world.brokers[side].subscriptions[0].filter == "a");
-    }
+    const auto filters = [&world](Side side) {
+      std::set<std::string> all;
+      for (const auto& entry : world.brokers[side].subscriptions) all.insert(entry.filter);
+      return all;
+    };
+    BOOST_TEST((filters(Side::remote) == std::set<std::string>{"a"}));
+    BOOST_TEST((filters(Side::local) == std::set<std::string>{"a", "$CONTROL/bridge/a"}));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(the_description_of_a_large_session_fits_a_connack) {
+  for (const std::size_t size : {1, 60'000}) {
+    LocalSession session{true, true, std::vector(2000, std::string(size, 'f'))};
+    session.filters.emplace_back(kReleaseNote);
+    codec::Connack connack;
+    connack.user_properties = session.to_properties();
+    std::string bytes;
+    codec::encode(connack, codec::Version::v5, bytes);
+    client::Client client;
+    const LocalSession read = LocalSession::of(client.read(bytes).user_properties);
+    BOOST_TEST((read.had_messages && read.holds_ids && read.has_release_note()));
+    BOOST_TEST(read.filters.size() > 1U);
   }
 }
 

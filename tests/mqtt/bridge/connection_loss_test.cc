@@ -135,6 +135,79 @@ BOOST_AUTO_TEST_CASE(a_sender_without_its_session_begins_anew) {
   }
 }
 
+/// Makes the receiver hold packet id 1, and its sender lose the session.
+void leave_a_stale_id(World& world, Side loser) {
+  world.settle();
+  world.brokers[loser].route({loser == Side::local ? "out/x" : "in/x", "old"});
+  while (world.brokers[other(loser)].published.empty()) world.step();
+  world.brokers[loser].lose_session();
+  world.cut(loser);
+}
+
+void check_that_a_new_message_arrives(World& world, Side loser) {
+  world.settle();
+  world.brokers[loser].route({loser == Side::local ? "out/x" : "in/x", "new"});
+  world.settle();
+  BOOST_REQUIRE((payloads(world.brokers[other(loser)]) == std::vector<std::string>{"old", "new"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_second_accident_does_not_hide_the_loss_of_a_session) {
+  for (const Side loser : {Side::local, Side::remote}) {
+    for (const Accident accident : kAccidents) {
+      for (std::size_t at = 0; at < 8; ++at) {
+        BOOST_TEST_INFO_SCOPE(name_of(loser) << ", accident " << static_cast<int>(accident)
+                                             << " after " << at << " steps");
+        World world(settings_of({"out/# out 2", "in/# in 2"}), at);
+        if (accident == Accident::remote_late)
+          world.brokers[Side::remote].newest = codec::Version::v311;
+        leave_a_stale_id(world, loser);
+        while (!world.brokers[loser].connected()) world.step();
+        world.run(at);
+        happen(world, accident);
+        check_that_a_new_message_arrives(world, loser);
+      }
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_session_that_began_while_the_link_was_down_is_still_new_after_a_restart) {
+  World world(settings_of({"out/# out 2"}));
+  leave_a_stale_id(world, Side::local);
+  world.link_works = false;
+  for (int i = 0; i < 2; ++i) {
+    world.restart_bridge();
+    world.pass(5000);
+  }
+  world.brokers[Side::local].route({"out/x", "queued"});
+  world.link_works = true;
+  world.restart_bridge();
+  world.settle();
+  BOOST_TEST((payloads(world.brokers[Side::remote]) == std::vector<std::string>{"old", "queued"}));
+  BOOST_TEST(world.brokers[Side::local].subscriptions.size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_local_session_collects_messages_during_the_release) {
+  World world(settings_of({"out/# out 2"}));
+  leave_a_stale_id(world, Side::local);
+  world.restart_bridge();
+  world.run(100);
+  BOOST_TEST(world.bridge().troubles().size() == 1U);
+  world.brokers[Side::local].route({"out/x", "early"});
+  world.settle();
+  BOOST_TEST((payloads(world.brokers[Side::remote]) == std::vector<std::string>{"old", "early"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_broker_that_ignores_or_refuses_unknown_ids_does_not_keep_the_bridge_down) {
+  for (const bool closes : {false, true}) {
+    World world(settings_of({"out/# out 2"}));
+    leave_a_stale_id(world, Side::local);
+    world.brokers[Side::remote].ignores_unknown_pubrel = true;
+    world.brokers[Side::remote].pubacks_qos_2 = closes;
+    world.restart_bridge();
+    check_that_a_new_message_arrives(world, Side::local);
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

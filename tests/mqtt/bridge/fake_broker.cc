@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/topic/topic.h"
 
@@ -119,6 +120,11 @@ void FakeBroker::on_connect(const codec::Connect& connect) {
   }
   connack.session_present = has_session_;
   connack.maximum_qos = max_qos;
+  if (describes_session) {
+    LocalSession told{last_id_ > 0, !held_.empty()};
+    for (const auto& entry : subscriptions) told.filters.push_back(entry.filter);
+    connack.user_properties = told.to_properties();
+  }
   has_session_ = true;
   send(connack);
   for (const Open& open : open_) {
@@ -165,7 +171,7 @@ void FakeBroker::on_publish(const codec::Frame& frame) {
 void FakeBroker::on_ack(const codec::Ack& ack) {
   if (ack.type == PacketType::pubrel) {
     closes_ = pubacks_qos_2;
-    if (closes_) return;
+    if (closes_ || (ignores_unknown_pubrel && !held_.contains(ack.packet_id))) return;
     codec::Ack done;
     done.type = PacketType::pubcomp;
     done.packet_id = ack.packet_id;

@@ -78,6 +78,8 @@ class FakeBroker {
   // If set, a repeated SUBSCRIBE with Retain Handling 1 still gets the retained messages that are
   // delivered at QoS 0, as in Skald.
   bool repeats_only_qos_0 = false;
+  bool describes_session = false;  // in the CONNACK, as the bridge's own node does
+  bool ignores_unknown_pubrel = false;
   /// Overrides the answer to CONNECT. The broker sends the returned bytes and closes the
   /// connection. It stays silent if the function returns an empty string, and answers normally if
   /// it returns nullopt.

@@ -25,7 +25,7 @@ Settings settings_of(std::vector<std::string> topics) {
 
 World::World(Settings settings, std::uint64_t seed)
     : settings_(std::move(settings)), random_(seed) {
-  brokers[Side::local].repeats_only_qos_0 = true;
+  brokers[Side::local].repeats_only_qos_0 = brokers[Side::local].describes_session = true;
   restart_bridge();
 }
 
@@ -38,7 +38,7 @@ void World::restart_bridge() {
 void World::reload(Settings settings) {
   for (const Side side : {Side::local, Side::remote}) cut(side);
   settings_ = std::move(settings);
-  bridge_ = std::make_unique<Bridge>(settings_, random_.next(), bridge_.get());
+  bridge_ = std::make_unique<Bridge>(settings_, random_.next());
   bridge_->start(now_ms);
 }
 

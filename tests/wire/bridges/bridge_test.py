@@ -308,6 +308,37 @@ def test_a_reload_starts_and_ends_bridges():
 
 
 @OWN
+def test_a_restart_ends_the_subscriptions_of_removed_lines():
+    def has_subscriber(node, topic):
+        return node.client().ask(publish(topic, "", 1, 1)).reason == 0
+
+    limits = "[tenant.default]\nMaxTopicFiltersPerInbox = 2\nMaxTopicLevels = 3"  # not for notes
+    with folder() as place, Node() as far:
+        with Near(place, far.port, ["kept/# both 1", "gone/+/# both 1"], limits) as near:
+            near.wait_until_up()
+            check(has_subscriber(near, "gone/x") and has_subscriber(far, "gone/x"), "subscribed")
+        with Near(place, far.port, ["kept/# both 1"]) as near:
+            for node in (far, near):
+                until(lambda: not has_subscriber(node, "gone/x"), "the subscription has ended")
+                check(has_subscriber(node, "kept/x"), "the other line")
+
+
+@OWN
+def test_stale_packet_ids_are_released_although_the_node_restarts_before_the_link_returns():
+    with folder() as place, Node() as far:
+        before = client(far.port, 5, "far", False, properties=prop(0x11, 3600))
+        for packet_id in (1, 2):
+            equal(before.ask(publish("old", "", 2, packet_id)).type, 5, "PUBREC")
+        before.close()
+        with Near(place, free_ports(1)[0], ["a out 2"]) as near:
+            until(lambda: near.state() == b"0", "the bridge is down")
+            deliver(near.client(), "a", "new", 2)
+        there = subscriber(far.port, 5, ("a", 2))
+        with Near(place, far.port, ["a out 2"]):
+            equal(take(there)[:2], ("a", "new"))
+
+
+@OWN
 def test_its_session_is_its_own():
     """Another client cannot take the messages that wait for a bridge."""
     with folder() as place, Mosquitto(place) as far, Near(place, far.port) as near:
