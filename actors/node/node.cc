@@ -290,6 +290,7 @@ class Node {
   Status await_service() {
     for (;; core_.take_mail(std::chrono::milliseconds(node::kStartPollMs))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
+      if (!monitor_ && !state_.waits_for.get().empty()) start_monitor();  // for an operator
       if (!told_to_end()) continue;
       // No client is served yet, so no orderly stop is needed.
       spdlog::warn("asked to stop before this node began to serve; {}", state_.waits_for.get());

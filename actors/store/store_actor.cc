@@ -303,6 +303,7 @@ void StoreActor::tell_node(stores::Ready& ready) {
     send(node_.cluster,
          StoreAnnounced{service_.kind(), std::move(news->says), std::move(news->loads)});
   }
+  if (!ready.waits_for.empty()) node_.waits_for.set(ready.waits_for);
   if (auto& with = ready.started) {
     send(setup_->main,
          StoreReady{service_.kind(), with->ended, with->stamp_us, std::move(with->ranges)});

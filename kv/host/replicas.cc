@@ -65,10 +65,27 @@ Mail Replicas::take_mail(std::uint64_t wall_ms) {
   return std::exchange(mail_, {});
 }
 
-Result<bool> Replicas::apply(store::DataStore& data) {
-  const auto tell = [this](Notice::Level level, RangeId id, const std::string& text) {
-    ready_.notice(level, options_.name, "range " + hex_id(id.value) + text);
-  };
+void Replicas::tell(Notice::Level level, RangeId id, const std::string& text) {
+  ready_.notice(level, options_.name, "range " + hex_id(id.value) + text);
+}
+
+/// In a cluster, the range's other replicas continue. A single node cannot serve without the range,
+/// so it exits. Its next start meets the entry again, and waits for an operator.
+void Replicas::report_halt(RangeId id, const std::string& why, bool has_started) {
+  const bool is_too_old = why.find("needs level") != std::string::npos;
+  const bool exits = options_.alone && (has_started || is_too_old);
+  const std::string advice =
+      is_too_old
+          ? ". Install the later release of Skald"
+          : std::string(". Please report this. A newer release may be able to apply the entry; ") +
+                (exits ? "after a restart, " : "") + "`skald ctl skip " + hex_id(id.value) +
+                "` skips it";
+  tell(exits ? Notice::Level::fatal : Notice::Level::critical, id,
+       " is halted here: " + why + advice);
+  if (options_.alone && !exits) ready_.waits_for = ready_.notices.back().text;
+}
+
+Result<bool> Replicas::apply(store::DataStore& data, bool has_started) {
   match();
   const std::vector<RangeId> to_rebuild = host_->to_rebuild();
   for (const RangeId id : to_rebuild) {
@@ -95,14 +112,7 @@ Result<bool> Replicas::apply(store::DataStore& data) {
         maintenance_.erased_bulk(write, bulk);
     }
     if (const auto& halted = replica.range().halted()) {
-      const char* const advice =
-          halted->message.find("needs level") != std::string::npos
-              ? ". Install the later release of Skald"
-              : ". Please report this. A newer release may be able to apply the entry; in a "
-                "cluster, `skald ctl skip` skips it";
-      // This is not fatal in a cluster, where the range's other replicas continue.
-      tell(options_.alone ? Notice::Level::fatal : Notice::Level::critical, id,
-           " is halted here: " + halted->message + advice);
+      report_halt(id, halted->message, has_started);
     } else {
       publish(replica);
     }

@@ -46,12 +46,14 @@ class Replicas {
   /// the last tick.
   Mail take_mail(std::uint64_t wall_ms);
   /// Returns true if there was something to rebuild or apply, and an Error if the data store has
-  /// failed.
-  Result<bool> apply(store::DataStore& data);
+  /// failed. `has_started`: the store has begun to serve.
+  Result<bool> apply(store::DataStore& data, bool has_started);
   /// Creates and ends replicas to match the host's ranges.
   void match();
 
  private:
+  void tell(Notice::Level level, RangeId id, const std::string& text);
+  void report_halt(RangeId id, const std::string& why, bool has_started);
   void publish(Replica& replica);
 
   const Options& options_;

@@ -535,7 +535,7 @@ void Store::note_event(const range::HostReady::Event& event) {
 
 bool Store::apply() {
   if (!host_) return false;
-  const Result<bool> worked = replicas_.apply(data_);
+  const Result<bool> worked = replicas_.apply(data_, has_started_);
   if (!worked) fail(worked.error());
   return worked.ok() && *worked;
 }

@@ -53,3 +53,7 @@ slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
   suite: 'wire', timeout: 300)
+test('wire-halted_range', python, env: python_env, suite: 'wire', timeout: 120,
+  args: [files('storage/halted_range_test.py'), skald_program],
+  depends: executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
+    dependencies: range))

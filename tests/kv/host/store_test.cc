@@ -21,6 +21,7 @@ struct Counter final : range::Machine {
   explicit Counter(std::size_t& applied) : applied(applied) {}
 
   Result<range::MachineResult> apply(const range::ApplyContext&, std::string_view bytes) override {
+    if (bytes == "nonsense") return Error{"nonsense"};
     applied += bytes.size();
     return range::MachineResult{};
   }
@@ -131,6 +132,18 @@ BOOST_AUTO_TEST_CASE(a_write_that_fails_before_a_rebuild_does_not_end_the_node) 
   fail_a_flush();
   store->apply();
   BOOST_TEST((store->host() == nullptr && !ends_node()));
+}
+
+BOOST_AUTO_TEST_CASE(a_halt_ends_a_single_node_whose_next_start_waits_for_a_skip) {
+  start();
+  settle();
+  store->propose(RangeId{1}, "nonsense");
+  settle();
+  BOOST_TEST(ends_node());
+  ready.clear();
+  start();
+  settle();
+  BOOST_TEST((!ends_node() && !ready.started && !ready.waits_for.empty()));
 }
 
 BOOST_AUTO_TEST_CASE(the_ranges_share_the_bytes_of_one_step) {
