@@ -14,6 +14,7 @@ if get_option('fuzz')
     'stream': files('stream_fuzz.cc'),
     'utf8': files('utf8_fuzz.cc'),
     'websocket': files('websocket_fuzz.cc'),
+    'websocket_client': files('websocket_client_fuzz.cc'),
   }
   fuzz_dependencies = {
     'config': [config],
@@ -28,6 +29,7 @@ if get_option('fuzz')
     'stream': [stream],
     'utf8': [codec],
     'websocket': [net],
+    'websocket_client': [net],
   }
   fuzz_targets = []
   foreach name, sources : fuzz_sources

@@ -153,6 +153,11 @@ void write_websocket(const std::filesystem::path& root) {
       "\2GET /mqtt HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
       "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
       "Sec-WebSocket-Protocol: mqtt\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n");
+  Corpus client(root, "websocket_client");
+  client.add("\3\x02\2he\x89\1p\x80\3llo\x88\2\3\xe8");
+  client.add(
+      "\2HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+      "Sec-WebSocket-Accept: x\r\nSec-WebSocket-Protocol: mqtt\r\n\r\n");
 }
 
 }  // namespace
