@@ -1,11 +1,12 @@
-"""Load that makes every store write: sessions, queues, retained messages, wills, presence and the
-records of operators. It notes what was acknowledged, and verify() looks for all of that."""
+"""Load that makes every store write: sessions, queues, retained messages, wills, presence, a sink
+and the records of operators. It notes what was acknowledged, and verify() looks for all of that."""
 import collections
 import contextlib
 import itertools
 import random
 import threading
 
+from tests.mqtt.sink.real.cases import sink_table
 from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
@@ -21,16 +22,17 @@ READERS = {"backlog": "$share/late/job/#", "wills": "will/#",
            "presence": "$SYS/brokers/+/clients/#"}
 
 
-def configuration():
-    return user("mixed/load") + ('[tenant.mixed]\npresence = "state"\n'
-                                 '[[queue]]\ntenant = "mixed"\nname = "jobs"\nfilter = "job/#"\n')
+def configuration(target):
+    return (user("mixed/load") + '[tenant.mixed]\npresence = "state"\n'
+            '[[queue]]\ntenant = "mixed"\nname = "jobs"\nfilter = "job/#"\n' +
+            sink_table(target, tenant="mixed", filter="job/#"))
 
 
 class MixedLoad:
     """`owed` and `got` hold the last two levels of topics, by reader."""
 
-    def __init__(self, cluster):
-        self.cluster, self.running = cluster, True
+    def __init__(self, cluster, target):
+        self.cluster, self.target, self.running = cluster, target, True
         self.owed, self.got = collections.defaultdict(set), collections.defaultdict(set)
         for name, filter_ in {**WORKERS, **READERS}.items():
             with self.client(name) as client:
@@ -120,6 +122,8 @@ class MixedLoad:
 
     def verify(self):
         """After stop(). Returns a line about what was found."""
+        until(lambda: self.owed["worker"] <= {row[1] for row in self.target.rows()},
+              "the sink's target has all jobs", READY)
         for name in self.owed["users"]:
             listed = ask(self.cluster.data(0), "users", name)["users"]
             self.got["users"] |= {one["name"] for one in listed}

@@ -16,7 +16,7 @@ import sys
 import tarfile
 import threading
 
-from tests.upgrade import stored
+from tests.upgrade import level_2, stored
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY, with_defaults
@@ -202,7 +202,9 @@ def operate(data, node):
         alice.publish(topic, topic)
     for queue in ("orders", "tasks"):  # the first becomes a dead letter, the others return
         worker = alice.session("", 5, (f"$queue/{queue}", 1))
-        worker.next()
+        job = worker.next()
+        if queue == "orders":
+            worker.exchange(puback(job.packet_id, 0x80) + PINGREQ, PINGRESP)
         worker.close()
     until(lambda: ask(data, "peek", "failed")["messages"], "the dead letter")
     leave(alice.session("former", 5, ("gone", 1), ("$queue/orders", 1)))
@@ -274,6 +276,7 @@ def fill(cluster, release):
             half(account)
         if half is first_half:
             secret = operate(data, cluster.nodes[0])
+            level_2.store(data, cluster.nodes[0], "alice")
             if is_cluster:
                 reshape(cluster)
             cluster.stop()

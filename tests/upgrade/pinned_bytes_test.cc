@@ -1,7 +1,7 @@
-// Compares every binary format, except those of Cap'n Proto, with the bytes that release 1.0.0
-// wrote: pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its line, and
-// must encode to it again after decoding. Never change a line. A new sample fails and prints the
-// line to add.
+// Compares every binary format, except those of Cap'n Proto, with the bytes that releases 1.0.0
+// and 1.1.0 write: pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its
+// line, and must encode to it again after decoding. Never change a line. A new sample fails and
+// prints the line to add.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <set>
@@ -299,11 +299,15 @@ void pin_inbox_records() {
 }
 
 template <class T>
-void pin_of_queue(const std::string& name, const T& value) {
-  pin("queue." + name, value, OF(queue::encoded(v, 1)), [](std::string_view bytes) {
+void pin_fields(const std::string& name, const T& value, std::uint32_t level) {
+  pin(name, value, OF(queue::encoded(v, level)), [](std::string_view bytes) {
     T read{};
     return queue::decode(bytes, read) ? std::optional(read) : std::nullopt;
   });
+}
+
+void pin_of_queue(const std::string& name, const auto& value) {
+  pin_fields("queue." + name, value, 1);
 }
 
 void pin_queues() {
@@ -352,7 +356,77 @@ void pin_queues() {
       OF(as_dead_letter(v.properties, v.name, v.reason)), origin_of);
 }
 
-/// Streams came after 1.0.0. Their bytes are those of the first build that had them.
+template <class T>
+void pin_at_level_2(const std::string& name, const T& value) {
+  pin_fields("level2." + name, value, 2);
+}
+
+/// The fields, operations and enum values that level 2 has added to the formats of queues.
+void pin_queues_at_level_2() {
+  using namespace queue;
+  Settings all = settings();
+  all.retry_delay_s = 201, all.ack_timeout_s = 202, all.prefetch = 203;
+  Passed passed;
+  for (const Offset offset : {201, 202, 300}) passed.add(offset);
+  const Route route{201, flag(1), "dead"};
+  const Reason why = up_to(Reason::by_operator);
+  const Append::Head head{204, qos(), 205, flag(1) ? 206U : 0U};
+  for (const Operation& one : std::vector<Operation>{
+           Append{201, 202, 203, up_to(Append::Room::admitted), {head}, {}, "block", 207},
+           Settle{kConsumer, {{201, 202, Outcome::discarded}}, 203},
+           Leave{kConsumer, 201, flag(1), up_to(Leave::Blame::none)}, Declare{all, flag(1)},
+           Remove{201, up_to(Remove::To::origin)}})
+    pin_at_level_2("operation", one);
+  pin_at_level_2("answer", Answer{up_to(Answer::Result::no_dead_letters),
+                                  route,
+                                  202,
+                                  {},
+                                  false,
+                                  maybe(2, Fill{203, 204, 205, flag(1)})});
+  pin_at_level_2(
+      "queue.claims",
+      Claims{kConsumer, 1, 2, 3, 4, false, {}, {}, {{201, 202, why}}, 203, 204, 205, 206, flag(1)});
+  pin_at_level_2("header", Header{1, route, all, 2, 3, 4, {}, {.dropped_rejected = 205}, 206});
+  pin_at_level_2("member", Membership{201, passed});
+  pin_at_level_2("segment", Segment{1, 2, 3, "mark", {201, 202}, {203, 204}});
+  pin_at_level_2("returned",
+                 Returned{1, false, {}, 201, up_to(Returned::Awaits::dead_letters), 202, why});
+  pin_at_level_2("consumer",
+                 Consumer{Stage::releases, member(), qos(), 1, 2, 3, 4, {}, passed, flag(1), 201});
+  pin_at_level_2("reroute", Reroute{1, {}, Reroute::Change::declared, "dead"});
+}
+
+/// The same for the other formats.
+void pin_others_at_level_2() {
+  using namespace inbox;
+  const Selection selection{up_to(Selection::Cause::tenant_deleted), "t", "p", "u", maybe(1, 9U)};
+  for (const Operation& one : std::vector<Operation>{
+           Insert{1, false, 2, false, true, {201, 202}, {target()}, false},
+           Clean{selection, flag(2), 201, {202, "key"}}, LimitExpiry{kName, 201}, Probe{kName}})
+    pin("level2.inbox.command", Command{{}, {one}}, OF(encode_command(v, 2)), decode_command);
+  pin_at_level_2("inbox.cleaned", Cleaned{201, {202, "key"}, 203, 204, flag(1), flag(2), flag(3)});
+  pin_at_level_2("inbox.remove_routes", RemoveRoutes{1, {}, {{"a", 201}}, flag(1)});
+  pin_each<PeerMessage>("level2.inbox.peer",
+                        {StateAnswer{1, SessionState{.subscriptions = {},
+                                                     .accepted = {},
+                                                     .received = {},
+                                                     .positions = {{"f", {201, {202}}}}}},
+                         StreamQuestion{kOwner, kName, {}}, StreamAnswer{kOwner, {}}},
+                        OF(encode_peer_message(v, 2)), decode_peer_message);
+  SessionRecord record;
+  record.hides_expired = flag(1);
+  record.has_fenced = flag(2);
+  pin("level2.inbox.session", queue::encoded(record, 2));
+  pin_at_level_2("dist.member", dist::SessionMember{{}, 0, 201, 202, qos(), flag(1)});
+  pin_at_level_2("dist.queue", dist::QueueReceiver{{}, 201, true, "dead"});
+  pin("level2.retain.command", retain::Command{retain::Clear{"t", {{"a/b", 201, 202}}}},
+      OF(retain::encode_command(v, 2)), retain::decode_command);
+  range::SnapshotHead head;
+  head.descriptor.level = 2;
+  head.bytes = 201;
+  pin("level2.range.snapshot_head", encode(head));
+}
+
 void pin_streams() {
   using namespace stream;
   const auto pin_value = []<class T>(const std::string& name, const T& value) {
@@ -383,7 +457,6 @@ void pin_streams() {
                                "messages"});
 }
 
-/// So did receipts.
 void pin_receipts() {
   using namespace inbox;
   const Receipt::Outcome outcome = up_to(Receipt::Outcome::no_room);
@@ -605,7 +678,7 @@ BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
     for (const auto samples :
          {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
           pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
-          pin_streams, pin_receipts})
+          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -1,5 +1,5 @@
-"""The data directories and backups of Skald 1.0.0 open with all that they hold; pin.py has written
-them. Those of an earlier build are refused, and stay as they are."""
+"""The data directories and backups of each release open with all that they hold; pin.py has
+written them. Those of a build before 1.0.0 are refused, and stay as they are."""
 import contextlib
 import hashlib
 import json
@@ -9,7 +9,7 @@ import shutil
 import sys
 import tarfile
 
-from tests.upgrade import pin, stored
+from tests.upgrade import level_2, pin, stored
 from tests.upgrade.levels_test import await_level
 from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.cluster.cluster_test import READY
@@ -226,9 +226,10 @@ def unpacked(name, count=1):
 
 @OWN
 def test_the_archives_have_every_kind_of_record():
-    with folder() as place:
-        unpack("1.0.0-cluster", place)
-        equal(pin.missing_kinds(place), set(), "missing")
+    for release in ("1.0.0", "1.1.0"):
+        with folder() as place:
+            unpack(f"{release}-cluster", place)
+            equal(pin.missing_kinds(place), set(), f"missing in {release}")
 
 
 @OWN
@@ -291,6 +292,22 @@ def test_a_node_grows_to_three():
         cluster.wait_until_ready(READY)
         all_is_there(cluster)
         await_level(cluster.data(1), 1)
+
+
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_2_open():
+    for name, count, restores in (("node", 1, False), ("cluster", 4, False), ("cluster", 1, True)):
+        with unpacked(f"1.1.0-{name}", count) as cluster:
+            if restores:
+                shutil.rmtree(cluster.data(0))
+            for index in range(count):
+                cluster.start(index, *("--restore", f"{cluster.folder.name}/backup") * restores)
+            cluster.wait_until_ready(READY)
+            cluster.wait()
+            all_is_there(cluster, restores)
+            level_2.find(cluster.data(0), cluster.nodes[0], "alice")
+            await_level(cluster.data(0), 2)
 
 
 def is_refused(data, backup=None, only_log=False):

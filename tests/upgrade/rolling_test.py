@@ -1,17 +1,19 @@
 """A cluster of the last release rolls to this build and back under load. Nothing is lost, and the
-replicas of both builds hold equal data.
+replicas of both builds hold equal data. After a raise of the level, the new features work.
 
 SKALD_BASE names the program of that release; `./dev upgrade` sets it. Without it, this build plays
 both parts at level 1, with less load."""
+import contextlib
 import os
 import random
 import shutil
 import signal
 import sys
 
+from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
-from tests.upgrade import mixed_load, stored
-from tests.upgrade.levels_test import AT_LEVEL_1, await_level, expect_refusal, roll, stop
+from tests.upgrade import level_2, mixed_load, stored
+from tests.upgrade.levels_test import AT_LEVEL_1, answers, await_level, expect_refusal, roll, stop
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
@@ -48,45 +50,91 @@ def read_replicas(cluster, programs):
     return None
 
 
-def roll_under_load(cluster, load, mixed):
-    """In, back, and in again on the first node, so that both builds apply the last commands."""
-    mixed.proceed(STEPS)
-    for program, indexes in ((None, (0, 1, 2)), (BASE, (0, 1, 2)), (None, (0,))):
-        for index in indexes:
-            roll(cluster, program, (index,))
-            mixed.proceed(STEPS)
-    ranges = ask(cluster.data(0), "ranges")
-    manage(cluster.data(0), "split", ranges[1]["id"])
-    for one in ranges[::2]:  # both builds lead
-        manage(cluster.data(0), "transfer", one["id"], "node1")
-    mixed.proceed(STEPS)
-    print("  ", load.verify())
+@contextlib.contextmanager
+def old_cluster():
+    with Http() as target, Cluster(loops=1, admin=True, start=False) as cluster:
+        for config, port in zip(cluster.configs, free_ports(3)):
+            config.write(port=port, preamble=user("load") + mixed_load.configuration(target))
+        cluster.start_all(program=BASE, env=None if BASE else AT_LEVEL_1)
+        cluster.wait_until_ready(READY)
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        yield cluster, target
+
+
+@contextlib.contextmanager
+def under_load(cluster, target):
+    load, mixed = Load(lambda: ("127.0.0.1", random.choice(cluster.configs).port), "sesame"), None
+    try:
+        mixed = mixed_load.MixedLoad(cluster, target)
+        mixed.proceed(STEPS)
+        yield load, mixed
+        mixed.proceed(STEPS)
+        print("  ", load.verify())
+        equal(load.wills, [], "wills of devices that only had to reconnect")
+    finally:
+        load.running = False
+        if mixed:
+            mixed.stop()
+
+
+def roll_slowly(cluster, mixed, program, indexes=(0, 1, 2)):
+    for index in indexes:
+        roll(cluster, program, (index,))
+        mixed.proceed(STEPS)
 
 
 @OWN
 @memory(400)
 def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
-    with Cluster(loops=1, admin=True, start=False) as cluster:
-        ports = free_ports(3)
-        for config, port in zip(cluster.configs, ports):
-            config.write(port=port, preamble=user("load") + mixed_load.configuration())
-        cluster.start_all(program=BASE, env=None if BASE else AT_LEVEL_1)
-        cluster.wait_until_ready(READY)
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        load, mixed = Load(lambda: ("127.0.0.1", random.choice(ports)), "sesame"), None
-        try:
-            mixed = mixed_load.MixedLoad(cluster)
-            roll_under_load(cluster, load, mixed)
-        finally:
-            load.running = False
-            if mixed:
-                mixed.stop()
+    with old_cluster() as (cluster, target):
+        with under_load(cluster, target) as (load, mixed):
+            roll_slowly(cluster, mixed, None)
+            roll_slowly(cluster, mixed, BASE, (1, 2))  # so both builds apply the last commands
+            ranges = ask(cluster.data(0), "ranges")
+            manage(cluster.data(0), "split", ranges[1]["id"])
+            for one in ranges[::2]:  # both builds lead
+                manage(cluster.data(0), "transfer", one["id"], "node1")
         nodes = until(lambda: read_replicas(cluster, (None, BASE, BASE)), "a common index", 200)
         equal(stored.differences(*nodes)[:6], [], "differences between the replicas")
         equal(COMPARED - stored.kinds_of(nodes[0]), set(), "kinds that were not compared")
         print(f"   equal on 3 nodes: {sum(one.part == 'record' for one in nodes[0])} records of "
               f"{len(stored.applied_of(nodes[0]))} ranges")
         await_level(cluster.data(0), 1)
+        load.verify_away(load.acknowledged)
+        print("  ", mixed.verify())
+
+
+def new_features_work(cluster):
+    data, backup = cluster.data(0), f"{cluster.folder.name}/backup"
+    level_2.store(data, cluster.nodes[1], "load")
+    level_2.find(data, cluster.nodes[2], "load")
+    check(ask(data, "client", "lamp")["story"], "a story")
+    until(lambda: "device-" in ctl(data, "busiest"), "the busiest clients")
+    ctl(data, "backup", backup)
+    ctl(data, "verify", backup)
+    for index, config in enumerate(cluster.configs):
+        with open(config.path, "a", encoding="utf-8") as file:
+            file.write('[[sink]]\nname = "rule"\nfilter = "heat"\ntype = "mqtt"\n'
+                       """select = "SELECT 'alarm' AS topic, payload FROM messages"\n""")
+        ctl(cluster.data(index), "reload")
+    pager = cluster.nodes[1].subscriber("alarm", user_name="load", password="sesame")
+    ctl(data, "publish", "heat", "31")
+    equal(pager.next().payload, b"31", "the row of a rule")
+    ctl(data, "end", "--prefix", "lam", "--yes")
+    check("lamp" not in ctl(data, "clients"), "a session that was ended in bulk")
+
+
+@OWN
+@memory(400)
+def test_a_cluster_rolls_in_and_is_raised_and_the_new_features_work():
+    with old_cluster() as (cluster, target):
+        with under_load(cluster, target) as (load, mixed):
+            for program in (None, BASE, None) if BASE else ():
+                roll_slowly(cluster, mixed, program)
+            answers(cluster.data(0), "the level is 2", "2")
+            for index in range(3):
+                await_level(cluster.data(index), 2)
+            new_features_work(cluster)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
 

@@ -18,6 +18,7 @@ TAGS = {**dict(enumerate(("session", "session queue", "subscription", "message",
                           "received", "publisher"), 1)),
         **dict(enumerate(("queue header", "member", "segment", "returned", "consumer", "recent",
                           "block"), 16))}
+TAGS_OF_LEVEL_2 = {9: "position", 10: "receipt", **dict.fromkeys(range(24, 31), "stream")}
 INTENTS = dict(enumerate(("will", "remove routes", "evict", "reroute", "presence event"), 1))
 LOCAL = {b"s": "stamp", b"l": "channel", b"e": "channel end"}
 KINDS = {*(name for names in (ROUTES, RECORDS, TAGS, INTENTS, LOCAL) for name in names.values()),
@@ -55,7 +56,7 @@ def read_backup(path):
 
 
 def kind_of(item):
-    """One of KINDS. Raises an exception for any other kind."""
+    """One of KINDS or TAGS_OF_LEVEL_2. Raises an exception for any other kind."""
     store, _, part, key, value = item
     if part != "record":
         return {"local": LOCAL.get(key[:1]), "unapplied": f"unapplied {store}"}.get(part, part)
@@ -71,7 +72,7 @@ def kind_of(item):
         return "retained" if name else "retained tombstone" if rest else "retained number"
     if rest[0] == 8:
         return INTENTS[value[1]]
-    return "member tombstone" if rest[:2] == b"\x15\0" else TAGS[rest[0]]
+    return "member tombstone" if rest[:2] == b"\x15\0" else (TAGS | TAGS_OF_LEVEL_2)[rest[0]]
 
 
 def kinds_of(items):
