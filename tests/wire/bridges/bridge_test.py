@@ -312,14 +312,14 @@ def test_a_restart_ends_the_subscriptions_of_removed_lines():
     def has_subscriber(node, topic):
         return node.client().ask(publish(topic, "", 1, 1)).reason == 0
 
-    limits = "[tenant.default]\nMaxTopicFiltersPerInbox = 2\nMaxTopicLevels = 3"  # not for notes
+    limits = "[tenant.default]\nMaxTopicFiltersPerInbox = 2\nMaxTopicLevels = 5"  # not for notes
     with folder() as place, Node() as far:
-        with Near(place, far.port, ["kept/# both 1", "gone/+/# both 1"], limits) as near:
+        with Near(place, far.port, ["kept/# both 1", "gone/a/b/+/# both 1"], limits) as near:
             near.wait_until_up()
-            check(has_subscriber(near, "gone/x") and has_subscriber(far, "gone/x"), "subscribed")
+            check(all(has_subscriber(node, "gone/a/b/c") for node in (near, far)), "subscribed")
         with Near(place, far.port, ["kept/# both 1"]) as near:
             for node in (far, near):
-                until(lambda: not has_subscriber(node, "gone/x"), "the subscription has ended")
+                until(lambda: not has_subscriber(node, "gone/a/b/c"), "the subscription has ended")
                 check(has_subscriber(node, "kept/x"), "the other line")
 
 
