@@ -71,7 +71,8 @@ StorageBudgets::Standing StorageBudgets::own_standing(const Holder& holder,
   const Amount& held = holder.held;
   if (!node_.free_disk)
     return {held.memory + held.disk, above(node_.memory, total_.memory + total_.disk)};
-  if (budget == &Amount::memory) return {held.memory, above(node_.memory, total_.memory)};
+  if (budget == &Amount::memory)
+    return {held.memory, above(node_.memory, above(total_.memory, excess_memory_))};
   return {held.disk, *node_.free_disk, above(held.disk, holder.measured.front().disk)};
 }
 
@@ -131,6 +132,11 @@ void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64
 std::vector<Notice> StorageBudgets::measure(const Measurement& now) {
   node_ = now;
   node_.works |= !SKALD_GUARD(budget::Guard::kDrainedLeftOut);
+  excess_memory_ = 0;
+  if (SKALD_GUARD(budget::Guard::kExcessApart)) {
+    for (const auto& [tenant, holder] : holders_)
+      excess_memory_ += above(holder.held.memory, room_of(0, node_.memory));
+  }
   std::vector<Notice> notices;
   for (auto& [tenant, holder] : holders_) {
     holder.measured = {holder.held, holder.measured[0], holder.measured[1]};

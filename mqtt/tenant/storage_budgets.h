@@ -104,6 +104,9 @@ class StorageBudgets {
   Measurement node_;
   int inbox_replicas_ = 0;
   Amount total_;
+  /// What tenants hold beyond the largest share, at the last measurement. They may have grown while
+  /// this node was away. It counts as free for the others, as on the disk (free_disk.h).
+  std::uint64_t excess_memory_ = 0;
   std::map<std::string, Holder, std::less<>> holders_;
   std::map<NodeId, Other> others_;
   /// For each tenant without a share of disk [0] or memory [1]: the least that it has held since.

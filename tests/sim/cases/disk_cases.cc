@@ -96,10 +96,12 @@ Violation garbage_stops_no_tenant_that_holds_little() {
 Violation a_tenant_beyond_its_share_leaves_room_to_another() {
   const host::DiskRoom room{.free = 250 << 20, .reserve = 256 << 20, .used = 1000 << 20};
   tenant::StorageBudgets budgets;
-  budgets.charge("greedy", {}, {room.used, 0});
-  budgets.measure({.free_disk = tenant::free_disk(room, budgets)});
+  budgets.charge("greedy", {}, {room.used, 110 << 20});
+  budgets.measure({.free_disk = tenant::free_disk(room, budgets), .memory = 100 << 20});
   const auto share = [&](const char* of) { return budgets.room(of, tenant::Place::inboxes).share; };
-  if (share("modest").disk < 10 << 20) return {"P6", "a modest tenant is refused"};
+  if (std::min(share("modest").disk, share("modest").memory) < 10 << 20)
+    return {"P6", "a modest tenant is refused"};
+  if (share("greedy").memory > 0) return {"P9", "a tenant outgrows the memory"};
   return share("greedy").disk > 0 ? Violation{"P9", "a tenant fills the reserve"} : Violation{};
 }
 
