@@ -101,8 +101,8 @@ struct Ready {
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
   /// Set once when the store becomes ready to serve, and once more after each Store::start_again().
   std::optional<Started> started;
-  std::string
-      waits_for;  ///< if not empty, the store cannot start without an operator, for this reason
+  /// If not empty, the store cannot start without an operator, for this reason.
+  std::string waits_for;
   bool handed_over = false;  ///< Store::hand_over() has finished
   /// The replies for each local sender of requests. Send them last, even after the application's
   /// output.
