@@ -24,6 +24,7 @@ LONGEST_WAIT = 30  # seconds without an ack for the modest tenant
 NODES = range(len(DISKS))
 REFUSALS_COUNTED = re.compile(r"^(skald_(?:refused_by_limits|retained_refused|messages_dropped)"
                               r'_total\{tenant="modest"(?!,reason="expired").*) (\S+)$', re.M)
+REMEMBERED = re.compile(r"^skald_(?:story|traffic_sample)_bytes (\d+)$", re.M)
 REFUSAL = "(OUT_OF_TENANT_RESOURCE|OVERFLOWED)"
 REFUSALS_LOGGED = rf"{REFUSAL}( tenant=modest|: \d+ more were not)|the tenant modest has used up"
 
@@ -47,9 +48,13 @@ class Soak:
         self.has_failed |= not holds
         print("ok    " if holds else "FAILED", text, flush=True)
 
+    def remembered(self, index):
+        """The bytes of stories and samples. They have limits of their own, and outlast a purge."""
+        return sum(map(int, REMEMBERED.findall(self.machines.metrics(index))))
+
     def sizes(self):
-        return [[measure(index) for index in NODES]
-                for measure in (self.machines.disk, self.machines.heap)]
+        return [[self.machines.disk(index) for index in NODES],
+                [self.machines.heap(index) - self.remembered(index) for index in NODES]]
 
     def spawn(self, role):
         def run():
@@ -145,6 +150,7 @@ class Soak:
                     for budget, one in self.machines.shares(tenant).items()}
         self.wait(180, lambda: fits(0, DISK_BUFFERS) and fits(1, MEMORY_BUFFERS) and not held())
         self.judge(not held(), f"after the cleanup, no tenant holds anything {held() or ''}")
+        print(f"       stories and samples: {mib(list(map(self.remembered, NODES)))}")
         for kind, name, buffers in ((0, "disk", DISK_BUFFERS), (1, "memory", MEMORY_BUFFERS)):
             self.judge(fits(kind, buffers), f"{name} after the cleanup: {mib(self.sizes()[kind])}; "
                        f"empty {mib(self.empty[kind])}, buffers {mib([buffers])}")
