@@ -157,8 +157,8 @@ std::set<StoreId> choose_learners(const Topology& topology, const std::set<Store
     if (may && stays && !voters.contains(store)) others.push_back(store);
   }
   topology.sort(others);
-  std::ranges::stable_partition(others,
-                                [&](StoreId one) { return topology.now.learners.contains(one); });
+  std::stable_partition(others.begin(), others.end(),
+                        [&](StoreId one) { return topology.now.learners.contains(one); });
   if (wanted >= 0 && others.size() > static_cast<std::size_t>(wanted)) {
     others.resize(static_cast<std::size_t>(wanted));
   }

@@ -22,8 +22,10 @@ constexpr const char* kRateHelp = "most messages a second for each reader; 0: no
 void sum_up(StreamInfo& one) {
   sort_rows(one.parts, &PartitionInfo::index);
   // During a leader change, two nodes may report the same partition.
-  const auto same = std::ranges::unique(one.parts, {}, &PartitionInfo::index);
-  one.parts.erase(same.begin(), same.end());
+  const auto same = [](const PartitionInfo& a, const PartitionInfo& b) {
+    return a.index == b.index;
+  };
+  one.parts.erase(std::unique(one.parts.begin(), one.parts.end(), same), one.parts.end());
   one.messages = one.bytes = one.oldest_age_s = one.appended = one.refused = one.dropped = 0;
   for (const PartitionInfo& part : one.parts) {
     one.messages += part.next_offset - part.first_offset;

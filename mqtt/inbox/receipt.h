@@ -29,6 +29,14 @@ inline std::uint64_t receipt_number(std::string_view id) {
   return mqtt::persistent_epoch({}, id).node.value;
 }
 
+/// What the client has published on the message's Response Topic.
+struct ClientAnswer {
+  std::string payload{};  ///< cut at kMaxAnswerBytes
+  std::uint64_t bytes = 0;
+
+  void fields(auto& f) { f(payload, bytes); }
+};
+
 struct Receipt {
   static constexpr std::size_t kMaxIdBytes = 128;
   static constexpr std::size_t kMaxAnswerBytes = 16 << 10;
@@ -54,13 +62,7 @@ struct Receipt {
   };
   friend constexpr Outcome highest(Outcome) { return Outcome::no_room; }
 
-  /// What the client has published on the message's Response Topic.
-  struct Answer {
-    std::string payload{};  ///< cut at kMaxAnswerBytes
-    std::uint64_t bytes = 0;
-
-    void fields(auto& f) { f(payload, bytes); }
-  };
+  using Answer = ClientAnswer;  // if nested, clang could not construct it in an optional
 
   std::string id{};
   std::string topic{};
