@@ -52,8 +52,8 @@ void apply_all(Reader reader) {
 template <class... T>
 void decode_as_each(std::string_view bytes) {
   const auto check = [bytes](auto value) {
-    if (decode(bytes, value) && encoded(value, 1) != bytes)
-      fuzz::fault("a value has two encodings");
+    if (decode(bytes, value) && encoded(value, 1) != bytes && encoded(value, 2) != bytes)
+      fuzz::fault("a value has two encodings at one level");
   };
   (check(T{}), ...);
 }
@@ -65,13 +65,13 @@ void decode_all(std::string_view bytes) {
   if (origin && as_dead_letter(origin->properties, origin->name, origin->reason) != bytes)
     fuzz::fault("a wrong origin");
   if (const auto read = inbox::decode_command(bytes);
-      read && !inbox::decode_command(inbox::encode_command(*read, 1)))
+      read && !inbox::decode_command(inbox::encode_command(*read, 2)))
     fuzz::fault("a command of inboxes does not come back");
   if (const auto read = inbox::decode_peer_message(bytes);
-      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read, 1)))
+      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read, 2)))
     fuzz::fault("a message of a peer does not come back");
   if (const auto read = dist::decode_command(bytes);
-      read && !dist::decode_command(dist::encode_command(*read, 1)))
+      read && !dist::decode_command(dist::encode_command(*read, 2)))
     fuzz::fault("a command of dist does not come back");
 }
 
