@@ -171,7 +171,7 @@ void ask(const AccessList& list, const Names& names, const std::vector<std::stri
     if (topic::check_name(text) != topic::Refusal::none) continue;
     requester.topic(text);
     for (const std::string_view filter : texts) {
-      if (topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
+      if (names_group(filter) || !topic::parse_filter(filter).ok()) continue;
       requester.subscription(filter, text, by_overlap);
     }
   }
