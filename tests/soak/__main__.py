@@ -53,8 +53,8 @@ class Soak:
         return sum(map(int, REMEMBERED.findall(self.machines.metrics(index))))
 
     def sizes(self):
-        return [[self.machines.disk(index) for index in NODES],
-                [self.machines.heap(index) - self.remembered(index) for index in NODES]]
+        return [[measure(index) for index in NODES]
+                for measure in (self.machines.disk, self.machines.heap)]
 
     def spawn(self, role):
         def run():
@@ -150,7 +150,7 @@ class Soak:
                     for budget, one in self.machines.shares(tenant).items()}
         self.wait(180, lambda: fits(0, DISK_BUFFERS) and fits(1, MEMORY_BUFFERS) and not held())
         self.judge(not held(), f"after the cleanup, no tenant holds anything {held() or ''}")
-        print(f"       stories and samples: {mib(list(map(self.remembered, NODES)))}")
+        print(f"       stories and samples in the heap: {mib(list(map(self.remembered, NODES)))}")
         for kind, name, buffers in ((0, "disk", DISK_BUFFERS), (1, "memory", MEMORY_BUFFERS)):
             self.judge(fits(kind, buffers), f"{name} after the cleanup: {mib(self.sizes()[kind])}; "
                        f"empty {mib(self.empty[kind])}, buffers {mib([buffers])}")
