@@ -1,4 +1,4 @@
-// What a bridge knows about its session at the local node, and what it notes there.
+// The bridge's session at the local node, as the node's CONNACK describes it.
 //
 // Pure. A bridge has no storage, and any node may run it next. So the node describes the session in
 // the user properties of the bridge's CONNACK, and the bridge keeps two facts in that session. They

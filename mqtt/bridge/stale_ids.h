@@ -32,7 +32,7 @@ class StaleIds {
   /// RabbitMQ closes the connection at any PUBREL.
   static constexpr unsigned kTries = 3;
 
-  /// What the bridge must do next.
+  /// The step that the Bridge takes after begin() or take().
   enum class Next : std::uint8_t {
     wait,
     forward,  ///< no id is stale; a packet that was passed to take() is still to be handled

@@ -29,7 +29,7 @@ inline std::uint64_t receipt_number(std::string_view id) {
   return mqtt::persistent_epoch({}, id).node.value;
 }
 
-/// What the client has published on the message's Response Topic.
+/// The payload that the receiving client has published on the command's Response Topic.
 struct ClientAnswer {
   std::string payload{};  ///< cut at kMaxAnswerBytes
   std::uint64_t bytes = 0;
