@@ -120,8 +120,10 @@ def new_features_work(cluster):
     pager = cluster.nodes[1].subscriber("alarm", user_name="load", password="sesame")
     ctl(data, "publish", "heat", "31")
     equal(pager.next().payload, b"31", "the row of a rule")
+    level_2.leave(level_2.session(cluster.nodes[1], "load", "lamp"))
     ctl(data, "end", "--prefix", "lam", "--yes")
-    check("lamp" not in ctl(data, "clients"), "a session that was ended in bulk")
+    equal(level_2.session(cluster.nodes[1], "load", "lamp").connack.present, 0,
+          "Session Present after an end in bulk")
 
 
 @OWN
