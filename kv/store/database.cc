@@ -345,6 +345,8 @@ Status Database::compact(std::string_view begin, std::string_view end) {
     settle();
     begin = until;
   }
+  // LevelDB keeps the cached blocks of replaced tables until newer blocks displace them.
+  cache_->Prune();
   // LevelDB keeps replaced tables that a reader was using until its next flush.
   if (Status s = probe(); !s) return s;
   return flush();

@@ -90,7 +90,7 @@ class Database {
   /// allowed.
   Status flush();
   /// Compacts the key interval, which frees the space of deleted and overwritten records. An empty
-  /// `end` means no upper bound. Blocks until it is done.
+  /// `end` means no upper bound. Also empties the block cache. Blocks until it is done.
   Status compact(std::string_view begin, std::string_view end);
   /// The size of the memtables and the block cache; 0 while the database is unusable.
   std::uint64_t memory_bytes();

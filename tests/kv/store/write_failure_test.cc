@@ -1,4 +1,4 @@
-// Tests what DiskEnv does with a failed write during a manual compaction.
+// Tests manual compactions: what DiskEnv does with a failed write, and the room that they need.
 #include <leveldb/db.h>
 #include <leveldb/env.h>
 #include <leveldb/write_batch.h>
@@ -111,6 +111,29 @@ BOOST_AUTO_TEST_CASE(a_compaction_needs_little_room_and_one_that_fails_returns_i
   BOOST_REQUIRE(database.open().ok());
   std::string found;
   for (int n = 0; n < kKeys; ++n) BOOST_TEST(database.db().Get({}, key(n), &found).ok());
+}
+
+BOOST_AUTO_TEST_CASE(a_compaction_frees_the_cached_blocks_of_deleted_records) {
+  constexpr int kKeys = 30;
+  const std::string value(100'000, 'x');
+  FaultFileSystem files(1);
+  Database database(files, {.path = "/db",
+                            .write_buffer_bytes = 1 << 20,
+                            .block_bytes = 4096,
+                            .cache_bytes = 16 << 20,
+                            .file_bytes_max = 1 << 20});
+  BOOST_REQUIRE(database.open().ok());
+  leveldb::WriteBatch puts, deletes;
+  for (int n = 0; n < kKeys; ++n) {
+    puts.Put("k" + std::to_string(n), value);
+    deletes.Delete("k" + std::to_string(n));
+  }
+  BOOST_REQUIRE(database.write(puts, false).ok() && database.flush().ok());
+  std::string found;
+  for (int n = 0; n < kKeys; ++n) database.db().Get({}, "k" + std::to_string(n), &found);
+  BOOST_TEST(database.memory_bytes() > kKeys * value.size());
+  BOOST_REQUIRE(database.write(deletes, false).ok() && database.compact("a", "z").ok());
+  BOOST_TEST(database.memory_bytes() < value.size());
 }
 
 }  // namespace
