@@ -165,6 +165,19 @@ def fill_by_another_program(broker, disk, pattern, *writers):
     until(is_noticed, f"a log line with {pattern}")
 
 
+def retain_until_the_end(client, writer):
+    """A client of 3.x learns of a refusal only by the end of its connection. Messages may pass
+    first: free disk is measured, so a full tenant regains room whenever garbage is reclaimed."""
+    for _ in range(len(writer.acked)):
+        writer.next += 1
+        client.send(publish(f"{writer.topic}/{writer.next}", b"." * PAYLOAD, 1, 1, 4, retain=True))
+        if (answer := client.receive()) is None:
+            return
+        equal(answer, puback(1))
+        writer.acked.append(writer.next)
+    raise WireError("a full tenant has doubled its retained messages")
+
+
 def others_go_on(client):
     client.send(publish("transient", "x", version=4), PINGREQ)
     got = sorted([client.receive(2), client.receive(2)])
@@ -237,9 +250,7 @@ def test_queue_makes_room():
         queue, retained = Writer(broker, "kept", False), Writer(broker, "ret", True)
         transient = broker.subscriber("transient", version=4)
         equal(list(fill_up(broker, queue, retained, transient).values()), [0x97, 0x97])
-        old = broker.client("old", 4)  # 3.x has no other way to hear of it
-        old.send(publish("ret/x", "x", 1, 1, 4, retain=True))
-        old.expect_end()
+        retain_until_the_end(broker.client("old", 4), retained)
         for number in retained.acked:
             answer = retained.client.ask(publish(f"ret/{number}", b"", 1, 7, retain=True))
             equal(answer.reason in (0, 0x10), True, "a cleared message")
