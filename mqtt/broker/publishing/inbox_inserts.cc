@@ -26,6 +26,10 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
   return targets;
 }
 
+/// As a tenant nears its share, the shares of its sessions go towards 0. A session that holds as
+/// little as this still drops nothing: the tenant becomes full instead, and publishers are refused.
+constexpr queue::Share kLeastShare{queue::kPassingBytes, 1000};
+
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   if (failure.result != inbox::Result::full) return;
   ++loop.stats.of(failure.target.name.tenant).dropped_inbox_full;
@@ -63,7 +67,9 @@ queue::Share InboxInserts::share_for(const Outgoing& outgoing, const session::Li
   const tenant::Amount room = account.admitted_room != tenant::Amount{}
                                   ? account.admitted_room
                                   : account.room(tenant::Place::inboxes).share;
-  const queue::Share share = StorageAccounts::share_of(room, tenant::kSessionMessage);
+  const queue::Share of_room = StorageAccounts::share_of(room, tenant::kSessionMessage);
+  const queue::Share share{std::max(of_room.bytes, kLeastShare.bytes),
+                           std::max(of_room.messages, kLeastShare.messages)};
   const std::uint64_t most = limits.max_queued_bytes;
   return share.exceeds(most, most / tenant::kSessionMessage.disk) ? queue::Share{} : share;
 }
