@@ -111,7 +111,7 @@ void Broker::tick(std::uint64_t now_us) {
   // Never skip twice in a row, because a loop that is always late must still run its timers.
   stood_still_ = late && !stood_still_;
   if (stood_still_) return;
-  loop_.dispatch.release_snapshot();
+  loop_.dispatch.tick(loop_.now_ms);
   tick_lease();
   connections_.advance_wheel();
   if (tenant_limits_.shares_connections()) connections_.limit_unplaced();

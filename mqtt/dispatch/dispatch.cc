@@ -137,7 +137,8 @@ void Dispatch::changed_here(std::string_view tenant, bool in_tries) {
   }
 }
 
-void Dispatch::release_snapshot() {
+void Dispatch::tick(mqtt::TimeMs now_ms) {
+  if (cache_.clear_if_unused(now_ms)) forget_last();
   tries_ = ReceiverTries();
   tries_version_ = 0;
   may_be_stale_ = true;

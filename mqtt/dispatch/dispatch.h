@@ -92,9 +92,9 @@ class Dispatch {
   /// receivers, so it sees every subscription that exists now.
   void new_burst() { may_be_stale_ = true; }
 
-  /// Lets go of the snapshot until the next match. Call it on each tick: a snapshot keeps old
-  /// routes in memory, and makes changes of the table copy the nodes that it shares.
-  void release_snapshot();
+  /// Lets go of the snapshot until the next match: it keeps old routes in memory, and makes changes
+  /// of the table copy the nodes that it shares. Also frees a match cache that is hardly used.
+  void tick(mqtt::TimeMs now_ms);
 
   /// Sets the source of the tenants' fan-out limits. Pass null if no tenant has such a limit.
   void limit_fan_out(FanOutLimits* limits);

@@ -12,10 +12,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/route_snapshot.h"
+#include "mqtt/publication.h"
 #include "mqtt/session/delivery.h"
 
 namespace skald::dispatch {
@@ -71,7 +73,7 @@ struct MatchEntry {
 /// The cache only adds cost if entries are never reused. That happens when there are too many
 /// topics, or when subscriptions change constantly. So the cache checks its hit rate after every
 /// `entries_max` fills. If most lookups missed, it is bypassed for the next kRest * `entries_max`
-/// lookups.
+/// lookups. It is also cleared if most of its entries have not been used for a minute.
 class MatchCache {
  public:
   using Topics = absl::flat_hash_map<std::string, std::unique_ptr<MatchEntry>>;
@@ -99,7 +101,7 @@ class MatchCache {
   /// valid until evictions() changes. Returns null if the cache was cleared to make room; the
   /// caller must then call tenant() again and retry.
   MatchEntry* at(Topics& topics, std::string_view topic) {
-    ++looked_for_;
+    ++lookups_;
     const absl::string_view key(topic.data(), topic.size());
     if (const auto found = topics.find(key); found != topics.end()) return found->second.get();
     if (entries_ >= entries_max_ || full()) {
@@ -127,6 +129,17 @@ class MatchCache {
     if (++made_ == entries_max_) judge();
   }
 
+  /// Clears the cache if the last minute has had fewer lookups than there are entries. Returns true
+  /// if it has. Otherwise, topics that are no longer in use would keep their memory for good.
+  bool clear_if_unused(mqtt::TimeMs now_ms) {
+    if (now_ms - minute_began_ms_ < kMinuteMs) return false;
+    minute_began_ms_ = now_ms;
+    if (lookups_ - std::exchange(lookups_before_minute_, lookups_) >= entries_) return false;
+    clear();
+    begin_judging();  // the refill is no sign of a low hit rate
+    return true;
+  }
+
   void clear() {
     tenants_.clear();
     entries_ = 0;
@@ -140,10 +153,14 @@ class MatchCache {
 
  private:
   static constexpr std::size_t kRest = 32;
+  static constexpr mqtt::TimeMs kMinuteMs = 60'000;
 
   void judge() {
-    if (looked_for_ < 2 * made_) rest_ = kRest * entries_max_;
-    looked_for_ = 0;
+    if (lookups_ - lookups_judged_ < 2 * made_) rest_ = kRest * entries_max_;
+    begin_judging();
+  }
+  void begin_judging() {
+    lookups_judged_ = lookups_;
     made_ = 0;
   }
 
@@ -153,9 +170,12 @@ class MatchCache {
   std::size_t entries_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t evictions_ = 0;
-  std::size_t looked_for_ = 0;  // lookups since the last hit rate check
-  std::size_t made_ = 0;        // entries filled since that check
-  std::size_t rest_ = 0;        // lookups that will still bypass the cache
+  std::uint64_t lookups_ = 0;
+  std::uint64_t lookups_judged_ = 0;  // those before the last hit rate check
+  std::size_t made_ = 0;              // entries filled since that check
+  std::size_t rest_ = 0;              // lookups that will still bypass the cache
+  mqtt::TimeMs minute_began_ms_ = 0;
+  std::uint64_t lookups_before_minute_ = 0;
 };
 
 }  // namespace skald::dispatch

@@ -93,6 +93,25 @@ BOOST_AUTO_TEST_CASE(it_rests_while_it_does_not_pay) {
   BOOST_TEST(client.received().size() == 420U);
 }
 
+BOOST_AUTO_TEST_CASE(it_is_freed_when_it_is_no_longer_used) {
+  Core core;
+  Receiver& client = core.client();
+  core.subscribe(client, "#", {});
+  Dispatch& dispatch = core.dispatch();
+  for (const mqtt::TimeMs now_ms : {60'000, 120'000}) {
+    for (const char* topic : {"a", "b", "c"}) core.publish(client, topic);
+    dispatch.tick(now_ms);
+    BOOST_TEST(dispatch.match_cache_bytes() > 0U);
+  }
+  core.publish(client, "a");
+  dispatch.tick(179'999);
+  BOOST_TEST(dispatch.match_cache_bytes() > 0U);
+  dispatch.tick(180'000);
+  BOOST_TEST(dispatch.match_cache_bytes() == 0U);
+  core.publish(client, "a");
+  BOOST_TEST(client.received().size() == 8U);
+}
+
 /// The cache must stay within its byte limit even if topics are long and have many receivers.
 BOOST_AUTO_TEST_CASE(it_is_bounded_in_bytes) {
   session::Workspace workspace;
