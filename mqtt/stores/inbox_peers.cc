@@ -11,7 +11,9 @@ namespace skald::stores {
 
 /// Returns `range` if the session is connected at `node`, and otherwise null. So a replaced
 /// connection reads nothing, even before the order to close it has arrived.
+/// A leader of release 1.0.0 does not check this, so Broker::on_fetched() checks the epoch, too.
 static range::Range* if_owned_at(NodeId node, const inbox::Name& name, range::Range* range) {
+  if (!SKALD_GUARD(broker::Guard::kEndedReadsNothing)) return range;
   const auto owner = range == nullptr ? std::nullopt : inbox_of(*range).owner(name);
   return owner && owner->epoch.node == node ? range : nullptr;
 }

@@ -85,6 +85,12 @@ struct Cellar : broker::World {
                    std::uint64_t wanted) {
     return expect(checker, what, is, wanted, wanted);
   }
+  /// Other tenants do not notice a tenant's excess, so this looks at the books of a node.
+  Violation expect_within_memory(std::size_t number = 1) {
+    MqttNode& one = *cluster.nodes[number - 1];
+    return expect("P9", "bytes of memory", one.charges()[std::string(auth::kDefaultTenant)].memory,
+                  0, one.capacity.memory);
+  }
   Violation expect_room_for_another_tenant() {
     stage.tenant = kModestTenant;
     return expect("P6", "taken from another tenant", put("r/", 4, true), 4);
@@ -236,6 +242,7 @@ Violation long_filters_leave_room_for_another_tenant() {
     MqttConnection& greedy = world.reader("a", expiry_s);
     for (int i = 0; i < 100; ++i) greedy.subscribe(std::to_string(i) + std::string(4000, 'x'), {});
     world.pass(3 * kSecond);
+    world.expect_within_memory();
     if (Violation found = world.expect_room_for_another_tenant(); !found.none()) return found;
   }
   return {};
@@ -250,6 +257,7 @@ Violation long_filters_fill_no_other_node_between_its_reports() {
     for (int i = 0; i < 200; ++i, world.pass(5 * kMillisecond))
       greedy.subscribe(std::to_string(i) + std::string(15'000, 'x'), {});
     world.pass(3 * kSecond);
+    world.expect_within_memory(2);
     world.padding = 1000;
     if (Violation found = world.expect_room_for_another_tenant(); !found.none()) return found;
   }
