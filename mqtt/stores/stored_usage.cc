@@ -2,9 +2,17 @@
 
 #include <utility>
 
+#include "mqtt/inbox/keys.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::stores {
+
+static std::uint64_t delayed_messages(std::string_view tenant, const inbox::StateMachine& machine) {
+  const queue::Queue* delayed = machine.queues().find(
+      inbox::inbox_prefix({std::string(tenant), queue::inbox_of(queue::kDelayedId)}));
+  return delayed == nullptr ? 0 : delayed->backlog().segments().present();
+}
 
 /// Calls each(total, difference) for every usage counter that differs between `before` and `now`.
 template <class Each>
@@ -42,6 +50,8 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     keys += usage.key_bytes;
     held.cost += kQueue * usage.queues + kQueueMessage * usage.messages +
                  kReturnedMessage * usage.histories + kDiskByte * usage.bytes;
+    // A delayed message pays for its place in a session now, because that move is never refused.
+    if (usage.messages > 0) held.cost += kSessionMessage * delayed_messages(name, machine);
   }
   const auto& of_streams = machine.streams().usages();
   if (const auto found = of_streams.find(name); found != of_streams.end()) {

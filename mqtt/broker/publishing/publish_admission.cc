@@ -103,7 +103,7 @@ PublishAdmission::Verdict PublishAdmission::judge_room(const Connection* from,
                                          loop_.all_loops())
                      .fits(room.share + room.allowance);
   if (std::size_t& moved = queues > 0 ? queues : sessions; moves && moved > 0) --moved;
-  Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
+  const Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
   const std::uint64_t loops = loop_.all_loops();
   Amount needed = StorageAccounts::on_all(cost, loops);
   const bool is_full = !needed.fits(room.share);
@@ -112,7 +112,8 @@ PublishAdmission::Verdict PublishAdmission::judge_room(const Connection* from,
     // Only new topics are refused: a full tenant may change and clear its retained messages.
     const Amount freed = parts_.held.replaced_by(publication);
     if (retains && freed == Amount{}) return refusal(StorageAccounts::kUsedUp);
-    needed = StorageAccounts::on_all(cost -= freed, loops);
+    // The whole cost counts as under way, because only the first of several publishes frees this.
+    needed = StorageAccounts::on_all(cost - freed, loops);
     only_passes = retains || freed == Amount{};
   }
   if (is_full &&

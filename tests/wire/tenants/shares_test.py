@@ -1,9 +1,11 @@
 """Tenants share the memory and disk of stored state, and a publish is refused first or not at all.
 The tenant `red` is greedy, and `blue` is modest."""
+import json
 import os
 import sys
 
 from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import main, memory, on_one_and_three
@@ -45,6 +47,11 @@ class Tenants(Site):
                 number += 1
                 check(number < 1000, "red is never refused")
 
+    def expect_red_within(self, budget):
+        answer = json.loads(ctl(self.data(0), "--json", "usage", "--tenant", "red"))
+        held = [one["held"] for one in answer["tenants"] if one["budget"] == "stored_memory"]
+        check(0 < held[0] <= budget, f"red holds {held[0]} bytes of memory")
+
 
 @on_one_and_three
 def test_absent_sessions_of_one_tenant_leave_room_to_another(count):
@@ -84,6 +91,37 @@ def test_a_full_tenant_is_refused_first_and_can_drain(count):
             equal(publish_many(writer, f"r/{number}", [b""], retain=True), [0x10], "clearing")
         until(lambda: publish_many(writer, "a", [b"again"]) == [0], "full service")
         gets(site.keep("red", "away"), b"again")
+
+
+@on_one_and_three
+def test_repeated_clears_of_a_retained_message_stay_within_the_budget(count):
+    with Tenants(count, 1 << 20) as site:
+        for number in range(50):
+            leave(site.keep("red", f"away{number}", "r/0"))
+        site.fill_with_retained()
+        writer = site.login("red")
+        writer.send(*[publish("r/0", b"", 1, n + 1, retain=True) for n in range(500)])
+        reasons = [writer.next(LONG).reason for _ in range(500)]
+        equal((reasons[0], reasons[-1]), (0, QUOTA), "the first and the last ack")
+        site.expect_red_within(1 << 20)
+
+
+@on_one_and_three
+def test_delayed_messages_that_fall_due_stay_within_the_budget(count):
+    budget, devices, each = 256 << 10, 20, 500
+    with Tenants(count, budget) as site:
+        for number in range(devices):
+            leave(site.keep("red", f"away{number}", f"a/{number}"))
+        writer, taken = site.login("red"), []
+        for number in range(devices):
+            writer.send(*[publish(f"$delayed/5/a/{number}", b"x", 1, n + 1) for n in range(each)])
+            taken.append([writer.next(LONG).reason for _ in range(each)].count(0))
+        check(sum(taken) < devices * each, "red is never refused")
+        until(lambda: seen(site.data(0), "$delayed", "--tenant", "red")["counts"]["settled"]
+              == sum(taken), "all have fallen due", LONG)
+        site.expect_red_within(budget)
+        for number, client in enumerate([site.keep("red", f"away{n}") for n in range(devices)]):
+            gets(client, *[b"x"] * taken[number])
 
 
 @on_one_and_three
