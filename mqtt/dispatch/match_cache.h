@@ -73,7 +73,7 @@ struct MatchEntry {
 /// The cache only adds cost if entries are never reused. That happens when there are too many
 /// topics, or when subscriptions change constantly. So the cache checks its hit rate after every
 /// `entries_max` fills. If most lookups missed, it is bypassed for the next kRest * `entries_max`
-/// lookups. It is also cleared if most of its entries have not been used for a minute.
+/// lookups. It is also cleared after a minute with fewer lookups than entries.
 class MatchCache {
  public:
   using Topics = absl::flat_hash_map<std::string, std::unique_ptr<MatchEntry>>;
