@@ -48,8 +48,11 @@ class Tenants(Site):
                 check(number < 1000, "red is never refused")
 
     def expect_red_within(self, budget):
-        answer = json.loads(ctl(self.data(0), "--json", "usage", "--tenant", "red"))
-        held = [one["held"] for one in answer["tenants"] if one["budget"] == "stored_memory"]
+        def reported():
+            answer = json.loads(ctl(self.data(0), "--json", "usage", "--tenant", "red"))
+            return [one["held"] for one in answer["tenants"] if one["budget"] == "stored_memory"]
+        elapse(2)  # the report is made once a second, and an older one would prove nothing
+        held = until(reported, "red's row in the report", LONG)
         check(0 < held[0] <= budget, f"red holds {held[0]} bytes of memory")
 
 
