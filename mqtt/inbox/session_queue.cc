@@ -30,9 +30,8 @@ constexpr std::uint64_t kNumbersOfInserts =
 
 /// True if the client is connected and keeps up, so that a message will not stay long.
 bool passes_through(const Session& session, std::uint32_t level) {
-  constexpr std::uint64_t kPassingMessages = 1000;
   const Traffic& traffic = session.inbox->traffic();
-  return session.online() && traffic.counted_messages < kPassingMessages &&
+  return session.online() && traffic.counted_messages < queue::kPassingMessages &&
          (traffic.counted_bytes < queue::kPassingBytes || level < queue::kShareLevel);
 }
 

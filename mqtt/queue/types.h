@@ -47,6 +47,8 @@ inline constexpr std::uint32_t kRetryLevel = 2;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
+/// A session must also hold fewer messages than this.
+inline constexpr std::uint64_t kPassingMessages = 1000;
 
 /// A session or queue may grow while it holds less than both (mqtt/tenant/share.h).
 struct Share {

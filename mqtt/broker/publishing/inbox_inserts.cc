@@ -28,7 +28,7 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
 
 /// As a tenant nears its share, the shares of its sessions go towards 0. A session that holds as
 /// little as this still drops nothing: the tenant becomes full instead, and publishers are refused.
-constexpr queue::Share kLeastShare{queue::kPassingBytes, 1000};
+constexpr queue::Share kLeastShare{queue::kPassingBytes, queue::kPassingMessages};
 
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   if (failure.result != inbox::Result::full) return;
