@@ -39,6 +39,7 @@ def bundle(system, program, folder):
     output("patchelf", "--set-interpreter", "/proc/self/fd/9", "--force-rpath",
            "--set-rpath", "$ORIGIN", f"{folder}/lib/skald")
     copy(f"{ROOT}/tools/release/skald", f"{folder}/bin/skald")
+    copy(f"{ROOT}/tools/release/README.txt", f"{folder}/README.txt")
     packages = system.packages(libraries)
     system.copy_licences(packages, f"{folder}/share")
     return packages
