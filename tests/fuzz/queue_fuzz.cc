@@ -58,20 +58,26 @@ void decode_as_each(std::string_view bytes) {
   (check(T{}), ...);
 }
 
+/// False if `bytes` can be read, but not after they are written again: at level 2, and at level 1
+/// unless their version byte says that they need more.
+bool comes_back(std::string_view bytes, auto read, auto write) {
+  const auto value = read(bytes);
+  if (!value) return true;
+  const std::string old = write(*value, 1);
+  return read(write(*value, 2)) && (old.front() != bytes.front() || read(old));
+}
+
 void decode_all(std::string_view bytes) {
   decode_as_each<Answer, Claims, Header, Segment, Returned, Consumer, Recent>(bytes);
   if (Claims claims; decode(bytes, claims)) take_all(claims);
   const std::optional<Origin> origin = origin_of(bytes);
   if (origin && as_dead_letter(origin->properties, origin->name, origin->reason) != bytes)
     fuzz::fault("a wrong origin");
-  if (const auto read = inbox::decode_command(bytes);
-      read && !inbox::decode_command(inbox::encode_command(*read, 2)))
+  if (!comes_back(bytes, inbox::decode_command, inbox::encode_command))
     fuzz::fault("a command of inboxes does not come back");
-  if (const auto read = inbox::decode_peer_message(bytes);
-      read && !inbox::decode_peer_message(inbox::encode_peer_message(*read, 2)))
+  if (!comes_back(bytes, inbox::decode_peer_message, inbox::encode_peer_message))
     fuzz::fault("a message of a peer does not come back");
-  if (const auto read = dist::decode_command(bytes);
-      read && !dist::decode_command(dist::encode_command(*read, 2)))
+  if (!comes_back(bytes, dist::decode_command, dist::encode_command))
     fuzz::fault("a command of dist does not come back");
 }
 
