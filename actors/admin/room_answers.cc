@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/admin/tenant_limits.h"
+#include "mqtt/queue/cost.h"
 #include "mqtt/tenant/outlook.h"
 
 namespace skald::actors {
@@ -36,9 +37,10 @@ void add_holder_shares(admin::RoomUsage& usage, NodeState& node) {
   const auto limits_of = session_limits(node);
   for (admin::HolderInfo& one : usage.holders) {
     const tenant::Amount room = node.budgets.room(one.tenant, tenant::Place::inboxes).share;
-    const tenant::Amount each = one.kind == "session" ? tenant::kSessionMessage
-                                : one.kind == "queue" ? tenant::kQueueMessage
-                                                      : tenant::Amount{};
+    const tenant::Amount each = one.kind == "session"             ? tenant::kSessionMessage
+                                : one.kind != "queue"             ? tenant::Amount{}
+                                : one.name == queue::kDelayedName ? queue::kDelayedMessage
+                                                                  : tenant::kQueueMessage;
     one.used_percent = std::max({one.used_percent, used(one.bytes, room.disk),
                                  used(one.messages * each.memory, room.memory)});
     if (one.kind != "session" || !limits_of) continue;

@@ -3,15 +3,20 @@
 #include <utility>
 
 #include "mqtt/inbox/keys.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/queue/cost.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::stores {
 
-static std::uint64_t delayed_messages(std::string_view tenant, const inbox::StateMachine& machine) {
+/// Turns `cost`, which counts the tenant's delayed messages like any others, into what they pay.
+static void charge_delayed(tenant::Amount& cost, std::string_view name,
+                           const inbox::StateMachine& machine) {
   const queue::Queue* delayed = machine.queues().find(
-      inbox::inbox_prefix({std::string(tenant), queue::inbox_of(queue::kDelayedId)}));
-  return delayed == nullptr ? 0 : delayed->backlog().segments().present();
+      inbox::inbox_prefix({std::string(name), queue::inbox_of(queue::kDelayedId)}));
+  if (delayed == nullptr) return;
+  cost +=
+      (queue::kDelayedMessage - tenant::kQueueMessage) * delayed->backlog().segments().present();
+  cost -= tenant::kReturnedMessage * delayed->backlog().histories();
 }
 
 /// Calls each(total, difference) for every usage counter that differs between `before` and `now`.
@@ -50,8 +55,7 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     keys += usage.key_bytes;
     held.cost += kQueue * usage.queues + kQueueMessage * usage.messages +
                  kReturnedMessage * usage.histories + kDiskByte * usage.bytes;
-    // A delayed message pays for its place in a session now, because that move is never refused.
-    if (usage.messages > 0) held.cost += kSessionMessage * delayed_messages(name, machine);
+    if (usage.messages > 0) charge_delayed(held.cost, name, machine);
   }
   const auto& of_streams = machine.streams().usages();
   if (const auto found = of_streams.find(name); found != of_streams.end()) {

@@ -25,6 +25,8 @@ constexpr std::size_t kStoresInFlight = 3;
 /// which no real session has.
 constexpr std::uint64_t kWillSession = std::uint64_t{1} << 63;
 constexpr std::uint64_t kPresenceSession = std::uint64_t{3} << 62;
+/// Payload and properties of a device's status. It is about the least that a retained topic costs.
+constexpr std::size_t kStatusBytes = 256;
 
 ReasonCode refusal_of(retain::StoreResult result) {
   switch (result) {
@@ -111,12 +113,15 @@ tenant::Amount HeldPublishes::replaced_by(const mqtt::PublicationView& publicati
 }
 
 /// Judges a message that the broker publishes for a client. Beyond the tenant's allowance it may
-/// only replace one that is not much smaller, as "offline" replaces "online".
+/// only replace another, and be larger only if it is as short as a status: "offline" replaces
+/// "online". A bound relative to the old size would let a series of replacements grow without end.
 bool HeldPublishes::may_retain(const mqtt::PublicationView& own) {
   const tenant::Amount cost = tenant::cost_of_retained(own.topic, own.size_bytes());
-  return own.payload.empty() ||
-         loop_.accounts.of(own.tenant).allows(cost, tenant::Place::everywhere) ||
-         cost.fits(replaced_by(own) * 2);
+  if (own.payload.empty() || loop_.accounts.of(own.tenant).allows(cost, tenant::Place::everywhere))
+    return true;
+  const tenant::Amount old = replaced_by(own);
+  const bool is_status = own.payload.size() + own.properties.size() <= kStatusBytes;
+  return cost.fits(old) || (is_status && old != tenant::Amount{});
 }
 
 void HeldPublishes::copy_birth(Session& from) {

@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "mqtt/inbox/keys.h"
+#include "mqtt/queue/cost.h"
 #include "mqtt/tenant/budget_guards.h"
+#include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 
@@ -103,7 +105,9 @@ PublishAdmission::Verdict PublishAdmission::judge_room(const Connection* from,
                                          loop_.all_loops())
                      .fits(room.share + room.allowance);
   if (std::size_t& moved = queues > 0 ? queues : sessions; moves && moved > 0) --moved;
-  const Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
+  Amount cost = kept + StorageAccounts::cost_of_copies(bytes, sessions, queues);
+  if (publication.topic.starts_with(topic::kDelayed))
+    cost += queue::kDelayedMessage - tenant::kQueueMessage;
   const std::uint64_t loops = loop_.all_loops();
   Amount needed = StorageAccounts::on_all(cost, loops);
   const bool is_full = !needed.fits(room.share);

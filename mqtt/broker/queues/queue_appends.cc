@@ -6,6 +6,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/block.h"
+#include "mqtt/queue/cost.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
@@ -88,9 +89,9 @@ bool QueueAppends::Pipeline::takes(std::uint64_t bytes, std::uint64_t more,
                                    tenant::Amount tenant_room) const {
   const std::uint64_t size = fill->bytes + more;
   if (size + bytes > fill->max_bytes) return !refuses;  // one that drops grows no further
-  return StorageAccounts::share_of(tenant_room, tenant::kQueueMessage)
+  return StorageAccounts::share_of(tenant_room, queue::cost_of_message(id))
              .exceeds(size, fill->messages) ||
-         (fill->has_consumers && size < queue::kPassingBytes) ||
+         (fill->has_consumers && id != queue::kDelayedId && size < queue::kPassingBytes) ||
          !SKALD_GUARD(budget::Guard::kQueueShare);
 }
 
@@ -134,17 +135,18 @@ queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgo
   constexpr auto kPlace = tenant::Place::inboxes;
   StorageAccounts::Account& account = loop_.accounts.of(pipeline.tenant);
   const std::size_t bytes = outgoing.publication.size_bytes();
-  // The account does not know of earlier messages of this kind that are still on their way.
+  const tenant::Amount each = queue::cost_of_message(pipeline.id);
+  // The account does not know the bytes of earlier messages of this kind that are on their way.
   const tenant::Amount cost = tenant::kDiskByte * pipeline.memory->held() - account.under_way +
-                              tenant::kDiskByte * bytes + tenant::kQueueMessage * queues;
+                              tenant::kDiskByte * bytes + each * queues;
   if (!account.allows_burst(cost, kPlace, loop_.all_loops()))
     return outgoing.is_will && cost.fits(StorageAccounts::kSmall) ? Room::passing : Room::none;
   if (outgoing.is_will) return Room::any;
   const bool fits = account.has_certain_room(cost, kPlace, 1) &&
-                    (!pipeline.fill ||
-                     StorageAccounts::share_of(account.room(kPlace).share, tenant::kQueueMessage)
-                         .exceeds(pipeline.fill->bytes, pipeline.fill->messages));
-  return fits ? Room::any : Room::passing;
+                    (!pipeline.fill || StorageAccounts::share_of(account.room(kPlace).share, each)
+                                           .exceeds(pipeline.fill->bytes, pipeline.fill->messages));
+  if (fits) return Room::any;
+  return pipeline.id == queue::kDelayedId ? Room::none : Room::passing;  // it would stay
 }
 
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
@@ -252,6 +254,8 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   Message& message = pipeline.messages.emplace_back();
   message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
   message.is_told = info.qos != codec::QoS::at_most_once;
+  if (!message.is_told)  // admission has reserved for the others
+    loop_.accounts.of(pipeline.tenant).under_way += queue::cost_of_message(pipeline.id);
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.publish);
   if (loop_.is_traced()) [[unlikely]] {
     message.traced = outgoing.publication.share();
@@ -417,6 +421,10 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   --pipeline.calls;
   pipeline.on_way -= block.bytes;
   pipeline.memory->remove(block.bytes);
+  if (const auto untold = std::ranges::count(block.messages, false, &Message::is_told)) {
+    StorageAccounts::release(
+        {&loop_.accounts.of(pipeline.tenant), queue::cost_of_message(pipeline.id) * untold});
+  }
   pipeline.room =
       own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
   if (answer.refuses && !answer.left_out.empty()) warn_of_refusals(pipeline);

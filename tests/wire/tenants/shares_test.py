@@ -128,6 +128,63 @@ def test_delayed_messages_that_fall_due_stay_within_the_budget(count):
 
 
 @on_one_and_three
+def test_delayed_messages_that_are_refused_when_due_need_no_more_room_and_arrive(count):
+    budget, devices = 256 << 10, 10
+    with Tenants(count, budget) as site:
+        for number in range(devices):
+            leave(site.keep("red", f"away{number}", "a"))
+        writer, taken = site.login("red"), 0
+        for _ in range(12):
+            taken += publish_many(writer, "$delayed/3/a", [b"x"] * 200).count(0)
+
+        def counts():
+            return seen(site.data(0), "$delayed", "--tenant", "red")["counts"]
+        until(lambda: (now := counts())["returned"] and now["settled"] + now["returned"] >= taken,
+              "each was tried, and some were refused", LONG)
+        site.expect_red_within(budget)
+        clients = [site.keep("red", f"away{number}") for number in range(devices)]
+        for _ in range(taken):
+            for client in clients:
+                client.send(puback(client.next(LONG).packet_id))
+
+
+@on_one_and_three
+def test_a_burst_of_delayed_messages_stays_within_the_budget(count):
+    for qos in (0, 1):
+        with Tenants(count, 1 << 20) as site:
+            writers = [site.login("red", node=number % count) for number in range(30)]
+            burst = [publish("$delayed/600/a", b"x", qos, n + 1) for n in range(1000)]
+            for writer in writers:
+                writer.send(*burst, publish("$delayed/600/a", b"last", 1, 1001))
+            for writer in writers:
+                while writer.next(LONG).packet_id != 1001:
+                    pass
+            site.expect_red_within(1 << 20)
+
+
+@on_one_and_three
+def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
+    topics = [f"w/{number}" for number in range(200)]
+    with Tenants(count, 1 << 20) as site:
+        watcher = site.login("red")
+        for topic in topics + ["w/status"]:
+            equal(publish_many(watcher, topic, [b"online"], retain=True), [0], topic)
+        subscribe_all(watcher, ("w/#", 0x20), codes=[0])  # without retained messages
+        site.fill_with_retained()
+
+        def die(topic, payload):
+            site.login("red", will=(topic, payload, 0, True, b"")).close()
+            equal(watcher.next(LONG).payload, payload, "the will")
+        for size in (200, 450, 950, 1900):
+            for topic in topics:
+                die(topic, b"w" * size)
+        site.expect_red_within(1 << 20)
+        die("w/status", b"offline")
+        subscribe_all(watcher, ("w/status", 0), codes=[0])
+        equal(watcher.next(LONG).payload, b"offline", "the retained status")
+
+
+@on_one_and_three
 @memory(100)
 def test_long_filters_count(count):
     with Tenants(count, 8 << 20) as site:

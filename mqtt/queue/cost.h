@@ -1,0 +1,25 @@
+// What a message costs its tenant while it is in a queue, on top of its bytes (mqtt/tenant/cost.h).
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+
+#include "mqtt/queue/names.h"
+#include "mqtt/tenant/cost.h"
+
+namespace skald::queue {
+
+/// A delayed message pays from the start for either outcome of its publish: a place in a session,
+/// or its return to the queue. Neither can be refused, so neither may add to the charge.
+inline constexpr tenant::Amount kDelayedMessage{
+    tenant::kQueueMessage.disk +
+        std::max(tenant::kSessionMessage.disk, tenant::kReturnedMessage.disk),
+    tenant::kQueueMessage.memory +
+        std::max(tenant::kSessionMessage.memory, tenant::kReturnedMessage.memory)};
+
+/// The cost of a new message in the queue `id`.
+inline tenant::Amount cost_of_message(std::string_view id) {
+  return id == kDelayedId ? kDelayedMessage : tenant::kQueueMessage;
+}
+
+}  // namespace skald::queue
