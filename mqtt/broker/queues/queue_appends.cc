@@ -142,11 +142,13 @@ queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgo
   if (!account.allows_burst(cost, kPlace, loop_.all_loops()))
     return outgoing.is_will && cost.fits(StorageAccounts::kSmall) ? Room::passing : Room::none;
   if (outgoing.is_will) return Room::any;
-  const bool fits = account.has_certain_room(cost, kPlace, 1) &&
+  // Delayed messages never pass through, and their burst costs too much for each loop to have one.
+  const bool is_delayed = pipeline.id == queue::kDelayedId;
+  const bool fits = account.has_certain_room(cost, kPlace, is_delayed ? loop_.all_loops() : 1) &&
                     (!pipeline.fill || StorageAccounts::share_of(account.room(kPlace).share, each)
                                            .exceeds(pipeline.fill->bytes, pipeline.fill->messages));
   if (fits) return Room::any;
-  return pipeline.id == queue::kDelayedId ? Room::none : Room::passing;  // it would stay
+  return is_delayed ? Room::none : Room::passing;
 }
 
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {

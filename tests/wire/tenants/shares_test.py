@@ -151,7 +151,7 @@ def test_delayed_messages_that_are_refused_when_due_need_no_more_room_and_arrive
 @on_one_and_three
 def test_a_burst_of_delayed_messages_stays_within_the_budget(count):
     for qos in (0, 1):
-        with Tenants(count, 1 << 20) as site:
+        with Tenants(count, 512 << 10) as site:
             writers = [site.login("red", node=number % count) for number in range(30)]
             burst = [publish("$delayed/600/a", b"x", qos, n + 1) for n in range(1000)]
             for writer in writers:
@@ -159,7 +159,7 @@ def test_a_burst_of_delayed_messages_stays_within_the_budget(count):
             for writer in writers:
                 while writer.next(LONG).packet_id != 1001:
                     pass
-            site.expect_red_within(1 << 20)
+            site.expect_red_within(512 << 10)
 
 
 @on_one_and_three
@@ -168,7 +168,7 @@ def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
     with Tenants(count, 1 << 20) as site:
         watcher = site.login("red")
         for topic in topics + ["w/status"]:
-            equal(publish_many(watcher, topic, [b"online"], retain=True), [0], topic)
+            equal(publish_many(watcher, topic, [b"online"], retain=True), [0x10], topic)
         subscribe_all(watcher, ("w/#", 0x20), codes=[0])  # without retained messages
         site.fill_with_retained()
 
