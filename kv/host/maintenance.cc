@@ -268,7 +268,12 @@ void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_
     // Pause longer if the interval is still large. That happens when a backup still reads the
     // erased records, or many live records lie between them.
     const std::uint64_t pauses = is_large(*bulk_under_way_) ? kCompactShare : 1;
-    garbage_bytes_ -= std::min(garbage_bytes_, before - std::min(before, bulk_bytes_));
+    const std::uint64_t freed = before - std::min(before, bulk_bytes_);
+    garbage_bytes_ -= std::min(garbage_bytes_, freed);
+    // If the estimate was too low, that has taken other garbage out of it, too. So a quiet store
+    // compacts all the same, provided that little is left beside what was freed.
+    logged_bytes_ = std::max(logged_bytes_, freed);
+    if (freed > 0) erased_ = std::max(erased_, kCompactQuietErased);
     bulk_not_before_ms_ = now_ms + pauses * (now_ms - piece_began_ms_);
     return;
   }

@@ -159,6 +159,31 @@ BOOST_AUTO_TEST_CASE(erased_bulk_is_compacted_by_its_bytes_and_seldom_in_vain) {
   BOOST_TEST(compacts("q9", 130));
 }
 
+BOOST_AUTO_TEST_CASE(bulk_that_frees_more_than_was_estimated_hides_no_other_garbage) {
+  const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
+  const store::Space space = data->allocate_space();
+  store::DataBatch batch, queue, session;
+  batch.replicas.push_back({RangeId{1}, ReplicaId{1}, data->allocate_space(), {{{}, space}}, "c"});
+  batch.applied.emplace_back(RangeId{1}, store::Applied{1, 1});
+  batch.put(space, "q1", std::string(4 << 20, 'x'));
+  batch.put(space, "s", std::string(1 << 20, 'x'));
+  queue.erase(space, "q1");
+  session.erase(space, "s");
+  BOOST_REQUIRE(data->write(batch).ok());
+  Ready ready;
+  Maintenance maintenance(*data, ready, 1000);
+  maintenance.tick(0, {.free = 0});  // compacts what an earlier process may have left
+  maintenance.tidied({}, 0);
+  BOOST_REQUIRE(!maintenance.is_busy());
+  maintenance.erased_bulk({space, "q2", std::nullopt}, "q");  // the samples have missed it
+  maintenance.applied(session);
+  maintenance.tick(1, {});
+  BOOST_REQUIRE(data->write(queue).ok());
+  maintenance.tidied({}, 1);
+  maintenance.tick(1 + timing::kQuietMs, {});
+  BOOST_TEST(maintenance.is_busy());
+}
+
 BOOST_AUTO_TEST_CASE(lazy_writes_count_at_once_but_not_before_an_awaited_one_or_without_bound) {
   using Commits = std::vector<std::uint64_t>;
   LazyWrites lazy;

@@ -1,12 +1,13 @@
 """One node or a cluster, each with a small disk of its own, and a declared queue "jobs"."""
 import contextlib
 import os
+import subprocess
 import threading
 import time
 
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.storage.disk_test import MB, SmallDisk
-from tools.testbed import Cluster, Node, check, until
+from tools.testbed import Cluster, Node, WireError, check, until
 from tools.testbed.packets import puback, publish
 
 RESERVE = 48 * MB
@@ -105,7 +106,11 @@ class SmallNodes(contextlib.ExitStack):
     def await_empty(self):
         """An idle log may keep 4 MiB of garbage in its tables, and as much in its own log."""
         for index in range(len(self.disks)):
-            until(lambda: self.used(index) < 9 * MB, f"disk {index + 1} is won back", 30)
+            try:
+                until(lambda: self.used(index) < 9 * MB, f"disk {index + 1} is won back", 30)
+            except WireError:
+                subprocess.run(["du", "-ak", self.disks[index].data])
+                raise
 
     def await_service(self):
         for node in self.nodes:
