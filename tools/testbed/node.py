@@ -110,9 +110,11 @@ class Node(Server):
         if line and ("runtime error:" in line or "Sanitizer:" in line):
             Node.sanitizer_reports.append(line)
         found = line and re.search(r"listens on (\S+?)(?::(\d+))? for (MQTT[^(]*) \(", line)
-        if found:
-            self.ports[found.group(3)] = int(found.group(2) or 0)
-            self.port = int(found.group(2) or 0) or self.port
+        # A test that has seen a listener in `ports` may choose its `port`. So that is written
+        # first, and not again for the listener's second address.
+        if found and self.ports.get(found.group(3)) != (port := int(found.group(2) or 0)):
+            self.port = port or self.port
+            self.ports[found.group(3)] = port
         if (found and self.port) or line is None:  # a Unix socket may be named first
             self.listening.set()
 
