@@ -149,9 +149,11 @@ def test_delayed_messages_that_are_refused_when_due_need_no_more_room_and_arrive
 
 
 @on_one_and_three
-def test_a_burst_of_delayed_messages_stays_within_the_budget(count):
+def test_a_burst_of_delayed_messages_counts_while_it_is_in_flight(count):
+    """One loop may fill the share while each other one has its part of it in flight."""
+    budget = 256 << 10
     for qos in (0, 1):
-        with Tenants(count, 512 << 10) as site:
+        with Tenants(count, budget) as site:
             writers = [site.login("red", node=number % count) for number in range(30)]
             burst = [publish("$delayed/600/a", b"x", qos, n + 1) for n in range(1000)]
             for writer in writers:
@@ -159,7 +161,7 @@ def test_a_burst_of_delayed_messages_stays_within_the_budget(count):
             for writer in writers:
                 while writer.next(LONG).packet_id != 1001:
                     pass
-            site.expect_red_within(512 << 10)
+            site.expect_red_within(2 * budget)
 
 
 @on_one_and_three
