@@ -1,4 +1,5 @@
-// What a message costs its tenant while it is in a queue, on top of its bytes (mqtt/tenant/cost.h).
+// The disk and memory that a tenant is charged for each message in a queue, on top of the message's
+// own bytes. Other costs are in mqtt/tenant/cost.h.
 #pragma once
 
 #include <algorithm>

@@ -142,7 +142,7 @@ queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgo
   if (!account.allows_burst(cost, kPlace, loop_.all_loops()))
     return outgoing.is_will && cost.fits(StorageAccounts::kSmall) ? Room::passing : Room::none;
   if (outgoing.is_will) return Room::any;
-  // Delayed messages never pass through, and their burst costs too much for each loop to have one.
+  // A delayed message costs much, so a loop counts only on its part of the tenant's room.
   const bool is_delayed = pipeline.id == queue::kDelayedId;
   const bool fits = account.has_certain_room(cost, kPlace, is_delayed ? loop_.all_loops() : 1) &&
                     (!pipeline.fill || StorageAccounts::share_of(account.room(kPlace).share, each)
