@@ -155,7 +155,11 @@ bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) 
 /// Returns true at the end of the range.
 bool StateMachine::clean_receipts(Work& work, const Clean& clean, Cleaned& done) {
   if (done.after.hash == 1) done.after = {.hash = 2};
-  return receipts_.erase_of(work.applied.writes, usage_of(clean.selection.tenant),
+  // usage_of() would make a mistyped tenant known. The walk must not depend on usages_, because
+  // a replica that has restarted lacks the entries of tenants that hold nothing.
+  const Usage none;
+  const auto usage = usages_.find(clean.selection.tenant);
+  return receipts_.erase_of(work.applied.writes, usage != usages_.end() ? usage->second : none,
                             clean.born_before_us / 1000, done.after.key, kCleanVisits);
 }
 

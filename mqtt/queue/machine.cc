@@ -102,6 +102,10 @@ void Machine::index(Entry& entry) {
 /// Undoes index(). Also adds the growth of the queue's counters since index() to the tenant's
 /// totals.
 void Machine::unindex(Entry& entry) {
+  const Counters& counters = entry.queue.header().counters;
+  const auto has_counted = [&](Counter counter) { return counters.*counter > 0; };
+  // A command for a queue that does not exist must not make its tenant known.
+  if (!usages_.contains(entry.tenant) && std::ranges::none_of(kCounters, has_counted)) return;
   Usage& usage = usages_[entry.tenant];
   changed_.insert(entry.tenant);
   usage.queues -= entry.counted.queues;
@@ -109,10 +113,8 @@ void Machine::unindex(Entry& entry) {
   usage.bytes -= entry.counted.bytes;
   usage.key_bytes -= entry.counted.key_bytes;
   usage.histories -= entry.counted.histories;
-  for (const Counter counter : kCounters) {
-    usage.counters.*counter +=
-        entry.queue.header().counters.*counter - entry.counted.counters.*counter;
-  }
+  for (const Counter counter : kCounters)
+    usage.counters.*counter += counters.*counter - entry.counted.counters.*counter;
   if (entry.due_ms) due_.erase({*entry.due_ms, entry.queue.prefix()});
   transferring_.erase(entry.queue.prefix());
 }

@@ -55,6 +55,8 @@ void Machine::finish(Step& step, Entry& entry) {
 
 /// Brings usages_ and due_ up to date, or takes the entry out of them.
 void Machine::count(Entry& entry, bool stays) {
+  // A command for a stream that does not exist must not make its tenant known.
+  if (!stays && entry.counted.partitions == 0) return;
   const Partition& partition = entry.partition;
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
   const Usage now =
