@@ -4,12 +4,17 @@
 
 #include "config/keys.h"
 #include "mqtt/auth/account_editor.h"
+#include "mqtt/auth/stored_user.h"
 
 namespace skald::actors {
 
 Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
   const auto rules = node.tenant_rules.newest();
   if (!rules) return Error{"this node does not serve yet"};
+  if (is_tenant_deleted(tenant, node)) {
+    return Error{"the tenant " + config::quoted(tenant) +
+                 " is deleted; `tenant add` makes it again"};
+  }
   std::set<std::string> all{std::string(auth::kDefaultTenant)};
   if (const auto seen = node.retained_use.newest()) {
     for (const auto& [name, use] : *seen) all.insert(name);
@@ -24,7 +29,14 @@ Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
 Status check_tenant_may_exist(const std::string& tenant, const NodeState& node) {
   const auto rules = node.tenant_rules.newest();
   const bool may_come = rules && auth::is_tenant_name(tenant) && rules->users->has_vouchers();
-  return may_come ? Status{} : check_tenant_exists(tenant, node);
+  if (may_come && !is_tenant_deleted(tenant, node)) return {};
+  return check_tenant_exists(tenant, node);
+}
+
+bool is_tenant_deleted(const std::string& tenant, const NodeState& node) {
+  const auto rules = node.tenant_rules.newest();
+  return rules &&
+         auth::is_deleted_tenant(rules->users->with(node.records.newest())->tenant_state(tenant));
 }
 
 bool is_tenant_active(const std::string& tenant, const NodeState& node) {

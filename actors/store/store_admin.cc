@@ -148,7 +148,9 @@ void run_command(stores::Service& service, const NodeState& node, const admin::Q
         *order, [&node, done, order](Result<stores::CleanupCounts> counts) {
           if (!counts) return done(admin::Refused{counts.error().message});
           // An unknown name is no mistake if it has data: its tenant may have left the files.
-          if (!counts->more && counts->sessions + counts->messages + counts->retained == 0) {
+          // Nor is a deleted one, because `tenant delete --forget` counts first.
+          if (!counts->more && counts->sessions + counts->messages + counts->retained == 0 &&
+              !is_tenant_deleted(order->selection.tenant, node)) {
             const Status known = check_tenant_may_exist(order->selection.tenant, node);
             if (!known) return done(admin::Refused{known.error().message});
           }

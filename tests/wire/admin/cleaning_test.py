@@ -180,6 +180,17 @@ def test_the_deletion_of_a_tenant_asks_at_a_terminal():
 
 
 @on_one_and_three
+def test_an_operator_stores_nothing_in_a_deleted_tenant(count):
+    with Site(count) as site:
+        for words in ("tenant add gone", "publish a x --tenant gone", "tenant delete gone"):
+            site.ctl(*words.split())
+        for words in ("publish a x --retain", "declare jobs a", "stream add past a"):
+            refusal = site.ctl(*words.split(), "--tenant", "gone", fails=True)
+            check("is deleted; `tenant add`" in refusal, f"{words}: {refusal}")
+        equal(at_terminal(site, "tenant delete gone --forget", b"yes\n").returncode, 0)
+
+
+@on_one_and_three
 def test_end_of_an_unknown_id_says_so(count):
     with Site(count) as site:
         leave(stay(site, "known"))
