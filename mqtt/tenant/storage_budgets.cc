@@ -42,6 +42,11 @@ void round_down(BudgetUse& use) {
   std::erase_if(use.held, [](const auto& one) { return one.second == 0; });
 }
 
+/// The memory that a tenant holds beyond the largest share of a node's `memory`.
+std::uint64_t excess_of(Amount held, std::uint64_t memory) {
+  return SKALD_GUARD(budget::Guard::kExcessApart) ? above(held.memory, room_of(0, memory)) : 0;
+}
+
 }  // namespace
 
 struct StorageBudgets::Standing {
@@ -62,7 +67,10 @@ struct StorageBudgets::Standing {
 void StorageBudgets::charge(std::string_view tenant, Amount before, Amount now) {
   auto found = holders_.find(tenant);
   if (found == holders_.end()) found = holders_.emplace(tenant, Holder{}).first;
-  found->second.held = found->second.held + now - before;
+  Amount& held = found->second.held;
+  excess_memory_ -= excess_of(held, node_.memory);
+  held = held + now - before;
+  excess_memory_ += excess_of(held, node_.memory);
   total_ = total_ + now - before;
 }
 
@@ -133,10 +141,8 @@ std::vector<Notice> StorageBudgets::measure(const Measurement& now) {
   node_ = now;
   node_.works |= !SKALD_GUARD(budget::Guard::kDrainedLeftOut);
   excess_memory_ = 0;
-  if (SKALD_GUARD(budget::Guard::kExcessApart)) {
-    for (const auto& [tenant, holder] : holders_)
-      excess_memory_ += above(holder.held.memory, room_of(0, node_.memory));
-  }
+  for (const auto& [tenant, holder] : holders_)
+    excess_memory_ += excess_of(holder.held, node_.memory);
   std::vector<Notice> notices;
   for (auto& [tenant, holder] : holders_) {
     holder.measured = {holder.held, holder.measured[0], holder.measured[1]};

@@ -104,8 +104,8 @@ class StorageBudgets {
   Measurement node_;
   int inbox_replicas_ = 0;
   Amount total_;
-  /// The bytes by which tenants exceed 80 % of the memory budget, as of measure(). A tenant can
-  /// grow so far while this node is away. Other tenants see these bytes as free, as in free_disk.h.
+  /// The bytes by which tenants exceed 80 % of the memory budget. A tenant can grow so far while
+  /// this node is away. Other tenants see these bytes as free, as in free_disk.h.
   std::uint64_t excess_memory_ = 0;
   std::map<std::string, Holder, std::less<>> holders_;
   std::map<NodeId, Other> others_;

@@ -47,6 +47,16 @@ BOOST_AUTO_TEST_CASE(each_tenant_gets_four_fifths_of_the_rest) {
   BOOST_TEST(node.nodes().front().memory.held.empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_tenant_that_sheds_a_part_of_its_excess_gets_no_share) {
+  Node node(100 * kMiB), other(100 * kMiB);
+  node.charge("a", {}, {0, 400 * kMiB});
+  node.measure(node.state);
+  node.charge("a", {0, 400 * kMiB}, {0, 200 * kMiB});
+  other.hears(node);
+  BOOST_TEST(node.of("a").share.memory == 0U);
+  BOOST_TEST(other.of("a").share.memory == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(without_a_directory_records_count_as_memory) {
   Node node(std::nullopt), other(1000 * kMiB);
   node.charge("a", {}, {70 * kMiB, 10 * kMiB});
