@@ -39,6 +39,20 @@ ReasonCode refusal_of(retain::StoreResult result) {
   }
 }
 
+tenant::Amount cost_of(const mqtt::PublicationView& retained) {
+  return tenant::cost_of_retained(retained.topic, retained.size_bytes());
+}
+
+/// Counts what a message adds to its tenant's retained ones as under way.
+StorageAccounts::Reservation reserve_growth(StorageAccounts& accounts,
+                                            const mqtt::PublicationView& retained,
+                                            tenant::Amount replaced) {
+  StorageAccounts::Account& account = accounts.of(retained.tenant);
+  const tenant::Amount growth = cost_of(retained) - replaced;
+  account.under_way += growth;
+  return {&account, growth};
+}
+
 }  // namespace
 
 HeldPublishes::HeldPublishes(LoopState& loop, const Parts& parts)
@@ -116,8 +130,9 @@ tenant::Amount HeldPublishes::replaced_by(const mqtt::PublicationView& publicati
 /// only replace another, and be larger only if it is as short as a status: "offline" replaces
 /// "online". A bound relative to the old size would let a series of replacements grow without end.
 bool HeldPublishes::may_retain(const mqtt::PublicationView& own) {
-  const tenant::Amount cost = tenant::cost_of_retained(own.topic, own.size_bytes());
-  if (own.payload.empty() || loop_.accounts.of(own.tenant).allows(cost, tenant::Place::everywhere))
+  const tenant::Amount cost = cost_of(own);
+  if (own.payload.empty() || loop_.accounts.of(own.tenant)
+                                 .allows_burst(cost, tenant::Place::everywhere, loop_.all_loops()))
     return true;
   const tenant::Amount old = replaced_by(own);
   const bool is_status = own.payload.size() + own.properties.size() <= kStatusBytes;
@@ -127,9 +142,11 @@ bool HeldPublishes::may_retain(const mqtt::PublicationView& own) {
 void HeldPublishes::copy_birth(Session& from) {
   const mqtt::PublicationRef copy = certificate_of(loop_.workspace.publication);
   if (!copy) return;
-  if (loop_.cannot_commit || !may_retain(mqtt::PublicationView::of(copy)))
-    return count_refused(*copy);
-  own_[hold(from.number, copy)] = parts_.open.defer(from, true);
+  const mqtt::PublicationView view = mqtt::PublicationView::of(copy);
+  if (loop_.cannot_commit || !may_retain(view)) return count_refused(*copy);
+  const std::uint64_t number = hold(from.number, copy);
+  own_[number] = parts_.open.defer(from, true);
+  reservations_[number] = reserve_growth(loop_.accounts, view, replaced_by(view));
 }
 
 void HeldPublishes::publish_presence(const mqtt::PublicationRef& message, PresencePublish publish) {
@@ -201,6 +218,7 @@ void HeldPublishes::publish_will(RangeId range, const inbox::PublishWill& will) 
   } else if (publication.info.retain) {
     const std::uint64_t number = hold(kWillSession | ++last_will_, publication.share());
     own_[number] = publish;
+    reservations_[number] = reserve_growth(loop_.accounts, publication, replaced_by(publication));
     return parts_.appends.name_author(author, number);
   }
   parts_.appends.name_author(author, 0);
@@ -277,9 +295,12 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
                                   .accepted = held.packet_id,
                                   .sequence = publication.info().sequence,
                                   .lent = ClientPublish::credit_for(publication.size_bytes())};
-  if (const auto reserved = reservations_.extract(held.number))
-    std::get<ClientPublish>(publish).reservation = reserved.mapped();
-  if (const auto own = own_.extract(held.number)) publish = own.mapped();
+  StorageAccounts::Reservation& reservation = std::get<ClientPublish>(publish).reservation;
+  if (const auto reserved = reservations_.extract(held.number)) reservation = reserved.mapped();
+  if (const auto own = own_.extract(held.number)) {
+    StorageAccounts::release(reservation);  // it was for the retain range alone
+    publish = own.mapped();
+  }
   if (held.refused) {  // the publisher's session has been taken over
     parts_.open.settle(publish, ReasonCode::success);
     return;

@@ -103,7 +103,7 @@ class HeldPublishes {
   bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
   // Held publishes that the broker has made itself (wills, presence, Sparkplug copies), by number.
   absl::flat_hash_map<std::uint64_t, Publish> own_;
-  absl::flat_hash_map<std::uint64_t, StorageAccounts::Reservation> reservations_;  // of the others
+  absl::flat_hash_map<std::uint64_t, StorageAccounts::Reservation> reservations_;  // by number
   std::uint64_t last_will_ = 0;
   // Held publishes with very many persistent subscribers; their publishers are paused.
   std::map<std::uint64_t, dispatch::PausePtr> to_fleets_;

@@ -1,6 +1,7 @@
 """Tenants share the memory and disk of stored state, and a publish is refused first or not at all.
 The tenant `red` is greedy, and `blue` is modest."""
 import json
+import signal
 import os
 import sys
 
@@ -56,6 +57,11 @@ class Tenants(Site):
         check(0 < held[0] <= budget, f"red holds {held[0]} bytes of memory")
 
 
+def take_the_last_of_the_share(client):
+    """A long filter is refused until the other nodes have reported the latest growth."""
+    until(lambda: client.ask(subscribe(1, "x" * 3000)).data[-1] == 0, "a long filter", LONG)
+
+
 @on_one_and_three
 def test_absent_sessions_of_one_tenant_leave_room_to_another(count):
     with Tenants(count, 1 << 20) as site:
@@ -83,7 +89,7 @@ def test_a_full_tenant_is_refused_first_and_can_drain(count):
         site.wait_until_ready()
         here, worker = site.keep("red", "here", "a", "h"), site.keep("red", "worker", "$share/g/h")
         writer, large = site.login("red"), [one * 1000 for one in TEN]
-        subscribe_all(site.login("red"), "x" * 3000, codes=[0])  # the last of the share
+        take_the_last_of_the_share(site.login("red"))
         until(lambda: publish_many(writer, "r/new", [b"x"], retain=True) == [QUOTA], "it is full")
         equal(publish_many(writer, "a", [b"refused"]), [QUOTA], "one receiver is absent")
         equal(publish_many(writer, "h", large), [0] * 10, "these pass through")
@@ -184,6 +190,30 @@ def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
         die("w/status", b"offline")
         subscribe_all(watcher, ("w/status", 0), codes=[0])
         equal(watcher.next(LONG).payload, b"offline", "the retained status")
+
+
+@on_one_and_three
+def test_wills_that_come_together_share_one_allowance(count):
+    with Tenants(count, 1 << 20) as site:
+        watcher = site.login("red")
+        subscribe_all(watcher, ("w/#", 0), codes=[0])
+        site.fill_with_retained()
+        take_the_last_of_the_share(watcher)
+        for node in range(count):  # each node begins the allowance when it first finds red full
+            writer = site.login("red", node=node)
+            until(lambda: publish_many(writer, "r/new", [b"x"], retain=True) == [QUOTA], "full")
+        clients = [site.login("red", will=(f"w/{number}", b"w" * 1900, 0, True, b""))
+                   for number in range(400)]
+        site.nodes[0].process.send_signal(signal.SIGSTOP)  # so that it sees all ends at once
+        try:
+            for client in clients:
+                client.close()
+        finally:
+            site.nodes[0].process.send_signal(signal.SIGCONT)
+        for _ in clients:
+            equal(len(watcher.next(LONG).payload), 1900, "each will is published")
+        # All wills together are 0.9 MB. A replica that lags may admit its allowance a few times.
+        site.expect_red_within(5 << 18)
 
 
 @on_one_and_three
