@@ -80,6 +80,9 @@ class StorageAccounts {
     void charge(tenant::Amount before, tenant::Amount now);
 
     tenant::Amount under_way;
+    /// What wills and birth copies are about to add to the retained messages. It limits only
+    /// further ones, so that retaining a will takes no room from delivering another.
+    tenant::Amount to_retain;
     /// The room by which the last publish was admitted. Sessions take their shares of this room,
     /// so that they do not drop a message because the room has gone since.
     tenant::Amount admitted_room;
@@ -98,6 +101,7 @@ class StorageAccounts {
   struct Reservation {
     Account* account = nullptr;  ///< null: nothing is reserved
     tenant::Amount cost{};
+    tenant::Amount Account::*sum = &Account::under_way;  ///< where it is counted
   };
 
   /// Both arguments must outlive this object.
@@ -117,7 +121,7 @@ class StorageAccounts {
   Reservation reserve(std::string_view tenant, tenant::Amount cost, tenant::Place place);
   static void release(const Reservation& reservation) {
     if (reservation.account == nullptr) return;
-    reservation.account->under_way -= reservation.cost;
+    reservation.account->*reservation.sum -= reservation.cost;
     reservation.account->asked_ms_ = {};
   }
 

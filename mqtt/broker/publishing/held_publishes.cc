@@ -43,14 +43,14 @@ tenant::Amount cost_of(const mqtt::PublicationView& retained) {
   return tenant::cost_of_retained(retained.topic, retained.size_bytes());
 }
 
-/// Counts what a message adds to its tenant's retained ones as under way.
+/// Reserves what a message adds to its tenant's retained ones.
 StorageAccounts::Reservation reserve_growth(StorageAccounts& accounts,
                                             const mqtt::PublicationView& retained,
                                             tenant::Amount replaced) {
   StorageAccounts::Account& account = accounts.of(retained.tenant);
   const tenant::Amount growth = cost_of(retained) - replaced;
-  account.under_way += growth;
-  return {&account, growth};
+  account.to_retain += growth;
+  return {&account, growth, &StorageAccounts::Account::to_retain};
 }
 
 }  // namespace
@@ -131,8 +131,9 @@ tenant::Amount HeldPublishes::replaced_by(const mqtt::PublicationView& publicati
 /// "online". A bound relative to the old size would let a series of replacements grow without end.
 bool HeldPublishes::may_retain(const mqtt::PublicationView& own) {
   const tenant::Amount cost = cost_of(own);
-  if (own.payload.empty() || loop_.accounts.of(own.tenant)
-                                 .allows_burst(cost, tenant::Place::everywhere, loop_.all_loops()))
+  StorageAccounts::Account& account = loop_.accounts.of(own.tenant);
+  if (own.payload.empty() ||
+      account.allows_burst(account.to_retain + cost, tenant::Place::everywhere, loop_.all_loops()))
     return true;
   const tenant::Amount old = replaced_by(own);
   const bool is_status = own.payload.size() + own.properties.size() <= kStatusBytes;
