@@ -131,8 +131,9 @@ void Store::tick() {
   is_ticking_ = true;
   if (!options_.in_memory) {
     maintenance_.tick(now_ms_, environment_.disk_room());
-    // Free room and the followers' needs change between flushes, too.
-    if (!options_.alone && now_ms_ >= cut_ms_ + timing::kQuietMs) cut_logs({});
+    // Free room and the followers' needs change between flushes, too. And a crash may have come
+    // between a flush and its cut.
+    if (now_ms_ >= cut_ms_ + timing::kQuietMs) cut_logs({});
   } else if (maintenance_.tick_in_memory(now_ms_)) {
     cut_logs(data_.flush());
   }

@@ -47,8 +47,8 @@ struct Shell : Environment, Application {
   std::shared_ptr<Replica> make_replica(std::shared_ptr<range::Range> range) override {
     return std::make_shared<Plain>(std::move(range));
   }
-  std::uint64_t now_us() const override { return 1'000'000; }
-  std::uint64_t wall_us() const override { return 1'000'000; }
+  std::uint64_t now_us() const override { return clock_us; }
+  std::uint64_t wall_us() const override { return clock_us; }
   std::uint64_t silent_us(NodeId) const override { return 0; }
   bool network_is_idle() const override { return false; }
   DiskRoom disk_room() const override { return {}; }
@@ -66,6 +66,7 @@ struct Shell : Environment, Application {
   void start() {
     Options options{.name = "test", .host = {}, .apply_bytes = kApplyBytes};
     options.host.range.store = range::StoreId{1};
+    options.host.range.keep_entries = keep_entries;
     options.host.make_machine = [this] { return std::make_unique<Counter>(applied); };
     store.emplace(options, *data, *this, *this, ready);
     BOOST_REQUIRE(store->open(*range::read_log(log, 0, range::applied_indexes(*data))).ok());
@@ -100,6 +101,8 @@ struct Shell : Environment, Application {
   store::MemoryLogStore log;
   Ready ready;
   std::size_t applied = 0;
+  std::uint64_t clock_us = 1'000'000;
+  std::uint64_t keep_entries = range::RangeOptions{}.keep_entries;
   std::optional<Store> store;
 };
 
@@ -110,6 +113,25 @@ BOOST_AUTO_TEST_CASE(a_disk_that_fails_under_the_first_ranges_ends_the_node) {
   fail_a_flush();
   settle();
   BOOST_TEST(ends_node());
+}
+
+BOOST_AUTO_TEST_CASE(a_log_is_cut_after_a_crash_that_followed_the_flush) {
+  keep_entries = 0;
+  start();
+  settle();
+  BOOST_REQUIRE(data->flush().ok());
+  const raft::Index flushed = data->flushed(RangeId{1})->index;
+  const auto base = [this] { return log.recover()->replicas.begin()->second.base.index; };
+  BOOST_REQUIRE_LT(base(), flushed);
+
+  ready.clear();
+  start();
+  settle();
+  clock_us += timing::kQuietMs * 1000;
+  store->begin_tick();
+  store->tick();
+  settle();
+  BOOST_TEST(base() == flushed);
 }
 
 BOOST_AUTO_TEST_CASE(a_disk_that_fails_after_the_founding_is_reopened) {
