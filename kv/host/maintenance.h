@@ -33,7 +33,7 @@ class Maintenance {
   void begin(const range::StoreHost& host, std::uint64_t now_ms);
   /// Returns the size of the entries.
   std::size_t logged(const store::WriteSet& set, std::uint64_t now_ms);
-  /// Records that a part of a snapshot was written to the data.
+  /// Records data that awaits a flush: a part of a snapshot, or entries that the last one missed.
   void staged(std::size_t bytes) { unflushed_bytes_ += bytes; }
   /// Call it before the batch is written.
   void applied(const store::DataBatch& batch);

@@ -50,6 +50,25 @@ std::uint64_t staged_bytes(store::DataStore& data) {
   return staged;
 }
 
+/// The size of the entries that are applied but not flushed. It is a lower bound, because counting
+/// stops once they are certainly worth a flush.
+std::size_t unflushed_bytes(const range::StoreHost& host, const store::DataStore& data) {
+  constexpr std::size_t kCountedBytes = 256 << 10;
+  std::size_t bytes = 0;
+  for (const auto& [id, range] : host.ranges()) {
+    if (!range->initialised()) continue;
+    const raft::MemoryLog& log = range->durable_log();
+    const raft::Index flushed = data.flushed(id).value_or(store::Applied{}).index;
+    const raft::Index first = std::max(flushed + 1, log.first_index());
+    const raft::Index last = std::min(range->applier().applied().index, log.last_index());
+    if (first > last) continue;
+    const std::vector<raft::Entry> counted = log.entries(first, last + 1, kCountedBytes).entries;
+    if (counted.back().index < last) return bytes + kCountedBytes;
+    for (const raft::Entry& entry : counted) bytes += entry.bytes();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 Store::Store(Options options, store::DataStore& data, Environment& environment,
@@ -131,9 +150,15 @@ void Store::tick() {
   is_ticking_ = true;
   if (!options_.in_memory) {
     maintenance_.tick(now_ms_, environment_.disk_room());
-    // Free room and the followers' needs change between flushes, too. And a crash may have come
-    // between a flush and its cut.
-    if (now_ms_ >= cut_ms_ + timing::kQuietMs) cut_logs({});
+    if (now_ms_ >= cut_ms_ + timing::kQuietMs) {
+      // Entries count when they are logged, but a flush covers only those that are applied. It
+      // overtakes the others, for example during the replay at the start.
+      const std::size_t left = maintenance_.is_under_way() ? 0 : unflushed_bytes(*host_, data_);
+      maintenance_.staged(left - std::min(left, maintenance_.unflushed_bytes()));
+      // Free room and the followers' needs change between flushes, too. And a crash may have come
+      // between a flush and its cut.
+      cut_logs({});
+    }
   } else if (maintenance_.tick_in_memory(now_ms_)) {
     cut_logs(data_.flush());
   }

@@ -51,7 +51,7 @@ struct Shell : Environment, Application {
   std::uint64_t wall_us() const override { return clock_us; }
   std::uint64_t silent_us(NodeId) const override { return 0; }
   bool network_is_idle() const override { return false; }
-  DiskRoom disk_room() const override { return {}; }
+  DiskRoom disk_room() const override { return room; }
   std::vector<range::Descriptor> first_ranges() override {
     std::vector<range::Descriptor> ranges(kRanges);
     for (std::uint64_t i = 0; i < kRanges; ++i) {
@@ -87,6 +87,13 @@ struct Shell : Environment, Application {
     while (store->apply());
     store->end_round();
   }
+  void pass_a_quiet_period() {
+    if (std::exchange(ready.tidy, {})) store->tidied({}, {});
+    clock_us += timing::kQuietMs * 1000;
+    store->begin_tick();
+    store->tick();
+    settle();
+  }
   void fail_a_flush() {
     engine.fail_next(Error{"No space left on device"});
     BOOST_REQUIRE(!engine.flush().ok());
@@ -101,6 +108,7 @@ struct Shell : Environment, Application {
   store::MemoryLogStore log;
   Ready ready;
   std::size_t applied = 0;
+  DiskRoom room;
   std::uint64_t clock_us = 1'000'000;
   std::uint64_t keep_entries = range::RangeOptions{}.keep_entries;
   std::optional<Store> store;
@@ -127,11 +135,25 @@ BOOST_AUTO_TEST_CASE(a_log_is_cut_after_a_crash_that_followed_the_flush) {
   ready.clear();
   start();
   settle();
-  clock_us += timing::kQuietMs * 1000;
-  store->begin_tick();
-  store->tick();
-  settle();
+  pass_a_quiet_period();
   BOOST_TEST(base() == flushed);
+}
+
+BOOST_AUTO_TEST_CASE(entries_that_a_flush_has_overtaken_get_another) {
+  start();
+  settle();
+  store->propose(RangeId{1}, std::string(100'000, 'x'));
+  commit();
+  room.free = 0;
+  store->tick();
+  BOOST_REQUIRE(std::exchange(ready.flush, false) && applied == 0);
+  store->flushed(data->flush());
+  settle();
+  BOOST_REQUIRE(applied > 0);
+
+  pass_a_quiet_period();
+  pass_a_quiet_period();
+  BOOST_TEST(ready.flush);
 }
 
 BOOST_AUTO_TEST_CASE(a_disk_that_fails_after_the_founding_is_reopened) {
