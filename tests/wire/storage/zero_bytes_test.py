@@ -67,6 +67,19 @@ def test_a_single_node_restarts():
 
 @OWN
 @memory(400)
+def test_a_replayed_log_is_cut():
+    """With the default reserve, much log awaits a flush. A full disk asks for that at once."""
+    with SmallNodes(600, reserve=256 * MB) as site:
+        site.store("jobs", 20)
+        site.kill(0)
+        site.disks[0].fill_up()
+        site.start(0)
+        site.ctl("purge", "jobs", "--yes")
+        site.await_empty()
+
+
+@OWN
+@memory(400)
 def test_one_of_three():
     recovers(3, [2])
 
