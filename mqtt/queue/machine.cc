@@ -105,7 +105,7 @@ void Machine::unindex(Entry& entry) {
   const Counters& counters = entry.queue.header().counters;
   const auto has_counted = [&](Counter counter) { return counters.*counter > 0; };
   // A command for a queue that does not exist must not make its tenant known.
-  if (!usages_.contains(entry.tenant) && std::ranges::none_of(kCounters, has_counted)) return;
+  if (std::ranges::none_of(kCounters, has_counted) && !usages_.contains(entry.tenant)) return;
   Usage& usage = usages_[entry.tenant];
   changed_.insert(entry.tenant);
   usage.queues -= entry.counted.queues;
