@@ -80,8 +80,8 @@ class StorageAccounts {
     void charge(tenant::Amount before, tenant::Amount now);
 
     tenant::Amount under_way;
-    /// What wills and birth copies are about to add to the retained messages. It limits only
-    /// further ones, so that retaining a will takes no room from delivering another.
+    /// The cost of wills and Sparkplug birth copies that the retain range has yet to store. It is
+    /// not in `under_way`, because that would leave less room for delivering wills to sessions.
     tenant::Amount to_retain;
     /// The room by which the last publish was admitted. Sessions take their shares of this room,
     /// so that they do not drop a message because the room has gone since.
