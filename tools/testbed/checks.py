@@ -1,4 +1,5 @@
 """Expectations, and waits with a deadline."""
+import sys
 import time
 
 PATIENCE = 20  # seconds that something expected may take on a loaded machine
@@ -18,12 +19,16 @@ def equal(got, wanted, what=""):
 
 
 def until(condition, what, patience=PATIENCE):
-    """Polls for something that the broker does not announce on a socket, and returns it."""
-    began = time.monotonic()
+    """Polls for something that the broker does not announce on a socket, and returns it. A wait
+    that nearly fails is noted in the test's log, because it will fail on a slower machine.
+    """
+    began, waited = time.monotonic(), 0
     while not (result := condition()):
         waited = time.monotonic() - began
         check(waited < patience, f"not within {patience} s: {what}")
         time.sleep(min(0.01 + waited / 10, 0.15))  # many conditions start a process
+    if waited > patience / 2:
+        print(f"waited {waited:.0f} of {patience} s: {what}", file=sys.stderr)
     return result
 
 
