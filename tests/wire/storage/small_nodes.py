@@ -103,11 +103,11 @@ class SmallNodes(contextlib.ExitStack):
             return time.monotonic() - since > 4
         until(rests, "the disk is at rest", 30)
 
-    def await_empty(self):
+    def await_empty(self, patience=30):
         """An idle log may keep 4 MiB of garbage in its tables, and as much in its own log."""
         for index in range(len(self.disks)):
             try:
-                until(lambda: self.used(index) < 9 * MB, f"disk {index + 1} is won back", 30)
+                until(lambda: self.used(index) < 9 * MB, f"disk {index + 1} is won back", patience)
             except WireError:
                 subprocess.run(["du", "-ak", self.disks[index].data])
                 raise

@@ -12,6 +12,11 @@ from tools.testbed.packets import disconnect
 OWN = brokers(None)
 
 
+def paced(megabytes):
+    """The seconds that so much may take to reach a node without room (DiskRoom::delay_us())."""
+    return 30 + megabytes
+
+
 def store_backlog(site):
     absent = site.nodes[0].subscriber(("kept", 1), version=4, name="absent", clean=False)
     absent.send(disconnect(4))
@@ -23,7 +28,6 @@ def store_backlog(site):
 def delete_backlog(site):
     site.ctl("purge", "jobs", "--yes")
     site.ctl("end", "absent")
-    site.await_empty()
 
 
 def recovers(count, full, restart=False):
@@ -47,6 +51,7 @@ def recovers(count, full, restart=False):
             check(any(send(client, "jobs") == FULL for _ in range(1000)), "no publish is refused")
         site.ctl("tenant", "add", "other")
         delete_backlog(site)
+        site.await_empty()
         site.await_service()
         for index in full:
             until(lambda: site.ballast(index) >= 8 * MB, "the ballast is there again")
@@ -102,10 +107,13 @@ def misses_more_than_fits(size):
         store_backlog(site)
         site.kill(2)
         site.disks[2].fill_up()
-        site.store("jobs", RESERVE // MB + 10)
+        missed = RESERVE // MB + 10
+        site.store("jobs", missed)
         site.start(2, wait=False)
-        until(lambda: site.nodes[2].logged("stays behind|No space left"), "it has no room", 30)
+        until(lambda: site.nodes[2].logged("stays behind|No space left"), "it has no room",
+              paced(missed))
         delete_backlog(site)
+        site.await_empty(paced(missed))  # the leader holds its log while the follower takes it
         site.cluster.wait()
         site.cluster.wait_until_ready()
         site.await_service()
@@ -134,7 +142,7 @@ def test_a_snapshot_takes_the_room_of_the_data_that_it_replaces():
         until(lambda: max(site.used(0), site.used(1)) < 95 * MB, "the logs are cut", 60)
         site.start(2, wait=False)
         until(lambda: site.nodes[2].logged("discards its outdated data"), "it makes room", 30)
-        until(lambda: site.cluster.readyz(2)[0] == 200, "it has caught up", 60)
+        until(lambda: site.cluster.readyz(2)[0] == 200, "it has caught up", paced(80))
         site.kill(0)
         consume(site.nodes[2].subscriber(("$queue/jobs", 1), version=4), 80 * MB // PAYLOAD)
         check(not site.nodes[2].logged("cannot write"), "a write has failed")
