@@ -83,7 +83,7 @@ def test_line_by_line():
         equal(len(session.ask("ranges")), 10, "ranges")
         session.process.stdin.write("nonsense\nhelp\n")
         session.process.stdin.flush()
-        until(lambda: "balancers" in session.process.stdout.readline(), "help")
+        check(any("balancers" in line for line in session.process.stdout), "help")
         session.process.kill()  # as a terminal that is closed
         session.process.wait()
         equal(len(json.loads(console(data, "ranges", "--json"))), 10, "the next console")
