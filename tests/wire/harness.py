@@ -4,9 +4,9 @@ TIMES times. Prints `N passed, N failed, N skipped` last.
 
 A case takes a Node. @brokers says which configurations it runs on, each one a test of its own.
 What the node's memory peaks at during each case is printed, and bounded: see @memory.
+With SKALD_QUICK set, as by `./dev test`, the cases marked @slow are left out.
 """
 import contextlib
-import functools
 import functools
 import importlib.machinery
 import importlib.util
@@ -62,6 +62,12 @@ def brokers(*configurations):
 def on_one_and_three(case):
     """The case starts its own nodes, and runs with the argument 1 and with 3."""
     case.node_counts = (1, 3)
+    return case
+
+
+def slow(case):
+    """The case takes much CPU or awaits a long timeout, so only `./dev test --all` runs it."""
+    case.is_slow = True
     return case
 
 
@@ -159,9 +165,14 @@ class Runner:
             self.bystanders[loops] = Bystander(self.shared[loops])
         return self.shared[loops]
 
+    def cpu_seconds(self):
+        """Of this process, of the programs that have ended, and of the shared nodes."""
+        running = sum(node.cpu_seconds() for node in self.shared.values() if node.alive())
+        return running + sum(os.times()[:4])
+
     def run(self, name, function, loops):
         broker = None
-        started = time.monotonic()
+        started, cpu = time.monotonic(), self.cpu_seconds()
         try:
             if loops is None:
                 function()
@@ -199,9 +210,8 @@ class Runner:
         if not Costs.take(f"wire {file}: {name.split(' ')[0]}", name, limit):
             print(f"failed {name}: too much memory")
             outcome = "failed"
-        took = time.monotonic() - started
-        if took > 2:
-            print(f"{took:.1f} s {name}")
+        print(f"case took {time.monotonic() - started:.1f} s, "
+              f"CPU {self.cpu_seconds() - cpu:.1f} s: {name}")
         self.counts[outcome] += 1
         sys.stdout.flush()
 
@@ -229,6 +239,8 @@ def main(cases):
     runner = Runner()
     for name, function in list(cases.items()):
         if not name.startswith("test_") or word not in name:
+            continue
+        if hasattr(function, "is_slow") and os.environ.get("SKALD_QUICK"):
             continue
         if hasattr(function, "node_counts"):
             for count in function.node_counts * times:
