@@ -8,7 +8,7 @@ namespace skald {
 
 /// The highest data format version (level) that this source tree supports. Other code must use
 /// kRelease.level, which a test build can override.
-inline constexpr std::uint32_t kLevelNow = 2;
+inline constexpr std::uint32_t kLevelNow = 3;
 
 struct Release {
   const char* version;  ///< "1.0.0"
