@@ -49,6 +49,8 @@ BANS = [
     Ban("capnp", r'#include (<(capnp|kj)/|"[^"]*\.capnp\.h")', CODE,
         ["actors/*", "*codec*.cc", "kv/wire/capnp_bytes_codec.h", "tests/*"],
         "turn it into plain structs in the codec file of its schema"),
+    Ban("broker-part", r'#include "mqtt/broker/broker\.h"', ["mqtt/broker/*"],
+        ["mqtt/broker/broker.cc"], "a part knows the parts before it, never the broker"),
     Ban("command-line", r"#include <CLI/", CODE, ["tools/*"], "take options by arguments"),
     Ban("socket", r"#include <(sys/socket|netinet/|sys/epoll|sys/eventfd|poll\.h|event2/)", CORES,
         ["kv/store/*env*"], "bytes come in and go out by arguments; sockets live in actors/"),
@@ -271,7 +273,8 @@ class Tidy:
                 self.retired_words(path, self.code[path], RETIRED_NAMES)
         for path, text in sorted({**self.files, **self.documents}.items()):
             self.retired_words(path, text, RETIRED_WORDS)
-        self.actor_layers()
+        self.folder_cycles("actors")
+        self.folder_cycles("mqtt")
         self.pages()
         self.citations()
 
@@ -381,15 +384,16 @@ class Tidy:
             if layer in LAYERS and target.split("/")[0] not in LAYERS[layer].union(*more):
                 self.complain("layer", path, number, f"{layer}/ must not know {target}")
 
-    def actor_layers(self):
+    def folder_cycles(self, layer):
+        """A header and its source that stand directly in the layer count as one folder."""
         includes = collections.defaultdict(dict)  # folder: {included folder: (file, line)}
         for path, code in sorted(self.code.items()):
-            top, folder, *rest = path.split("/")
-            if top != "actors":
+            top, folder = re.split(r"[/.]", path)[:2]
+            if top != layer:
                 continue
-            if not rest:
+            if os.path.dirname(path) == "actors":
                 self.complain("actors-root", path, 1, "move it into the folder of its layer")
-            for line, other in numbered(r'^#include "actors/(\w+)/', code):
+            for line, other in numbered(rf'^#include "{layer}/(\w+)', code):
                 if other != folder:
                     includes[folder].setdefault(other, (path, line))
         try:

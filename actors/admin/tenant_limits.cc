@@ -58,7 +58,7 @@ std::function<session::Limits(const std::string&)> session_limits(const NodeStat
       tenant::changes_in(node.records.newest()->all(records::Kind::limit));
   return [rules, in_force = by_name(tenant::with_changes(rules->options->tenants, changes))](
              const std::string& tenant) {
-    return tenant::limits_of(rules->options->mqtt, settings_of(in_force, tenant));
+    return session::limits_of(rules->options->mqtt, settings_of(in_force, tenant));
   };
 }
 

@@ -8,7 +8,7 @@
 
 #include "actors/operations/tenants.h"
 #include "actors/state/node_state.h"
-#include "mqtt/tenant/limits.h"
+#include "mqtt/session/configured_limits.h"
 
 namespace skald::actors {
 

@@ -61,7 +61,8 @@ void trace_end(Connection& client, const auth::Directory& users) {
 }  // namespace
 
 Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
-    : loop_(node, loop, now_ms),
+    : ConnectionHost({loop_, connections_, departures_, lease_, drain_}),
+      loop_(node, loop, now_ms),
       connections_(loop_),
       stalled_(loop_, connections_),
       tenant_limits_(loop_),
@@ -87,7 +88,6 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
                              .consumers = consumers_,
                              .readers = readers_}),
       drain_(node.loops),
-      read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]),
       last_tick_ms_(loop_.now_ms) {
   set_users(node.users);
   take_options(node.options);
@@ -200,7 +200,7 @@ void Broker::add(Connection& connection) {
   idle_mode_.end();
   connections_.add(connection);
   if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
-  wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
+  connections_.wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
   if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }

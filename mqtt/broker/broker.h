@@ -17,6 +17,7 @@
 
 #include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/drain.h"
 #include "mqtt/broker/connections/overdue_answers.h"
@@ -50,7 +51,7 @@ namespace skald::broker {
 
 class Connection;
 
-class Broker {
+class Broker final : public ConnectionHost {
  public:
   Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms);
   ~Broker() { loop_.dispatch.back_pressure().detach_pauses(); }
@@ -58,9 +59,7 @@ class Broker {
   // -- before any input ---------------------------------------------------------------------------
 
   void set_time(mqtt::TimeMs now_ms) { loop_.now_ms = loop_.workspace.now_ms = now_ms; }
-  /// Makes the next publishes see the node's latest subscriptions. Call this after each socket
-  /// read, and before handling each actor message.
-  void new_burst() {
+  void new_burst() override {
     loop_.dispatch.new_burst();
     take_records();
   }
@@ -88,48 +87,15 @@ class Broker {
   auth::Explanation explain(const auth::IdentityRef& identity, auth::Action action,
                             const std::string& client_id, std::string topic);
 
-  // -- for the connections of this loop -----------------------------------------------------------
-
   mqtt::TimeMs now_ms() const { return loop_.now_ms; }
-  tenant::Pool& input_aside() { return loop_.input_aside; }
-  session::Workspace& workspace() { return loop_.workspace; }
   dispatch::Dispatch& dispatch() { return loop_.dispatch; }
-  TimingWheel& wheel() { return connections_.wheel(); }
   LoopAuthority& authority() { return loop_.authority; }
   LoopRights& rights() { return loop_.rights; }
-  const LeaseBarrier& lease() const { return lease_; }
-  const Admission& admission() const { return attachments_.admission(); }
   const config::Options& options() const { return loop_.node.options; }
-  /// The buffer that all connections read into.
-  char* read_buffer() { return read_buffer_.get(); }
 
   /// Adds a new connection, and starts the timeout for its CONNECT. The object must live until its
-  /// end() is called (see mark_closed()).
+  /// end() is called (see Connections::mark_closed()).
   void add(Connection& connection);
-  /// Dispatches and acknowledges the publication that the session has just received.
-  void publish(Connection& from);
-  const Drain& drain() const { return drain_; }
-  /// Call this after all packets from one read of the connection have been handled.
-  void burst_done(Connection& from);
-  /// Handles the SUBSCRIBE or UNSUBSCRIBE that was just received.
-  void subscribe(Connection& from);
-  void attach_session(Connection& connection) { attachments_.attach(connection); }
-  codec::ReasonCode enter_tenant(Connection& connection);
-  /// Sends CONNACK, once the connection has become the owner of its client id.
-  void accept_session(Connection& connection, const inbox::SessionState* state);
-  /// Call this when the client has read bytes or sent acks. Resumes the publishers and deliveries
-  /// that were waiting for it.
-  void progressed(Connection& connection);
-  /// Unregisters an ended session and its subscriptions, and logs the end. The socket may linger.
-  void session_over(Connection& connection);
-  /// True if closing the connection must wait until the inbox has committed its Detach. Otherwise a
-  /// quick reconnect could trigger the client's will.
-  bool delays_goodbye(const Connection& connection) const;
-  Departures& departures() { return departures_; }
-  /// Registers a paused connection, so that each tick calls its Connection::rested().
-  void rest(Connection& connection) { connections_.rest(connection); }
-  /// Schedules Connection::end() for the end of the round, when no caller is using the session.
-  void mark_closed(Connection& connection) { connections_.mark_closed(connection); }
 
   // -- from others --------------------------------------------------------------------------------
 
@@ -210,6 +176,18 @@ class Broker {
   LoopReport report();
 
  private:
+  // ConnectionHost
+  bool takes_connect() const override { return !attachments_.admission().is_full(); }
+  codec::ReasonCode enter_tenant(Connection& connection) override;
+  void attach_session(Connection& connection) override { attachments_.attach(connection); }
+  void accept_session(Connection& connection, const inbox::SessionState* state) override;
+  void publish(Connection& from) override;
+  void subscribe(Connection& from) override;
+  void burst_done(Connection& from) override;
+  void progressed(Connection& connection) override;
+  bool delays_goodbye(const Connection& connection) const override;
+  void session_over(Connection& connection) override;
+
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
@@ -281,7 +259,6 @@ class Broker {
 
   Drain drain_;
   IdleMode idle_mode_;
-  std::unique_ptr<char[]> read_buffer_;
   std::string properties_;  // buffer for the current publish, if the broker adds properties
   mqtt::TimeMs last_tick_ms_ = 0;
   std::uint64_t records_version_ = 0;

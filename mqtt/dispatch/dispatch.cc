@@ -6,7 +6,7 @@
 #include "config/base/assert.h"
 #include "config/base/random.h"
 #include "config/filters.h"
-#include "mqtt/sink/envelope.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
 #include "mqtt/topic/topic.h"
 
@@ -46,12 +46,12 @@ void Dispatch::set_sinks(std::string list) {
 }
 
 bool Dispatch::is_of_removed_sink(std::string_view tenant, std::string_view queue) const {
-  return sink::is_sink_queue(queue) && sinks_ &&
+  return queue::kind_of(queue) == queue::Kind::sink && sinks_ &&
          !sink::lists(*sinks_, tenant, topic::parse_filter(queue).group);
 }
 
 bool Dispatch::is_of_rule(std::string_view tenant, std::string_view queue) const {
-  return sink::is_sink_queue(queue) && sinks_ &&
+  return queue::kind_of(queue) == queue::Kind::sink && sinks_ &&
          sinks_->find(sink::rule_entry(tenant, topic::parse_filter(queue).group)) != sinks_->npos;
 }
 
@@ -253,7 +253,7 @@ void Dispatch::limit_groups(MatchEntry& entry) const {
   if (last_tenant_.fan_out.max_groups == 0) return;
   // Sinks and streams must get every acknowledged message.
   const auto is_exempt = [](const SharedTarget& one) {
-    return sink::is_sink_queue(one.id) || stream::is_id(one.id);
+    return queue::kind_of(one.id) != queue::Kind::group;
   };
   const std::size_t most =
       last_tenant_.fan_out.max_groups + std::ranges::count_if(entry.groups, is_exempt);

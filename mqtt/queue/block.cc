@@ -5,7 +5,6 @@
 #include "mqtt/presence_guards.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/queue.h"
-#include "mqtt/sink/envelope.h"
 
 namespace skald::queue {
 
@@ -53,7 +52,7 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
   const Consumer& consumer = queue.consumers().at(id);
   const std::vector<Claim>& open = consumer.claims;
   const Settings& settings = queue.header().settings;
-  const bool is_sink = sink::is_sink_queue(queue.id());
+  const bool is_sink = queue.kind() == Kind::sink;
   Claims claims{.consumer = id,
                 .from = from,
                 .lowest = open.empty() ? consumer.last + 1 : open.front().number,

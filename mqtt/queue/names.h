@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "mqtt/queue/types.h"
+#include "mqtt/topic/streams.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::queue {
@@ -42,6 +43,23 @@ inline bool is_valid_id(std::string_view id) {
 /// declared, but the first Append creates it, and it has no route and no members.
 inline constexpr std::string_view kDelayedName = "$delayed";
 inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";
+
+/// What a receiver of Appends is for. Its id tells that, so no record stores it.
+enum class Kind : std::uint8_t {
+  group,  ///< a shared group, or a declared queue
+  sink,
+  delayed,
+  stream,
+};
+
+inline Kind kind_of(std::string_view id) {
+  if (id.starts_with(topic::kStream)) return Kind::stream;
+  if (id.starts_with("$share/sink:")) return Kind::sink;
+  return id == kDelayedId ? Kind::delayed : Kind::group;
+}
+
+/// True if its messages are stored with their author (envelope.h).
+constexpr bool has_envelopes(Kind kind) { return kind == Kind::sink || kind == Kind::delayed; }
 
 /// The pseudo-filter under which a declared queue has an extra route in the dist range, so that
 /// loops can find the queue by name.

@@ -7,7 +7,6 @@
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/intake.h"
 #include "mqtt/queue/retries.h"
-#include "mqtt/sink/envelope.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::queue {
@@ -241,7 +240,7 @@ void Queue::end_consumer(const Step& step, Consumer& consumer, const Leave& leav
 /// Requeues a message that the consumer has not acknowledged by the end of its connection.
 void Queue::blame(const Step& step, const Consumer& consumer, const Claim& claim,
                   Leave::Blame blame) {
-  const bool is_sink = sink::is_sink_queue(id_);  // a message cannot crash a sink
+  const bool is_sink = kind_ == Kind::sink;  // a message cannot crash a sink
   if (step.level < kRetryLevel || !SKALD_GUARD(Guard::kOnlyEvidenceCharged))
     return try_again(step, claim.offset, !is_sink);
   if (consumer.is_alone && claim.number == 1 && blame == Leave::Blame::first)

@@ -66,6 +66,7 @@ class Queue {
   bool has_hoarder() const;
   const std::string& prefix() const { return prefix_; }
   const std::string& id() const { return id_; }
+  Kind kind() const { return kind_; }
   const Header& header() const { return header_; }
   const Backlog& backlog() const { return backlog_; }
   const Consumers& consumers() const { return consumers_; }
@@ -106,9 +107,10 @@ class Queue {
 
   const std::string prefix_;
   const std::string id_;
+  const Kind kind_ = kind_of(id_);
   RecentNumbers& recent_;
   Header header_;
-  Backlog backlog_{header_, id_ == kDelayedId};
+  Backlog backlog_{header_, kind_ == Kind::delayed};
   Consumers consumers_;
   std::map<std::string, Membership> members_;
   Passes passes_{header_, backlog_, consumers_, members_};

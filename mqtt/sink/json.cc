@@ -168,7 +168,8 @@ void put_member(std::string& out, std::string_view name, const Value& value) {
       out.begin() + before, out.end(), [](char c) { return c == '\n' || c == '\r'; }, ' ');
 }
 
-void put_time_member(std::string& out, const Envelope& row, const config::SinkOptions& options) {
+void put_time_member(std::string& out, const queue::Envelope& row,
+                     const config::SinkOptions& options) {
   json_writer::Members json(out);
   if (options.time_format == config::SinkTimeFormat::ms) return json.number("time", row.time_ms);
   json.text("time", rfc3339_text(row.time_us()));

@@ -20,7 +20,8 @@ void put_json(std::string& out, const Row& row, const config::SinkOptions& optio
 /// Appends a member to the open object at the end of `out`. A value that is no UTF-8 text is
 /// written as NAME_base64.
 void put_member(std::string& out, std::string_view name, const Value& value);
-void put_time_member(std::string& out, const Envelope& row, const config::SinkOptions& options);
+void put_time_member(std::string& out, const queue::Envelope& row,
+                     const config::SinkOptions& options);
 void put_payload_member(std::string& out, std::string_view payload,
                         const config::SinkOptions& options);
 

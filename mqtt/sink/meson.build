@@ -1,10 +1,10 @@
 cpp.check_header('protozero/pbf_reader.hpp', required: true)
 sink_lib = static_library('skald_sink',
-  files('batcher.cc', 'envelope.cc', 'http_exchange.cc', 'json.cc', 'line_protocol.cc',
+  files('batcher.cc', 'http_exchange.cc', 'json.cc', 'line_protocol.cc',
         'message.cc', 'messages_table.cc', 'preview.cc', 'properties.cc', 'republisher.cc',
         'resend_log.cc', 'select.cc', 'shaper.cc', 'sink.cc', 'sparkplug_json.cc',
         'sql_functions.cc', 'times.cc', 'value.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, auth, client, publication, topic, jansson, absl_map,
+  dependencies: [config, auth, client, publication, queue, topic, jansson, absl_map,
                  dependency('absl_time'), dependency('sqlite3', version: '>=3.40')])
 sink = declare_dependency(link_with: sink_lib, dependencies: [absl_map])

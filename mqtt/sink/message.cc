@@ -28,7 +28,7 @@ Message::Message(std::string_view body, std::uint64_t now_ms) : bytes_(body) {
     encoded_.remove_prefix(std::min(kExpiryBytes, encoded_.size()));
   }
   std::string_view rest = encoded_;
-  take_envelope(rest, *this);
+  queue::take_envelope(rest, *this);
   properties = read_properties(rest);
 }
 

@@ -8,13 +8,13 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/sink/envelope.h"
+#include "mqtt/queue/envelope.h"
 #include "mqtt/sink/properties.h"
 
 namespace skald::sink {
 
 /// The unit that a target stores. It does not own its bytes.
-struct Row : Envelope {
+struct Row : queue::Envelope {
   std::string_view topic{};
   std::string_view payload{};
   Properties properties{};

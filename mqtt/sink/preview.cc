@@ -38,7 +38,7 @@ Result<std::string> preview(const config::SinkOptions& options, std::string_view
   }
   Result<Shaper> shaper = Shaper::make(options);
   if (!shaper) return shaper.error();
-  const Id id(now_ms, 0, 0);
+  const queue::Id id(now_ms, 0, 0);
   Message message(Row{{id.text(), now_ms, 1, false, "test"}, topic, payload});
   if (const Status shaped = shaper->shape(message); !shaped) {
     return Error{"it would become a dead letter: " +

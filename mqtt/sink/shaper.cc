@@ -28,7 +28,7 @@ bool is_column_name(std::string_view name) {
 /// Digits below the microsecond, which keep the messages of different loops apart.
 std::uint64_t nanos_of(std::string_view id) {
   std::uint64_t bits = 0;
-  if (id.size() == Id::kSize) std::from_chars(id.end() - 8, id.end(), bits, 16);
+  if (id.size() == queue::Id::kSize) std::from_chars(id.end() - 8, id.end(), bits, 16);
   return bits % 1000;
 }
 
@@ -121,10 +121,10 @@ const Value* Shaper::column(Values values, Role role) const {
 Status Shaper::add_row(Message& message, Values values) {
   if (count_ == kMaxRows) return Error{"it makes over " + std::to_string(kMaxRows) + " rows"};
   MadeRow row;
-  static_cast<Envelope&>(row) = message;
+  static_cast<queue::Envelope&>(row) = message;
   row.topic = message.topic;
   if (const std::size_t number = count_++; number > 0)
-    row.id = row.keep(id_of_row(message.id, number));
+    row.id = row.keep(queue::id_of_row(message.id, number));
   for (const auto& [role, part] : {std::pair(id, &row.id),
                                    {topic, &row.topic},
                                    {client_id, &row.client_id},
@@ -169,7 +169,7 @@ Result<bool> Shaper::set_time(MadeRow& row, Values values) const {
 }
 
 /// Each further row of a series is a millisecond later. A smaller step would meet the next message
-/// of a burst; see Stamps.
+/// of a burst; see queue::Stamps.
 void Shaper::shift_time(MadeRow& row, std::string_view series) {
   if (select_) row.time_ms += rows_of_series_[std::string(series)]++;
 }

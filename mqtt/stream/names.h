@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "config/limits.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::stream {
@@ -23,7 +24,7 @@ inline std::string alias_of(std::string_view name) {
 inline std::string id_of(std::string_view name, std::string_view filter) {
   return alias_of(name).append("/").append(filter);
 }
-inline bool is_id(std::string_view id) { return id.starts_with(topic::kStream); }
+inline bool is_id(std::string_view id) { return queue::kind_of(id) == queue::Kind::stream; }
 inline bool is_valid_name(std::string_view name) {
   return !name.empty() && name.find_first_of("/+#") == name.npos;
 }

@@ -26,11 +26,11 @@
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/dead_letter.h"
+#include "mqtt/queue/envelope.h"
 #include "mqtt/queue/records.h"
 #include "mqtt/records/state.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
-#include "mqtt/sink/envelope.h"
 #include "mqtt/stream/records.h"
 #include "mqtt/tenant/node_use.h"
 #include "mqtt/tombstones.h"
@@ -571,7 +571,8 @@ void pin_node_messages() {
     rewriter.put(again, item.publication, item.sender, item.member);
   BOOST_CHECK(again == items);
 
-  sink::put_envelope(envelope, {sink::Id(201, 202, 203).text(), 204, 2, flag(1), "client", "user"});
+  queue::put_envelope(envelope,
+                      {queue::Id(201, 202, 203).text(), 204, 2, flag(1), "client", "user"});
   pin("sink.envelope", envelope);
 }
 

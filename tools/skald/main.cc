@@ -29,8 +29,8 @@
 #include "config/load.h"
 #include "gossip/hello.h"
 #include "mqtt/auth/load_directory.h"
+#include "mqtt/session/configured_limits.h"
 #include "mqtt/sink/shaper.h"
-#include "mqtt/tenant/limits.h"
 #include "tools/bench/cli.h"
 #include "tools/skald/cert.h"
 #include "tools/skald/console.h"
@@ -98,7 +98,7 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
   auto loaded = skald::config::load(request);
   if (!loaded) return loaded;
   if (const skald::Status sound = skald::sink::check_selects(*loaded); !sound) return sound.error();
-  for (std::string& line : skald::tenant::warnings(loaded->options)) {
+  for (std::string& line : skald::session::ignored_settings(loaded->options)) {
     loaded->warnings.push_back(std::move(line));
   }
   return loaded;

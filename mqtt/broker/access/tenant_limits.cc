@@ -7,8 +7,8 @@
 #include "config/limits.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/queue/types.h"
+#include "mqtt/session/configured_limits.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/tenant/limits.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -60,13 +60,13 @@ const session::Limits* TenantLimits::keep(const session::Limits& limits) {
 }
 
 void TenantLimits::set(const config::Options& options) {
-  node_limits_ = keep(tenant::node_limits(options.mqtt));
+  node_limits_ = keep(session::node_limits(options.mqtt));
   loop_.workspace.limits = *node_limits_;
   tenants_.clear();
   renewed_.clear();
   fan_out_.clear();
   for (const config::TenantOptions& one : options.tenants) {
-    tenants_[one.name] = keep(tenant::limits_of(options.mqtt, one.settings));
+    tenants_[one.name] = keep(session::limits_of(options.mqtt, one.settings));
     const dispatch::FanOut fan_out{
         .max_groups = static_cast<std::uint32_t>(one.settings.get(TenantKey::max_group_fanout)),
         .rated = one.settings.is_set(TenantKey::total_transient_fan_out_bytes_per_seconds)};

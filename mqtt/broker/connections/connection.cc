@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "kv/timing.h"
-#include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/answer_time.h"
+#include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/publishing/lease_barrier.h"
+#include "mqtt/broker/sessions/departures.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
 
@@ -41,8 +43,8 @@ std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint
 
 }  // namespace
 
-Connection::Connection(Broker& broker, ClientTransport& transport, Peer peer)
-    : broker_(broker), transport_(transport), session_(broker.workspace()), peer_(std::move(peer)) {
+Connection::Connection(ConnectionHost& host, ClientTransport& transport, Peer peer)
+    : host_(host), transport_(transport), session_(loop().workspace), peer_(std::move(peer)) {
   session_.shell = this;
 }
 
@@ -55,14 +57,14 @@ bool Connection::must_wait() const {
 }
 
 bool Connection::may_be_served() const {
-  return broker_.lease().serves_clients() &&
-         (session_.state() != Session::State::awaits_connect || !broker_.admission().is_full());
+  return host_.parts.lease.serves_clients() &&
+         (session_.state() != Session::State::awaits_connect || host_.takes_connect());
 }
 
 void Connection::postpone() {
   postponed_ = true;
   rest();
-  if (session_.is_traced() && !broker_.lease().serves_clients()) {
+  if (session_.is_traced() && !host_.parts.lease.serves_clients()) {
     session_.tell_tracer(
         {.what = trace::What::held,
          .any_topic = true,
@@ -71,15 +73,15 @@ void Connection::postpone() {
 }
 
 Connection::Space Connection::space() {
-  if (phase_ != Phase::open) return {broker_.read_buffer(), kReadSize};
+  if (phase_ != Phase::open) return {connections().read_buffer(), kReadSize};
   const std::size_t size = Pace::at_once(kReadSize, session_.limits().bytes_in_per_second);
   // Append the new bytes to input_ if the packet is too large for the shared buffer, or the client
   // has to wait.
   aside_ =
       must_wait() || input_.size() > kCarryMax || session_.needed() > kCarryMax + kReadSize / 2;
-  if (aside_) return {broker_.read_buffer(), size};
+  if (aside_) return {connections().read_buffer(), size};
   // Copy the unfinished packet of the last read in front of the new bytes.
-  char* start = broker_.read_buffer();
+  char* start = connections().read_buffer();
   std::memcpy(start, input_.data(), input_.size());
   return {start + input_.size(), size};
 }
@@ -90,9 +92,9 @@ void Connection::received(std::size_t n) {
   if (phase_ != Phase::open) return;
   if (n == 0) return;
   session_.counters().bytes_received += n;
-  broker_.connections().counts(position).received_bytes += n;
+  connections().counts(position).received_bytes += n;
   const std::uint64_t rate = session_.limits().bytes_in_per_second;
-  if (rate != 0 && in_.passed(n, rate, broker_.now_ms())) [[unlikely]] {
+  if (rate != 0 && in_.passed(n, rate, loop().now_ms)) [[unlikely]] {
     read_enough_ = true;
     rest();
   }
@@ -102,12 +104,12 @@ void Connection::received(std::size_t n) {
   if (!postponed_ && !may_be_served()) [[unlikely]]
     postpone();
   if (aside_ || postponed_) {
-    input_.append(broker_.read_buffer() + (aside_ ? 0 : input_.size()), n);
+    input_.append(connections().read_buffer() + (aside_ ? 0 : input_.size()), n);
     process_aside();
   } else {
     const std::size_t carried = input_.size();
     input_.clear();
-    process({broker_.read_buffer(), carried + n});
+    process({connections().read_buffer(), carried + n});
   }
 }
 
@@ -117,12 +119,12 @@ void Connection::process_aside() {
     return read_on();
   }
   if (session_.publish_blocked() || postponed_) {
-    session_.was_not_read(broker_.now_ms());  // waiting packets still count for the keep-alive
+    session_.was_not_read(loop().now_ms);  // waiting packets still count for the keep-alive
     processing_ = true;
     const Session::Event event =
-        session_.receive_past_block(input_, scan_, broker_.now_ms(), postponed_);
+        session_.receive_past_block(input_, scan_, loop().now_ms, postponed_);
     processing_ = false;
-    broker_.burst_done(*this);
+    host_.burst_done(*this);
     if (event == Session::Event::closed) linger();
   } else if (session_.state() != Session::State::connecting) {
     if (input_.size() < session_.needed()) return;
@@ -147,7 +149,7 @@ void Connection::ended() {
     if (phase_ != Phase::open || session_.state() != Session::State::connected || !must_wait())
       return lost();
   }
-  if (question_ != 0) broker_.authority().postpone(question_);
+  if (question_ != 0) loop().authority.postpone(question_);
   ended_early_ = true;
   set_reading(false);
 }
@@ -169,7 +171,7 @@ void Connection::lost() {
         session_.state() == Session::State::awaits_connect && input_.empty() && *why == '\0';
     session_.connection_lost(*why == '\0' ? End::connection_closed : End::protocol_error, why);
   }
-  broker_.mark_closed(*this);
+  connections().mark_closed(*this);
 }
 
 // -- packets
@@ -179,13 +181,13 @@ void Connection::process(std::string_view in) {
   while (!in.empty()) {
     if (access_.service && !has_rights_for(in)) [[unlikely]]
       break;
-    const Session::Step step = session_.receive(in, broker_.now_ms());
+    const Session::Step step = session_.receive(in, loop().now_ms);
     in.remove_prefix(step.consumed);
     if (!carry_out(step)) break;
   }
   processing_ = false;
   if (session_.state() != Session::State::closed) set_aside(in);
-  broker_.burst_done(*this);
+  host_.burst_done(*this);
   if (session_.state() == Session::State::closed) linger();
 }
 
@@ -195,11 +197,11 @@ bool Connection::carry_out(Session::Step step) {
     case Session::Event::handled:
       return true;
     case Session::Event::publish:
-      broker_.publish(*this);
+      host_.publish(*this);
       return true;
     case Session::Event::subscribe:
     case Session::Event::unsubscribe:
-      broker_.subscribe(*this);
+      host_.subscribe(*this);
       return true;
     case Session::Event::connect:
       on_connect();
@@ -220,7 +222,7 @@ void Connection::set_aside(std::string_view rest) {
   scan_ = 0;
   if (input_.empty() && input_.capacity() > 256) input_ = {};
   if (!session_.publish_blocked()) return;
-  session_.receive_past_block(input_, scan_, broker_.now_ms());
+  session_.receive_past_block(input_, scan_, loop().now_ms);
   read_on();
 }
 
@@ -232,10 +234,10 @@ void Connection::refuse(codec::ReasonCode reason, End end, const char* why) {
   // The last packet received is the CONNECT, so the time limit counts from its arrival.
   const std::uint64_t last_try = session_.last_received_ms() + kKeptOutMs;
   // An AUTH exchange cannot be retried without the client.
-  if (codec::passes_by_itself(reason) && broker_.now_ms() < last_try && !exchange_) {
+  if (codec::passes_by_itself(reason) && loop().now_ms < last_try && !exchange_) {
     kept_out_ = true;
     why_kept_out_ = why;
-    broker_.wheel().add(*this, std::min(broker_.now_ms() + kTryAgainMs, last_try));
+    connections().wheel().add(*this, std::min(loop().now_ms + kTryAgainMs, last_try));
     return;
   }
   session_.refuse(reason, end, why);
@@ -252,10 +254,10 @@ void Connection::overtaken() {
 
 void Connection::granted(const inbox::SessionState* state) {
   if (session_.state() != Session::State::connecting) return;
-  broker_.accept_session(*this, state);
+  host_.accept_session(*this, state);
   if (session_.keep_alive_s() == 0) transport_.probe();
-  watch_over(broker_.now_ms());
-  broker_.dispatch().mark_dirty(session_);
+  watch_over(loop().now_ms);
+  loop().dispatch.mark_dirty(session_);
   if (!processing_) serve_waiting();  // otherwise process() continues after the CONNECT
 }
 
@@ -285,14 +287,14 @@ void Connection::read_on() {
   give_back_aside();
   if (input_.size() <= kAsideMax) return set_reading(true);
   if (!session_.awaits_acks()) return set_reading(false);
-  tenant::Pool::Holder& aside = broker_.input_aside().of(session_.tenant());
+  tenant::Pool::Holder& aside = loop().input_aside.of(session_.tenant());
   aside.add(aside_counted_ = static_cast<std::uint32_t>(input_.size()));
-  set_reading(aside.room() > 0 && input_.size() < broker_.options().mqtt.publisher_credit);
+  set_reading(aside.room() > 0 && input_.size() < loop().node.options.mqtt.publisher_credit);
 }
 
 void Connection::give_back_aside() {
   if (aside_counted_ > 0)
-    broker_.input_aside().of(session_.tenant()).remove(std::exchange(aside_counted_, 0));
+    loop().input_aside.of(session_.tenant()).remove(std::exchange(aside_counted_, 0));
 }
 
 void Connection::set_reading(bool reading) {
@@ -306,25 +308,25 @@ void Connection::watch() {
   transport_.watch(watched);
   // Keep-alive is suspended while we do not read the client's socket.
   if (watched && session_.state() == Session::State::connected) {
-    session_.was_not_read(broker_.now_ms());
+    session_.was_not_read(loop().now_ms);
   }
 }
 
 /// Pauses the connection. The broker then polls rested() with each tick.
 void Connection::rest() {
   watch();
-  broker_.rest(*this);
+  connections().rest(*this);
 }
 
 bool Connection::rested() {
-  const std::uint64_t now = broker_.now_ms();
+  const std::uint64_t now = loop().now_ms;
   if (postponed_ && may_be_served()) {
     postponed_ = false;
-    broker_.new_burst();
+    host_.new_burst();
     if (session_.state() != Session::State::connecting || !must_wait()) serve_waiting();
   }
   const bool is_new = session_.state() != Session::State::connected;
-  if (postponed_ && is_new && broker_.lease().refuses_clients()) {
+  if (postponed_ && is_new && host_.parts.lease.refuses_clients()) {
     close(codec::ReasonCode::server_busy, End::server_busy,
           "this node has lost contact with its cluster");
   }
@@ -335,7 +337,7 @@ bool Connection::rested() {
   if (sent_enough_ && out_.is_due(now)) {
     sent_enough_ = false;
     writing_ = false;
-    broker_.dispatch().mark_dirty(session_);
+    loop().dispatch.mark_dirty(session_);
   }
   return !read_enough_ && !sent_enough_ && !postponed_;
 }
@@ -365,7 +367,7 @@ void Connection::flush() {
       writing_ = true;
       return;
     }
-    if (written.size > 0 && rate != 0 && out_.passed(written.size, rate, broker_.now_ms()))
+    if (written.size > 0 && rate != 0 && out_.passed(written.size, rate, loop().now_ms))
         [[unlikely]] {
       sent_enough_ = true;
       writing_ = true;
@@ -378,9 +380,9 @@ void Connection::flush() {
       break;
     }
   }
-  if (session_.drained(broker_.now_ms())) broker_.dispatch().mark_dirty(session_);
+  if (session_.drained(loop().now_ms)) loop().dispatch.mark_dirty(session_);
   count_output();
-  broker_.progressed(*this);
+  host_.progressed(*this);
   if (session_.state() == Session::State::closed && !processing_) linger();
 }
 
@@ -394,7 +396,7 @@ ClientTransport::Written Connection::write_some(std::uint64_t rate) {
   owed_ = written.full;
   if (written.size > 0) {
     session_.counters().bytes_sent += written.size;
-    ClientCounts& counts = broker_.connections().counts(position);
+    ClientCounts& counts = connections().counts(position);
     counts.sent += session_.take_sent();
     counts.sent_bytes += written.size;
     output.consume(written.size);
@@ -413,7 +415,7 @@ void Connection::close(codec::ReasonCode reason, End end, const char* why,
 void Connection::displace() {
   if (phase_ == Phase::open)
     session_.connection_lost(End::server_busy, "too many sockets are not logged in");
-  broker_.mark_closed(*this);
+  connections().mark_closed(*this);
 }
 
 bool Connection::close_if_revoked() {
@@ -426,14 +428,14 @@ bool Connection::close_if_revoked() {
 /// reason, if one was sent.
 void Connection::linger() {
   if (phase_ == Phase::open) {
-    const bool waits = broker_.delays_goodbye(*this);
+    const bool waits = host_.delays_goodbye(*this);
     phase_ = waits ? Phase::detaching : Phase::lingering;
-    if (waits) broker_.departures().await_detach(*this);
+    if (waits) host_.parts.departures.await_detach(*this);
     forget_question();
-    broker_.session_over(*this);
+    host_.session_over(*this);
     const std::uint64_t commit_ms =
-        timing::kAwaitCommitsUs / 1000 * broker_.options().cluster.time_scale;
-    broker_.wheel().add(*this, broker_.now_ms() + (waits ? commit_ms : kLingerMs));
+        timing::kAwaitCommitsUs / 1000 * loop().node.options.cluster.time_scale;
+    connections().wheel().add(*this, loop().now_ms + (waits ? commit_ms : kLingerMs));
     read_enough_ = postponed_ = false;
     if (sent_enough_) sent_enough_ = writing_ = false;
     set_reading(true);
@@ -444,7 +446,7 @@ void Connection::linger() {
   }
   if (phase_ != Phase::lingering || owed_ || !session_.output().empty()) return;
   if (session_.end() == End::by_client) {
-    broker_.mark_closed(*this);
+    connections().mark_closed(*this);
   } else {
     transport_.end_output();
   }
@@ -453,14 +455,14 @@ void Connection::linger() {
 void Connection::say_goodbye() {
   if (phase_ != Phase::detaching) return;
   phase_ = Phase::lingering;
-  broker_.wheel().add(*this, broker_.now_ms() + kLingerMs);
+  connections().wheel().add(*this, loop().now_ms + kLingerMs);
   flush();
 }
 
 void Connection::on_timer() {
   if (phase_ == Phase::detaching) return say_goodbye();
   if (phase_ == Phase::lingering) {
-    broker_.mark_closed(*this);
+    connections().mark_closed(*this);
     return;
   }
   if (session_.state() == Session::State::connecting) {
@@ -469,8 +471,8 @@ void Connection::on_timer() {
       return;
     }
     kept_out_ = false;
-    broker_.wheel().add(
-        *this, session_.last_received_ms() + answer_time_ms(broker_.options().mqtt) + kTryAgainMs);
+    connections().wheel().add(*this, session_.last_received_ms() +
+                                         answer_time_ms(loop().node.options.mqtt) + kTryAgainMs);
     tried_again = true;
     log_in();
     return;
@@ -481,13 +483,13 @@ void Connection::on_timer() {
   }
   session_.shrink();
   // A client that is not being read cannot show that it is alive, so treat it as heard just now.
-  watch_over(watched_ ? session_.last_received_ms() : broker_.now_ms());
+  watch_over(watched_ ? session_.last_received_ms() : loop().now_ms);
 }
 
 /// Closes the connection if its keep-alive or its login has expired. Otherwise sets the timer for
 /// the next check. `heard_ms` is the time of the client's last sign of life.
 void Connection::watch_over(std::uint64_t heard_ms) {
-  const std::uint64_t now = broker_.now_ms();
+  const std::uint64_t now = loop().now_ms;
   if (now >= expires_ms_) {
     close(codec::ReasonCode::maximum_connect_time, End::not_authorized, "the login has expired");
     return;
@@ -504,15 +506,15 @@ void Connection::watch_over(std::uint64_t heard_ms) {
   if (next == kNever) {
     TimingWheel::remove(*this);
   } else {
-    broker_.wheel().add(*this, next);
+    connections().wheel().add(*this, next);
   }
 }
 
 void Connection::end() {
-  if (phase_ == Phase::open) broker_.session_over(*this);
+  if (phase_ == Phase::open) host_.session_over(*this);
   give_back_aside();
   forget_question();
-  broker_.departures().forget(session_id);
+  host_.parts.departures.forget(session_id);
   phase_ = Phase::ended;
   TimingWheel::remove(*this);
   session_.output().clear();

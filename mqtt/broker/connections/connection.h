@@ -15,6 +15,7 @@
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/authorizer.h"
 #include "mqtt/broker/connections/client_transport.h"
+#include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/pace.h"
 #include "mqtt/broker/connections/peer.h"
 #include "mqtt/broker/connections/timing_wheel.h"
@@ -27,8 +28,6 @@
 
 namespace skald::broker {
 
-class Broker;
-
 /// A connection is its own timer; on_timer() lists its uses.
 class Connection : public TimingWheel::Timer {
  public:
@@ -37,8 +36,8 @@ class Connection : public TimingWheel::Timer {
   static constexpr std::size_t kReadSize = 64 * 1024;
   static constexpr std::size_t kCarryMax = 16 * 1024;
 
-  /// `broker` and `transport` must outlive the connection.
-  Connection(Broker& broker, ClientTransport& transport, Peer peer);
+  /// `host` and `transport` must outlive the connection.
+  Connection(ConnectionHost& host, ClientTransport& transport, Peer peer);
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -91,10 +90,10 @@ class Connection : public TimingWheel::Timer {
   /// Called when the HTTP permission service has answered. Resumes the work that waited for the
   /// answer: the will's check, the next packet, or deliveries.
   void rights_known();
-  /// Sends the last bytes that Broker::delays_goodbye() has held back.
+  /// Sends the last bytes that ConnectionHost::delays_goodbye() has held back.
   void say_goodbye();
   /// Unregisters the connection and tells the transport, which may destroy this object. Called
-  /// once, at the end of the round in which Broker::mark_closed() was called.
+  /// once, at the end of the round in which Connections::mark_closed() was called.
   void end();
   /// Called each tick while the connection waits for bandwidth, for the lease, or for room in the
   /// admission queue. Returns true when the wait is over.
@@ -221,7 +220,10 @@ class Connection : public TimingWheel::Timer {
   ClientTransport::Written write_some(std::uint64_t rate);
   void linger();
 
-  Broker& broker_;
+  LoopState& loop() const { return host_.parts.loop; }
+  Connections& connections() const { return host_.parts.connections; }
+
+  ConnectionHost& host_;
   ClientTransport& transport_;
   session::Session session_;
   Peer peer_;

@@ -6,9 +6,10 @@
 
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/scram.h"
-#include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/answer_time.h"
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/connections/connections.h"
+#include "mqtt/broker/connections/drain.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/topic/topic.h"
 
@@ -43,37 +44,37 @@ End end_of(codec::ReasonCode reason) {
 }  // namespace
 
 void Connection::on_connect() {
-  broker_.wheel().add(*this, broker_.now_ms() + answer_time_ms(broker_.options().mqtt));
+  connections().wheel().add(*this, loop().now_ms + answer_time_ms(loop().node.options.mqtt));
   log_in();
 }
 
 void Connection::log_in() {
   if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
-  if (broker_.drain().is_on()) {
-    return refuse(codec::ReasonCode::use_another_server, End::server_busy, broker_.drain().why());
+  if (host_.parts.drain.is_on()) {
+    return refuse(codec::ReasonCode::use_another_server, End::server_busy, host_.parts.drain.why());
   }
   if (close_if_revoked()) return;  // a reload may have revoked the certificate during the handshake
   std::optional<std::string> certified_user;
   transport_.introduce(peer_, certified_user);
   // Load the newest users and bans. This must come after the serve lease was checked, because only
   // a valid lease guarantees that this node's copy is up to date.
-  broker_.take_records();
+  host_.new_burst();
   if (close_if_barred()) return;
   const auth::Origin origin{.address = peer_.address,
                             .loopback = peer_.loopback,
                             .anonymous = peer_.anonymous,
                             .certified_user = std::move(certified_user)};
   // The callback is never called after forget_question().
-  question_ = broker_.authority().on_connect(
+  question_ = loop().authority.on_connect(
       session_.connect_packet(), origin,
       [this](const auth::ConnectVerdict& verdict) { on_verdict(verdict); });
 }
 
 bool Connection::close_if_barred() {
   if (peer_.own || session_.state() == Session::State::closed) return false;
-  const auth::Directory& users = broker_.authority().directory();
+  const auth::Directory& users = loop().authority.directory();
   const auth::Identity* const who = access_.identity.get();
-  const std::uint64_t now_ms = broker_.now_ms();
+  const std::uint64_t now_ms = loop().now_ms;
   if (auth::is_address_banned(*users.records(), peer_.address, now_ms) ||
       (who &&
        auth::is_client_banned(*users.records(), who->tenant, who->user, client_id(), now_ms))) {
@@ -91,10 +92,10 @@ bool Connection::close_if_barred() {
 void Connection::forget_question() {
   std::uint64_t none = 0;
   for (std::uint64_t* open : {&question_, exchange_ ? &exchange_->question : &none}) {
-    if (*open != 0) broker_.authority().forget(std::exchange(*open, 0));
+    if (*open != 0) loop().authority.forget(std::exchange(*open, 0));
   }
   awaits_rights_ = false;
-  broker_.rights().forget(*this);
+  loop().rights.forget(*this);
 }
 
 void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
@@ -109,12 +110,12 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
   access_.rights = nullptr;  // drop the rights of an earlier try
   if (close_if_barred()) return;
-  expires_ms_ = verdict.lasts_ms == 0 ? kNever : broker_.now_ms() + verdict.lasts_ms;
-  if (const codec::ReasonCode reason = broker_.enter_tenant(*this); codec::is_error(reason)) {
+  expires_ms_ = verdict.lasts_ms == 0 ? kNever : loop().now_ms + verdict.lasts_ms;
+  if (const codec::ReasonCode reason = host_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");
     return;
   }
-  broker_.rights().take(*this);
+  loop().rights.take(*this);
   enter();
 }
 
@@ -127,21 +128,21 @@ void Connection::enter() {
   const auto& will = session_.connect_packet().will;
   if (will && access_.service) {
     const auth::TopicUse use{.topic = will->topic};
-    const LoopRights::Wait wait = broker_.rights().await(*this, {&use, 1});
+    const LoopRights::Wait wait = loop().rights.await(*this, {&use, 1});
     awaits_rights_ = wait == LoopRights::Wait::goes_on;
     if (wait == LoopRights::Wait::in_vain) {
       refuse(codec::ReasonCode::server_unavailable, End::server_busy, kNoAnswerAboutRights);
     }
     if (wait != LoopRights::Wait::over) return;
   }
-  const bool allowed = !will || broker_.rights().decide(access_, auth::Action::publish, client_id(),
-                                                        will->topic) == auth::Decision::allowed;
+  const bool allowed = !will || loop().rights.decide(access_, auth::Action::publish, client_id(),
+                                                     will->topic) == auth::Decision::allowed;
   if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
     // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge sets a will on
     // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
     session_.drop_will();
   } else if (!allowed) {
-    broker_.rights().report_denial(*this, auth::Action::publish, will->topic);
+    loop().rights.report_denial(*this, auth::Action::publish, will->topic);
     refuse(codec::ReasonCode::not_authorized, End::not_authorized,
            "not authorized for the will's topic");
     return;
@@ -149,7 +150,7 @@ void Connection::enter() {
   if (will) {
     will_topic = std::make_unique<std::string>(will->topic);
   }
-  broker_.attach_session(*this);
+  host_.attach_session(*this);
 }
 
 // -- exchanges [MQTT-4.12]
@@ -161,7 +162,7 @@ void Connection::challenge(const std::string& data) {
 }
 
 void Connection::on_auth() {
-  const auto packet = std::get<codec::Auth>(std::move(broker_.workspace().control));
+  const auto packet = std::get<codec::Auth>(std::move(loop().workspace.control));
   if (!exchange_ || packet.authentication_method != auth::kScram) {
     close(codec::ReasonCode::bad_authentication_method, End::protocol_error,
           "AUTH without the method of CONNECT");  // [MQTT-4.12.0-7], [MQTT-4.12.1-1]
@@ -172,7 +173,7 @@ void Connection::on_auth() {
   const bool goes_on = packet.reason == codec::ReasonCode::continue_authentication;
   if (goes_on && exchange_->awaits_client) {
     exchange_->awaits_client = false;
-    broker_.authority().go_on(connected ? exchange_->question : question_, data);
+    loop().authority.go_on(connected ? exchange_->question : question_, data);
   } else if (packet.reason == codec::ReasonCode::reauthenticate && connected &&
              exchange_->question == 0) {
     authenticate_again(data);
@@ -186,7 +187,7 @@ void Connection::authenticate_again(const std::string& data) {
   connect.authentication_method = auth::kScram;
   connect.authentication_data = data;
   const auth::Origin origin{.address = peer_.address, .loopback = peer_.loopback};
-  exchange_->question = broker_.authority().on_connect(
+  exchange_->question = loop().authority.on_connect(
       connect, origin, [this](const auth::ConnectVerdict& verdict) { on_authenticated(verdict); });
 }
 
@@ -208,7 +209,7 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
   }
   access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
   session_.authenticate(codec::ReasonCode::success, auth::kScram, verdict.data);
-  broker_.dispatch().mark_dirty(session_);
+  loop().dispatch.mark_dirty(session_);
 }
 
 // -- topics that an HTTP service decides about
@@ -225,14 +226,14 @@ bool Connection::has_rights_for(std::string_view in) {
   for (const std::string& name : topics.names) {
     uses.push_back({action, topics.published
                                 ? std::string(topic::destination_of(name))
-                                : broker_.rights().filter_to_judge(session_.tenant(), name)});
+                                : loop().rights.filter_to_judge(session_.tenant(), name)});
   }
-  const LoopRights::Wait wait = broker_.rights().await(*this, uses);
+  const LoopRights::Wait wait = loop().rights.await(*this, uses);
   if (wait == LoopRights::Wait::in_vain) close_without_rights();
   if (wait == LoopRights::Wait::goes_on) {
     awaits_rights_ = true;
     rights_pause_ =
-        broker_.dispatch().back_pressure().pause(session_, dispatch::PauseReason::authorization);
+        loop().dispatch.back_pressure().pause(session_, dispatch::PauseReason::authorization);
   }
   return wait == LoopRights::Wait::over;
 }
@@ -244,7 +245,7 @@ void Connection::rights_known() {
   if (session_.state() != Session::State::connected) return;
   rights_pause_.reset();
   session_.rights_known();
-  broker_.dispatch().mark_dirty(session_);
+  loop().dispatch.mark_dirty(session_);
 }
 
 void Connection::close_without_rights() {

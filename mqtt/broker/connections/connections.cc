@@ -9,6 +9,11 @@
 
 namespace skald::broker {
 
+Connections::Connections(LoopState& loop)
+    : loop_(loop),
+      wheel_(loop.now_ms),
+      read_buffer_(new char[Connection::kCarryMax + Connection::kReadSize]) {}
+
 void Connections::add(Connection& session) {
   session.position = static_cast<std::uint32_t>(open_.size());
   open_.push_back(&session);

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <set>
 #include <utility>
 #include <vector>
@@ -21,7 +22,7 @@ class Connection;
 
 class Connections {
  public:
-  explicit Connections(LoopState& loop) : loop_(loop), wheel_(loop.now_ms) {}
+  explicit Connections(LoopState& loop);
 
   void add(Connection& session);
   /// Pauses a connection, because it has used up its bandwidth for now or must wait for the node's
@@ -43,6 +44,8 @@ class Connections {
   /// Calls Connection::rested() on each resting connection.
   void wake_rested();
 
+  /// The buffer that all connections read into.
+  char* read_buffer() { return read_buffer_.get(); }
   TimingWheel& wheel() { return wheel_; }
   /// Returns a copy, so that the caller may close connections while it iterates.
   std::vector<Connection*> all() const { return open_; }
@@ -64,6 +67,7 @@ class Connections {
 
   LoopState& loop_;
   TimingWheel wheel_;
+  const std::unique_ptr<char[]> read_buffer_;
   std::vector<Connection*> open_;     // by Connection::position
   std::vector<ClientCounts> counts_;  // likewise
   ClientCounts ending_;

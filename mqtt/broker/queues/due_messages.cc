@@ -1,7 +1,7 @@
 #include "mqtt/broker/queues/due_messages.h"
 
+#include "mqtt/queue/envelope.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/sink/envelope.h"
 #include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
@@ -23,8 +23,8 @@ void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::ui
     loop_.dispatch.add(publisher.session, kFirstStandIn + ++last_number_);
   }
   publisher.used_ms = loop_.now_ms;
-  sink::Envelope envelope;
-  sink::take_envelope(stored.properties, envelope);
+  queue::Envelope envelope;
+  queue::take_envelope(stored.properties, envelope);
   const mqtt::PublicationInfo info = stored.info;
   stored.shared = {};
   stored.topic = topic::destination_of(stored.topic);

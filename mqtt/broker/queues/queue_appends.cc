@@ -283,7 +283,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
     return queue::add_message(pipeline.append, kept);
   }
   const bool is_delayed = pipeline.id == queue::kDelayedId;
-  if (!is_delayed && !sink::is_sink_queue(pipeline.id)) {
+  if (!is_delayed && queue::kind_of(pipeline.id) != queue::Kind::sink) {
     outgoing.publication.info.marks = pipeline.marks;
     queue::add_message(pipeline.append, outgoing.publication);
     outgoing.publication.info.marks = queue::kMarksUnknown;
@@ -304,7 +304,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
 }
 
 /// Copies the publication, adding an envelope with its id, time and publisher.
-mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, sink::Stamps& stamps) {
+mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, queue::Stamps& stamps) {
   if (last_id_ == 0) {
     // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
     // be recovered from the ids, which are public. The seed must stay secret, because hash tables
@@ -315,10 +315,10 @@ mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, sink
   }
   mqtt::PublicationView copy = outgoing.publication;
   const WallTime wall = loop_.node.shared.wall_time();
-  const sink::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
+  const queue::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
   const std::uint64_t time_us = stamps.next_us(copy.info.stamp_ms, Random(last_id_).next());
-  sink::Envelope envelope{id.text(), wall.of(time_us / 1000),
-                          static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
+  queue::Envelope envelope{id.text(), wall.of(time_us / 1000),
+                           static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
   envelope.micros = static_cast<std::uint16_t>(time_us % 1000);
   if (outgoing.publisher != nullptr && outgoing.publisher->shell != nullptr) {
     envelope.client_id = outgoing.publisher->client_id();
@@ -328,7 +328,7 @@ mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, sink
     envelope.user = author_.user;
   }
   properties_.clear();
-  sink::put_envelope(properties_, envelope);
+  queue::put_envelope(properties_, envelope);
   copy.properties = properties_.append(copy.properties);
   return copy;
 }
@@ -343,9 +343,9 @@ void QueueAppends::add_dead_letter(session::Session& sink) {
   letter.info = carrier.info;
   letter.tenant = carrier.tenant;
   // A dead letter needs an envelope, so that it can be requeued.
-  sink::Envelope envelope;
-  sink::Stamps stamps;
-  if (auto rest = letter.properties; !sink::take_envelope(rest, envelope))
+  queue::Envelope envelope;
+  queue::Stamps stamps;
+  if (auto rest = letter.properties; !queue::take_envelope(rest, envelope))
     letter = with_envelope({letter}, stamps);
   letter.info.marks = marks_for(sink.tenant(), queue->queue, queue::kUnmarked + 1);
   const std::uint64_t publish = open_.open(open_.defer(sink));
@@ -374,7 +374,7 @@ void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& pub
                           session::Session& publisher) {
   for (const dist::QueueReceiver* queue : loop_.dispatch.queues_for(publication)) {
     Expected& expected = expected_[number];
-    if (sink::is_sink_queue(queue->queue) || queue->queue == queue::kDelayedId) {
+    if (queue::kind_of(queue->queue) == queue::Kind::sink || queue->queue == queue::kDelayedId) {
       expected.author = {publication.info.publisher, publisher.client_id(),
                          Connection::of(publisher).identity()->user, is_rule(publisher)};
     }

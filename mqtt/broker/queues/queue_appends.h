@@ -23,7 +23,7 @@
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/queue/dead_letter.h"
-#include "mqtt/sink/envelope.h"
+#include "mqtt/queue/envelope.h"
 
 namespace skald::broker {
 
@@ -126,7 +126,7 @@ class QueueAppends final : public ReceiverKind {
     tenant::Pool::Holder* memory = nullptr;
     bool is_declared = false;
     std::uint8_t marks = queue::kMarksUnknown;  // of new messages
-    sink::Stamps stamps;
+    queue::Stamps stamps;
     // From the last answer:
     bool refuses = false;
     std::optional<queue::Fill> fill;
@@ -153,7 +153,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   void add_copy(Pipeline& pipeline, const Outgoing& outgoing);
-  mqtt::PublicationView with_envelope(const Outgoing& outgoing, sink::Stamps& stamps);
+  mqtt::PublicationView with_envelope(const Outgoing& outgoing, queue::Stamps& stamps);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::size_t queues);
   queue::Append::Room room_for(const Pipeline& pipeline, const Outgoing& outgoing,
@@ -182,7 +182,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t last_block_ = 0;
   std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
   Author author_;               // the publisher of the message being handed out
-  std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (sink::Id)
+  std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (queue::Id)
   std::string properties_;      // holds the properties of the copy that with_envelope() returns
 };
 

@@ -328,12 +328,12 @@ BOOST_AUTO_TEST_CASE(the_rows_of_a_burst_have_distinct_ids_and_times_also_in_a_r
       .select = "SELECT messages.id, time, value FROM messages, json_each(payload)",
       .type = SinkType::postgresql};
   Result<Shaper> shaper = Shaper::make(options);
-  Stamps stamps;
+  queue::Stamps stamps;
   std::set<std::string> ids;
   std::set<std::uint64_t> times;
   std::uint64_t last_us = 0;
   for (std::uint64_t n = 0; n < 900; ++n) {
-    const Id id(kTimeMs, 0, n);
+    const queue::Id id(kTimeMs, 0, n);
     Row row{{id.text()}, "t", "[1,2,3]"};
     row.set_time_us(stamps.next_us(kTimeMs + n / 300, 950));
     BOOST_TEST(std::exchange(last_us, row.time_us()) < row.time_us());

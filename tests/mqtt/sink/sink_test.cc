@@ -8,8 +8,8 @@
 #include "config/sinks.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
+#include "mqtt/queue/envelope.h"
 #include "mqtt/sink/batcher.h"
-#include "mqtt/sink/envelope.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/message.h"
 
@@ -77,7 +77,7 @@ class World {
     }
     for (auto at = queue_.upper_bound(sent_); at != queue_.end() && !random_.one_in(20); ++at) {
       std::string properties;
-      put_envelope(properties, {Id(0, 0, *at).text(), now_ms_});
+      queue::put_envelope(properties, {queue::Id(0, 0, *at).text(), now_ms_});
       codec::PublishHead head;
       head.topic = std::string_view("abc").substr(*at % 3, 1);
       head.forward_properties = properties;
@@ -122,7 +122,7 @@ class World {
     if (!spoiled.empty() && random_.one_in(2)) return outcome;
     for (const Message* one : batch) {
       const std::uint16_t n = one->packet_id;
-      BOOST_REQUIRE(one->id == Id(0, 0, n).text());
+      BOOST_REQUIRE(one->id == queue::Id(0, 0, n).text());
       outcome.taken.push_back(!spoiled.contains(one->topic));
       if (outcome.taken.back() && arrived_.insert(n).second)
         BOOST_REQUIRE(std::exchange(last_[n % 3], n) < n);
@@ -243,7 +243,7 @@ BOOST_AUTO_TEST_CASE(a_sink_that_has_moved_still_resends_its_lines) {
   Sink sink(options, 1);
   sink.connected();
   std::string in("\x20\3\0\0\0\x90\4\0\1\0\1", 11), properties;
-  put_envelope(properties, {Id(0, 0, 1).text(), 1});
+  queue::put_envelope(properties, {queue::Id(0, 0, 1).text(), 1});
   codec::PublishHead head;
   head.topic = "t";
   head.forward_properties = properties;
@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(a_full_resend_log_holds_back_new_messages) {
 
 BOOST_AUTO_TEST_CASE(an_id_is_a_uuid_of_version_7) {
   // This is the example from RFC 9562, A.6.
-  BOOST_TEST(Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==
+  BOOST_TEST(queue::Id(0x017F22E279B0, 0xCC3, 0x18C4DC0C0C07398F).text() ==
              "017f22e2-79b0-7cc3-98c4-dc0c0c07398f");
 }
 

@@ -1,6 +1,6 @@
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/tenant/limits.h"
+#include "mqtt/session/configured_limits.h"
 #include "mqtt/tenant/usage.h"
 
 namespace skald::tenant::tenant_test {
@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(home_is_what_mqtt_says) {
       mqtt.retain_available = false;
       mqtt.receive_maximum = 65535;
     }
-    BOOST_TEST((limits_of(mqtt, TenantSettings()) == node_limits(mqtt)));
+    BOOST_TEST((session::limits_of(mqtt, TenantSettings()) == session::node_limits(mqtt)));
   }
 }
 
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(a_tenant_narrows_and_never_widens) {
   mqtt.max_topic_levels = 10;
   mqtt.shared_subscription_available = false;
   TenantSettings tenant(TenantProfile::bifromq);
-  const session::Limits bifromq = limits_of(mqtt, tenant);
+  const session::Limits bifromq = session::limits_of(mqtt, tenant);
   BOOST_TEST(bifromq.max_topic_levels == 10);  // the profile's 16 cannot raise the node's limit
   BOOST_TEST(bifromq.max_topic_bytes == 255);
   BOOST_TEST(bifromq.max_topic_level_bytes == 40);
@@ -50,7 +50,7 @@ BOOST_AUTO_TEST_CASE(a_tenant_narrows_and_never_widens) {
   tenant.set(TenantKey::mqtt3_enabled, 0);
   tenant.set(TenantKey::force_transient, 1);
   tenant.set(TenantKey::total_retained_bytes_per_second, 1);
-  const session::Limits set = limits_of(mqtt, tenant);
+  const session::Limits set = session::limits_of(mqtt, tenant);
   BOOST_TEST(set.maximum_qos == 1);
   BOOST_TEST(!set.v31_available);
   BOOST_TEST(set.v311_available);
@@ -61,9 +61,9 @@ BOOST_AUTO_TEST_CASE(a_tenant_narrows_and_never_widens) {
 BOOST_AUTO_TEST_CASE(what_has_no_effect_is_told) {
   config::Options options;
   options.tenants.push_back({.name = "plain", .settings = TenantSettings()});
-  BOOST_TEST(warnings(options).empty());
+  BOOST_TEST(session::ignored_settings(options).empty());
   options.tenants.push_back({.name = "b", .settings = TenantSettings(TenantProfile::bifromq)});
-  const std::vector<std::string> lines = warnings(options);
+  const std::vector<std::string> lines = session::ignored_settings(options);
   BOOST_REQUIRE(lines.size() == 1U);
   for (const char* name : {"NoLWTWhenServerShuttingDown", "ByPassPermCheckError", "MaxResendTimes",
                            "ResendTimeoutSeconds", "MinSendPerSec", "[tenant.b]"}) {

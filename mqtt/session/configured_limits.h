@@ -10,13 +10,13 @@
 #include "config/options.h"
 #include "mqtt/session/limits.h"
 
-namespace skald::tenant {
+namespace skald::session {
 
 /// Limits of a client whose tenant is not known yet, or has no [tenant.NAME] section in the
 /// configuration.
-session::Limits node_limits(const config::MqttOptions& mqtt);
-session::Limits limits_of(const config::MqttOptions& mqtt, const config::TenantSettings& tenant);
+Limits node_limits(const config::MqttOptions& mqtt);
+Limits limits_of(const config::MqttOptions& mqtt, const config::TenantSettings& tenant);
 /// Returns one warning for each tenant that has settings which Skald does not honour.
-std::vector<std::string> warnings(const config::Options& options);
+std::vector<std::string> ignored_settings(const config::Options& options);
 
-}  // namespace skald::tenant
+}  // namespace skald::session

@@ -1,11 +1,11 @@
-#include "mqtt/sink/envelope.h"
+#include "mqtt/queue/envelope.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "mqtt/queue/dead_letter.h"
 
-namespace skald::sink {
+namespace skald::queue {
 
 Id::Id(std::uint64_t now_ms, std::uint16_t loop, std::uint64_t counter) {
   char* at = text_;
@@ -53,16 +53,16 @@ void put_envelope(std::string& properties, const Envelope& envelope) {
   for (const char c :
        {' ', static_cast<char>('0' + envelope.qos), ' ', envelope.retain ? '1' : '0'})
     *at++ = c;
-  queue::put_user_property(properties, "$sink", {text, at});
-  queue::put_user_property(properties, "$client", envelope.client_id);
-  queue::put_user_property(properties, "$user", envelope.user);
+  put_user_property(properties, "$sink", {text, at});
+  put_user_property(properties, "$client", envelope.client_id);
+  put_user_property(properties, "$user", envelope.user);
 }
 
 bool take_envelope(std::string_view& properties, Envelope& envelope) {
   Reader reader(properties);
-  const std::string_view text = queue::read_user_property(reader, "$sink");
-  const std::string_view client_id = queue::read_user_property(reader, "$client");
-  const std::string_view user = queue::read_user_property(reader, "$user");
+  const std::string_view text = read_user_property(reader, "$sink");
+  const std::string_view client_id = read_user_property(reader, "$client");
+  const std::string_view user = read_user_property(reader, "$user");
   if (!reader.ok() || text.size() < Id::kSize + 6) return false;
   envelope = {.id = text.substr(0, Id::kSize),
               .qos = static_cast<std::uint8_t>(text[text.size() - 3] & 3),
@@ -75,4 +75,4 @@ bool take_envelope(std::string_view& properties, Envelope& envelope) {
   return true;
 }
 
-}  // namespace skald::sink
+}  // namespace skald::queue

@@ -1,6 +1,6 @@
-// The envelope: metadata about a message that a sink needs, but that an MQTT packet does not carry.
+// The envelope: metadata about a message that an MQTT packet does not carry. Sinks and delayed messages need it.
 //
-// When the publisher's loop copies a message into a sink's queue, it prepends three user
+// When the publisher's loop copies a message into such a queue, it prepends three user
 // properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge them,
 // because its own properties come afterwards. TIME is in milliseconds, and may have three decimals,
 // which release 1.0.0 ignores.
@@ -15,10 +15,7 @@
 
 #include "config/base/coding.h"
 
-namespace skald::sink {
-
-/// True if this queue id (mqtt/queue/names.h) belongs to a sink's queue.
-inline bool is_sink_queue(std::string_view id) { return id.starts_with("$share/sink:"); }
+namespace skald::queue {
 
 /// A version 7 UUID (RFC 9562) made of the time, the loop's index, and a counter. The counter gets
 /// a random initial value when the loop starts.
@@ -52,7 +49,7 @@ struct Envelope {
 /// Gives distinct, rising times to the messages that one loop puts into one sink's queue. The loop
 /// knows only the millisecond, and a store with a key of topic and time would keep one message of a
 /// burst. The microseconds count the messages. So the times of 1,000 consecutive messages still
-/// differ when whole milliseconds are added to them, as for the rows of one message (shaper.h).
+/// differ when whole milliseconds are added to them, as for the rows of one message (mqtt/sink/shaper.h).
 class Stamps {
  public:
   /// The time in microseconds for a message that was received at `stamp_ms`. The first call begins
@@ -76,4 +73,4 @@ void put_envelope(std::string& properties, const Envelope& envelope);
 /// nothing.
 bool take_envelope(std::string_view& properties, Envelope& envelope);
 
-}  // namespace skald::sink
+}  // namespace skald::queue

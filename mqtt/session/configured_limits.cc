@@ -1,8 +1,8 @@
-#include "mqtt/tenant/limits.h"
+#include "mqtt/session/configured_limits.h"
 
 #include <algorithm>
 
-namespace skald::tenant {
+namespace skald::session {
 
 using config::TenantKey;
 using config::TenantSettings;
@@ -31,8 +31,8 @@ constexpr TenantKey kPublishRates[] = {
 
 }  // namespace
 
-session::Limits node_limits(const config::MqttOptions& mqtt) {
-  session::Limits limits;
+Limits node_limits(const config::MqttOptions& mqtt) {
+  Limits limits;
   limits.max_packet_size = mqtt.max_packet_size;
   limits.receive_maximum = mqtt.receive_maximum;
   limits.max_inflight = mqtt.max_inflight;
@@ -57,8 +57,8 @@ session::Limits node_limits(const config::MqttOptions& mqtt) {
   return limits;
 }
 
-session::Limits limits_of(const config::MqttOptions& mqtt, const TenantSettings& tenant) {
-  session::Limits limits = node_limits(mqtt);
+Limits limits_of(const config::MqttOptions& mqtt, const TenantSettings& tenant) {
+  Limits limits = node_limits(mqtt);
   narrow(limits.v31_available, tenant, TenantKey::mqtt3_enabled);
   narrow(limits.v311_available, tenant, TenantKey::mqtt4_enabled);
   narrow(limits.v5_available, tenant, TenantKey::mqtt5_enabled);
@@ -105,7 +105,7 @@ session::Limits limits_of(const config::MqttOptions& mqtt, const TenantSettings&
   return limits;
 }
 
-std::vector<std::string> warnings(const config::Options& options) {
+std::vector<std::string> ignored_settings(const config::Options& options) {
   const TenantSettings home;
   const std::span<const config::TenantRow> rows = config::tenant_rows();
   std::vector<std::string> lines;
@@ -126,4 +126,4 @@ std::vector<std::string> warnings(const config::Options& options) {
   return lines;
 }
 
-}  // namespace skald::tenant
+}  // namespace skald::session
