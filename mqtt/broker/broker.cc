@@ -124,16 +124,13 @@ void Broker::tick(std::uint64_t now_us) {
   held_.tick(now_us);
   sessions_.tick();
   connections_.wake_rested();
-  feeds_.tick();
   inserts_.tick();
   admission_.tick();
   due_.tick();
   appends_.tick();
-  consumers_.tick();
-  direct_.tick();
   receipts_.tick();
   histories_.tick();
-  readers_.tick();
+  sources_.tick();
   attachments_.tick();
   stalled_.tick();
   overdue_.tick();
@@ -271,8 +268,7 @@ void Broker::review_clients() {
       continue;
     }
     connection->session().set_restricted(loop_.rights.restricts(*connection));
-    consumers_.review(*connection);
-    readers_.review(*connection);
+    sources_.review(*connection);
   }
 }
 
@@ -354,10 +350,8 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   if (!connection.peer().own) traffic_.connected(tenant, session.client_id());
   loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
-  consumers_.resume(connection);
-  readers_.resume(connection);
   sys_.resume(connection);
-  feeds_.resume(connection);
+  sources_.resume(connection);
   sessions_.collect(connection);
 }
 
@@ -411,12 +405,10 @@ void Broker::session_over(Connection& connection) {
     --stats.clients;
     if (connection.visits) --stats.in_memory_sessions;
     sys_.leave(connection);
-    consumers_.drop(connection);
-    readers_.drop(connection);
-    if (connection.has_direct) direct_.drop(connection);
+    sources_.drop(connection);
     subscriptions_.drop_all(session);
     loop_.dispatch.remove(session);
-    feeds_.drop(connection.session_id);
+    feeds_.forget(connection.session_id);
     held_.drop(connection.session_id);
     session.drop_queued();
     publishes_.send_rest();
@@ -487,8 +479,8 @@ void Broker::publish(Connection& from) {
       is_plain ? &loop_.dispatch.match(publication.tenant, publication.topic) : nullptr;
   const PublishAdmission::Verdict verdict = admission_.judge(from, matched);
   if (verdict == PublishAdmission::Verdict::refuse) return;
-  if (from.has_direct) [[unlikely]]
-    direct_.published(from);
+  if (direct_.serves(from)) [[unlikely]]
+    direct_.published(from, publication);
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);
@@ -536,10 +528,7 @@ void Broker::progressed(Connection& session) {
   if (loop_.dispatch.back_pressure().receivers_behind() > 0 || session.session().slow()) {
     loop_.dispatch.back_pressure().progressed(session.session());
   }
-  if (session.consumes) consumers_.progressed(session.session());
-  if (session.reads) readers_.progressed(session.session());
-  if (session.has_direct) direct_.progressed(session);
-  if (feeds_.size() > 0) feeds_.ready(session.session_id);
+  sources_.send(session);
   if (session.session().persistent()) sessions_.collect(session);
 }
 

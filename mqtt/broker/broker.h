@@ -20,6 +20,7 @@
 #include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/drain.h"
+#include "mqtt/broker/connections/message_sources.h"
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/direct/receipt_calls.h"
@@ -249,6 +250,7 @@ class Broker final : public ConnectionHost {
   StreamFetches fetches_{loop_};
   Histories histories_{loop_, fetches_};
   StreamReaders readers_{loop_, inbox_, fetches_, histories_};
+  MessageSources sources_{loop_, {&direct_, &consumers_, &readers_, &feeds_}};
   Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
   PublishAdmission admission_{loop_, {stored_limits_, inbox_, open_, inserts_, appends_, held_}};

@@ -6,7 +6,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_inserts.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'monitoring/denials.cc', 'monitoring/sampler.cc', 'monitoring/traffic.cc',
-  'monitoring/stories.cc',
+  'monitoring/stories.cc', 'connections/message_sources.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
   'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
   'queues/consumer.cc', 'queues/consumers.cc', 'queues/queue_appends.cc',

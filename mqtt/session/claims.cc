@@ -49,23 +49,13 @@ Session::Offer Session::judge_read(const mqtt::PublicationView& publication,
   return Offer::unwanted;
 }
 
-bool Session::has_claim_room(codec::QoS qos) const {
-  return has_stored_room() && (qos == codec::QoS::at_most_once ||
-                               (persistent_ ? persistent_->out.free() > 0 : !window_.is_shut()));
-}
-
-Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, Claim claim) {
+Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, const Claim& claim) {
   const codec::QoS qos = delivery.granted;
   SKALD_ASSERT(!persistent_ || qos != codec::QoS::exactly_once);
-  if (state_ != State::connected || !has_stored_room()) return Offer::later;
+  if (!request_turn(claim.source, qos)) return Offer::later;
+  if (scheduler_) scheduler_->wrote(claim.source, forms.publication().size_bytes());
   if (qos == codec::QoS::at_most_once)
     return send(forms, delivery, qos, 0) ? Offer::taken : Offer::unwanted;
-  // Shared groups may use only half of the send window while the session's own messages are
-  // waiting. If the window size is odd, the two kinds take turns at the extra slot, so that even a
-  // window of 1 is shared.
-  if (!persistent_ && queued() > 0 &&
-      window_.claims() >= (window_.size() + window_.last_id() % 2) / 2)
-    return Offer::later;
   // Some clients send an ack of their previous connection after they have reconnected. If the ids
   // began at 1 again, it would settle another message. StoredFlow::resume() does the same.
   if (!persistent_ && !std::exchange(has_sent_claim_, true))
@@ -73,13 +63,13 @@ Session::Offer Session::send_claim(WireForms& forms, const Delivery& delivery, C
         static_cast<std::uint16_t>(Random(forms.now_ms() ^ claim.consumer << 32).next()));
   const std::uint16_t packet_id = persistent_ ? persistent_->out.borrow(claim) : window_.take(qos);
   if (packet_id == 0) return Offer::later;
-  const bool is_sent = send(forms, delivery, qos, packet_id);
-  if (persistent_) {
-    if (!is_sent) persistent_->out.give_back(packet_id);
-  } else {
-    is_sent ? window_.keep(packet_id, claim) : window_.release(packet_id);
+  if (!send(forms, delivery, qos, packet_id)) {
+    persistent_ ? void(persistent_->out.give_back(packet_id)) : void(window_.release(packet_id));
+    return Offer::unwanted;
   }
-  return is_sent ? Offer::taken : Offer::unwanted;
+  if (!persistent_) window_.keep(packet_id, claim);
+  scheduler_->took_slot(claim.source);
+  return Offer::taken;
 }
 
 std::uint16_t Session::window() const {

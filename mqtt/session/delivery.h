@@ -16,13 +16,23 @@
 
 namespace skald::session {
 
-/// Names a message that a queue has given to this client (mqtt/queue/types.h), or one that it
-/// reads from a stream.
-struct Claim {
-  static constexpr std::uint64_t kReader = std::uint64_t{1} << 63;  // set in a reader's number
-  static constexpr std::uint64_t kDirect = UINT64_MAX;  // a direct message (mqtt/inbox/receipt.h)
+/// Where the messages to one client come from. They take turns (send_scheduler.h).
+enum class Source : std::uint8_t {
+  own,     ///< the session's queue, in memory or in its inbox
+  direct,  ///< direct messages to a transient session (mqtt/inbox/receipt.h)
+  groups,
+  streams,
+  /// For new subscriptions. At QoS 1 and 2 they join the session's own messages, because they must
+  /// keep their order with live ones.
+  retained,
+};
+inline constexpr std::size_t kSources = static_cast<std::size_t>(Source::retained) + 1;
+constexpr unsigned bit_of(Source source) { return 1U << static_cast<unsigned>(source); }
 
-  std::uint64_t consumer = 0;  // the consumer's number; 0: none
+/// Names a message in flight that stays with its source, which is told of the ack.
+struct Claim {
+  Source source = Source::own;  // Source::own: no claim
+  std::uint64_t consumer = 0;   // the number of a group's consumer, or of a stream's reader
   std::uint64_t number = 0;
 };
 

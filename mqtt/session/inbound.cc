@@ -324,27 +324,33 @@ void Session::on_ack(PacketType type, std::uint16_t packet_id, ReasonCode reason
   }
 }
 
+/// A group decides by itself what a negative ack means. For all other sources it is a drop.
+void Session::report_ack(const Claim& claim, ReasonCode reason) {
+  const bool is_negative = codec::is_error(reason);
+  if (is_negative && claim.source != Source::groups) ++counters_->dropped_by_client;
+  if (claim.source != Source::own) workspace_->claim_acks->acknowledged(*this, claim, is_negative);
+}
+
+inline void Session::release_slot(std::uint16_t packet_id, mqtt::TimeMs now_ms) {
+  const Source source = window_.release(packet_id);
+  if (source != Source::own) scheduler_->released_slot(source);
+  if (queue_) pump(now_ms);
+}
+
 void Session::on_puback(std::uint16_t packet_id, ReasonCode reason, mqtt::TimeMs now_ms) {
   if (window_.stage(packet_id) != SendWindow::Stage::awaits_puback) {
     ++counters_->unknown_packet_ids;
     return;
   }
-  const bool is_claim = acknowledge_claim(window_.take_claim(packet_id), reason);
-  if (codec::is_error(reason) && !is_claim) ++counters_->dropped_by_client;
-  window_.release(packet_id);
-  if (queue_ && !claims_wait_) pump(now_ms);
+  report_ack(window_.claim_of(packet_id), reason);
+  release_slot(packet_id, now_ms);
 }
 
 void Session::on_pubrec(std::uint16_t packet_id, ReasonCode reason, mqtt::TimeMs now_ms) {
   const SendWindow::Stage stage = window_.stage(packet_id);
-  const bool is_claim = stage == SendWindow::Stage::awaits_pubrec &&
-                        acknowledge_claim(window_.take_claim(packet_id), reason);
+  if (stage == SendWindow::Stage::awaits_pubrec) report_ack(window_.claim_of(packet_id), reason);
   if (codec::is_error(reason)) {  // the client rejects the message [MQTT-4.3.3-4]
-    if (stage == SendWindow::Stage::awaits_pubrec) {
-      if (!is_claim) ++counters_->dropped_by_client;
-      window_.release(packet_id);
-      if (queue_ && !claims_wait_) pump(now_ms);
-    }
+    if (stage == SendWindow::Stage::awaits_pubrec) release_slot(packet_id, now_ms);
     return;
   }
   if (stage == SendWindow::Stage::awaits_pubrec) {
@@ -372,8 +378,7 @@ void Session::on_pubcomp(std::uint16_t packet_id, mqtt::TimeMs now_ms) {
     ++counters_->unknown_packet_ids;
     return;
   }
-  window_.release(packet_id);
-  if (queue_ && !claims_wait_) pump(now_ms);
+  release_slot(packet_id, now_ms);
 }
 
 }  // namespace skald::session

@@ -48,14 +48,14 @@ inline Session::Queue& Session::own_queue() {
 }
 
 /// True if the session has used half of its share of the memory. Requires: queue_ is set.
-inline bool Session::nears_share() const {
+bool Session::nears_share() const {
   if (!queue_->is_tight) return false;
   const std::size_t held = waiting_bytes();
   return held > kAlwaysBytes / 2 && held > queue_->account.room_for(held, false);
 }
 
 /// Publishers wait for a session before it has its share, so a client that keeps reading needs the
-/// allowance only for messages that were already under way. Retained messages wait for has_room().
+/// allowance only for messages that were already under way. Retained messages wait for their turn.
 inline bool Session::is_within_share(const mqtt::PublicationView& publication,
                                      const Delivery& delivery) {
   const std::size_t held = waiting_bytes();
@@ -97,27 +97,18 @@ inline void Session::give_back(const Queued& queued) {
 bool Session::behind() const {
   if (output_.size() > limits_->output_high_water_bytes) return true;
   if (!queue_) return false;
-  return queue_->messages.size() > std::min(limits_->max_queued_messages / 2, kBehindMessages) ||
+  return queued() - queue_->retained >
+             std::min(limits_->max_queued_messages / 2, kBehindMessages) ||
          queue_->bytes > std::min(limits_->max_queued_bytes / 2, kBehindBytes) || nears_share();
 }
 
-bool Session::has_room(QoS qos) const {
-  if (awaits_rights_ || output_.size() > limits_->output_high_water_bytes) return false;
-  if (queue_ && nears_share()) return false;
-  if (qos == QoS::at_most_once) return !slow_ || !behind();
-  if (persistent_) return has_stored_room() && !persistent_->out.behind();
-  return window_.open() < window_.size() && (!queue_ || queue_->messages.empty());
-}
-
-Session::Backlog Session::backlog(mqtt::TimeMs now_ms) const {
-  return {.until_ms = now_ms, .last = persistent_ ? persistent_->out.last_known() : 0};
-}
-
-bool Session::is_beyond(const Backlog& backlog) const {
-  if (output_.size() > limits_->output_high_water_bytes) return false;
-  if (persistent_) return persistent_->out.behind() && persistent_->out.next() > backlog.last;
-  return queue_ && !queue_->messages.empty() && !nears_share() &&
-         queue_->messages.front().publication->info().stamp_ms > backlog.until_ms;
+/// A packet id for a message of the session's own, or 0 if it must wait.
+inline std::uint16_t Session::take_own_slot(QoS qos) {
+  if (scheduler_) [[unlikely]] {
+    if (!may_take_slot(Source::own)) return 0;
+    scheduler_->took_slot(Source::own);
+  }
+  return window_.take(qos);
 }
 
 Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
@@ -153,7 +144,7 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
   if (is_held || (queue_ && !queue_->messages.empty()) || output_.size() > limit) {
     return enqueue(forms, delivery, qos);
   }
-  const std::uint16_t packet_id = window_.take(qos);
+  const std::uint16_t packet_id = take_own_slot(qos);
   if (packet_id == 0) return enqueue(forms, delivery, qos);
   if (!send(forms, delivery, qos, packet_id)) {
     window_.release(packet_id);
@@ -262,7 +253,7 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   tenant::Budget::Account& account = own_queue().account;
   const bool limited = !delivery.owed && slow_;
   const std::size_t bytes = publication.size_bytes() + sizeof(Queued);
-  if ((limited && queue_->messages.size() >= limits.max_queued_messages) ||
+  if ((limited && queued() - queue_->retained >= limits.max_queued_messages) ||
       queue_->bytes + bytes > limits.max_queued_bytes) {
     lose(kQueueFull, publication);
     workspace_->most_affected.add(tenant_, client_id_);
@@ -270,6 +261,10 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   }
   const mqtt::PublicationRef& shared = publication.share();
   if (qos == QoS::at_most_once) ++queue_->at_most_once;
+  if (delivery.owed) {
+    ++queue_->retained;
+    queue_->retained_bytes += bytes;
+  }
   queue_->bytes += bytes;
   account.add(sizeof(Queued) + workspace_->payloads.add(*shared));
   queue_->is_tight = account.may_be_tight(waiting_bytes());
@@ -277,7 +272,8 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
       {.publication = shared,
        .subscription_ids = {delivery.subscription_ids.begin(), delivery.subscription_ids.end()},
        .qos = qos,
-       .retain = delivery.retain});
+       .retain = delivery.retain,
+       .owed = delivery.owed});
   ++counters_->deliveries_queued;
   if (is_traced()) [[unlikely]] {
     tell_tracer({.what = trace::What::queued,
@@ -304,7 +300,7 @@ void Session::pump(mqtt::TimeMs now_ms) {
       lose(kNotAuthorized, *next.publication);
     } else {
       const bool has_id = next.qos != QoS::at_most_once;
-      const std::uint16_t packet_id = has_id ? window_.take(next.qos) : 0;
+      const std::uint16_t packet_id = has_id ? take_own_slot(next.qos) : 0;
       if (has_id && packet_id == 0) return;
       mqtt::PublicationView publication = mqtt::PublicationView::of(next.publication);
       workspace_->queue_forms.reset(publication, now_ms);
@@ -315,6 +311,10 @@ void Session::pump(mqtt::TimeMs now_ms) {
       }
     }
     if (next.qos == QoS::at_most_once) --queue_->at_most_once;
+    if (next.owed) {
+      --queue_->retained;
+      queue_->retained_bytes -= bytes;
+    }
     queue_->bytes -= bytes;
     give_back(next);
     queue_->messages.pop_front();

@@ -17,7 +17,8 @@ struct Persistent {
   std::vector<inbox::Unacknowledged> unacknowledged;  // some of `finished`
   std::vector<inbox::Seq> received;
   std::vector<std::uint16_t> releases;
-  inbox::Seq last_direct = 0;  // the last direct message that was sent
+  inbox::Seq last_direct = 0;     // the last direct message that was sent
+  inbox::Seq retained_up_to = 0;  // further retained messages wait until this one is sent
   std::uint32_t granted_expiry_s = 0;
   bool accepted_before = false;    // see Session::accepted_before()
   bool has_urgent_finish = false;  // see Session::has_urgent_finish()

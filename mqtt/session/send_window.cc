@@ -75,11 +75,14 @@ void SendWindow::received(std::uint16_t packet_id) {
   ring_->stages[at] = Stage::awaits_pubcomp;
 }
 
-void SendWindow::release(std::uint16_t packet_id) {
+Source SendWindow::release(std::uint16_t packet_id) {
   SKALD_ASSERT(stage(packet_id) != Stage::free);
   const std::uint32_t at = packet_id & ring_->mask;
   ring_->stages[at] = Stage::free;
   --open_;
+  if (claims_ == 0 || ring_->kept[at].source == Source::own) return Source::own;
+  --claims_;
+  return std::exchange(ring_->kept[at].source, Source::own);
 }
 
 }  // namespace skald::session

@@ -21,6 +21,7 @@ class SendWindow {
   void set_size(std::uint16_t size) { size_ = size; }
   std::uint16_t size() const { return size_; }
   std::uint16_t open() const { return open_; }
+  std::size_t free() const { return is_shut() ? 0 : size_ - open_; }
   bool is_shut() const { return open_ >= size_; }
   /// The packet id of the last publish; 0: none yet.
   std::uint16_t last_id() const { return last_id_; }
@@ -29,23 +30,21 @@ class SendWindow {
   void skip_to(std::uint16_t id) { last_id_ = id; }
   /// A packet id for a new publish, or 0 if the window is full. `qos` is 1 or 2.
   std::uint16_t take(codec::QoS qos);
-  /// Records that the publish with this id came from a shared group's queue, so that its ack can
+  /// Records that the publish with this id came from another source, so that its ack can
   /// settle `claim`.
   void keep(std::uint16_t packet_id, Claim claim);
-  /// Removes and returns the publish's claim; empty if it has none. Requires: stage is not free.
-  Claim take_claim(std::uint16_t packet_id) {
-    if (claims_ == 0) return {};
-    const Claim claim = std::exchange(ring_->kept[packet_id & ring_->mask], {});
-    if (claim.consumer != 0) --claims_;
-    return claim;
+  /// The publish's claim; empty if it has none. Requires: stage is not free.
+  Claim claim_of(std::uint16_t packet_id) const {
+    return claims_ == 0 ? Claim{} : ring_->kept[packet_id & ring_->mask];
   }
   std::uint16_t claims() const { return claims_; }
 
   Stage stage(std::uint16_t packet_id) const;
   /// Records a PUBREC, after which the id awaits PUBCOMP. Requires: its stage is awaits_pubrec.
   void received(std::uint16_t packet_id);
-  /// Ends the flow and frees its packet id. Requires: stage is not free.
-  void release(std::uint16_t packet_id);
+  /// Ends the flow and frees its packet id. Returns the source of the publish. Requires: stage is
+  /// not free.
+  Source release(std::uint16_t packet_id);
 
   /// Frees the ring if no publish is in flight.
   void shrink() {

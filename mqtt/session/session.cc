@@ -443,6 +443,7 @@ bool Session::remove_subscription(const std::string& filter) {
 
 void Session::shrink() {
   window_.shrink();
+  if (in_flight() == 0 && output_.empty()) scheduler_.reset();
   if (queue_ && queue_->messages.empty() && queue_->output_bytes == 0) queue_.reset();
   if (pending_acks_ && pending_acks_->empty()) pending_acks_.reset();
 }

@@ -32,6 +32,7 @@
 #include "mqtt/session/limits.h"
 #include "mqtt/session/output.h"
 #include "mqtt/session/packet_id_set.h"
+#include "mqtt/session/send_scheduler.h"
 #include "mqtt/session/send_window.h"
 #include "mqtt/session/stored.h"
 #include "mqtt/session/workspace.h"
@@ -191,17 +192,16 @@ class Session {
   enum class Outcome : std::uint8_t { sent, queued, dropped };
   /// Delivers one publication to this client. See Delivery.
   Outcome deliver(WireForms& forms, const Delivery& delivery);
-  /// True if a message of `qos` would be sent at once instead of being queued.
-  bool has_room(codec::QoS qos) const;
-  /// Marks the end of the QoS 1 and 2 messages that are waiting for the client at a given moment.
-  /// See is_beyond().
-  struct Backlog {
-    mqtt::TimeMs until_ms = 0;  // transient session: messages published up to this time
-    inbox::Seq last = 0;        // persistent session: messages up to this seq
-  };
-  Backlog backlog(mqtt::TimeMs now_ms) const;
-  /// True if all of `backlog` has been sent, and only later messages are waiting.
-  bool is_beyond(const Backlog& backlog) const;
+  /// True if the next retained message of a new subscription has its turn. Pass it to deliver().
+  /// For QoS 1 and 2 of a persistent session, put a chunk of them into the inbox instead, and call
+  /// stored_retained() when that is committed.
+  bool takes_retained(codec::QoS qos, std::size_t bytes);
+  void stored_retained();
+  /// Removes the bytes that the socket has taken from the output.
+  void written(std::size_t bytes) {
+    output_.consume(bytes);
+    if (scheduler_) scheduler_->drained(bytes);
+  }
   /// True if too much data waits for the socket or for the client's acks. Publishers should then
   /// wait.
   bool behind() const;
@@ -253,7 +253,7 @@ class Session {
   /// Frees the tables that an idle session does not need.
   void shrink();
 
-  // -- messages of shared groups and streams ------------------------------------------------------
+  // -- messages of other sources ------------------------------------------------------------------
 
   enum class Offer : std::uint8_t {
     taken,
@@ -269,24 +269,33 @@ class Session {
   /// with `prefix_bytes` before its topic.
   Offer judge_read(const mqtt::PublicationView& publication, std::size_t prefix_bytes,
                    mqtt::TimeMs now_ms);
-  /// False if send_claim() would have to wait for the client.
-  bool has_claim_room(codec::QoS qos) const;
-  /// Sends a shared group's message at once with the QoS `delivery.granted`, or returns why it
-  /// cannot. The session never queues such a message. The client's ack appears in
-  /// Workspace::acknowledged. Requires: the QoS is not 2 if the session is persistent.
-  Offer send_claim(WireForms& forms, const Delivery& delivery, Claim claim);
-  /// Set this while messages of shared groups are waiting to be sent. Slots that acks free in the
-  /// send window are then left open, so that those messages get their half of the window. After
-  /// offering them, call drained() to fill the rest from the session's own queue.
-  void set_claims_wait(bool wait) { claims_wait_ = wait; }
+  /// True if the window or the output is full, whichever source has filled it.
+  bool is_full_for(codec::QoS qos) const;
+  /// True if the source may send a message now. Otherwise it waits for its turn, and slots of the
+  /// window stay free for it until end_wait().
+  bool request_turn(Source source, codec::QoS qos);
+  /// True if the source waits for a slot, and may take one now.
+  bool is_due(Source source) const {
+    return scheduler_ && scheduler_->is_waiting(source) && may_take_slot(source);
+  }
+  void end_wait(Source source) {
+    if (scheduler_) scheduler_->set_waiting(source, false);
+  }
+  /// Requests a turn, and sends the message at once with the QoS `delivery.granted`; or returns why
+  /// it cannot. The session never queues such a message. The client's ack goes to
+  /// Workspace::claim_acks. Requires: the QoS is not 2 if the session is persistent.
+  Offer send_claim(WireForms& forms, const Delivery& delivery, const Claim& claim);
+  /// The newest message of the session's inbox that it has heard of; 0: none.
+  inbox::Seq last_stored() const;
   /// The maximum number of QoS 1 and 2 messages in flight to the client.
   std::uint16_t window() const;
   /// True if the client has received this stored QoS 2 message, or will never get it.
   bool has_received(inbox::Seq seq) const;
   /// True if a message that is added to the session's inbox now could be sent at once.
   bool keeps_up_with_inbox() const;
-  /// The number of messages of shared groups that await their ack.
+  /// The number of claims in flight: of all sources, and of one.
   std::size_t open_claims() const;
+  std::size_t open_claims(Source of) const { return scheduler_ ? scheduler_->in_flight(of) : 0; }
 
   // -- sessions in an inbox: outbound -------------------------------------------------------------
 
@@ -462,6 +471,7 @@ class Session {
     std::vector<std::uint32_t> subscription_ids;
     codec::QoS qos;
     bool retain;
+    bool owed;  // see Delivery
   };
   /// Exists once something has had to wait for the client, be it only output.
   struct Queue {
@@ -478,6 +488,9 @@ class Session {
     // The number of QoS 0 messages. They are queued only during a permission lookup, or behind
     // other queued QoS 0 messages.
     std::size_t at_most_once = 0;
+    // The retained messages for new subscriptions.
+    std::size_t retained = 0;
+    std::size_t retained_bytes = 0;
   };
   struct Aliases {
     std::vector<std::string> in;                          // [alias - 1], empty: unset
@@ -530,7 +543,6 @@ class Session {
   void change_expiry(std::uint32_t requested_s);
   void resume(const Resume& resume);
   void note_accepted(std::uint16_t packet_id, std::uint64_t sequence);
-  bool has_stored_room() const;
   Stored send_stored(WireForms& forms, const Delivery& delivery, inbox::Seq seq);
   void on_stored_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason);
   void on_stored_pubrec(std::uint16_t packet_id, codec::ReasonCode reason);
@@ -552,17 +564,18 @@ class Session {
   void recount_output();
   void give_back(const Queued& queued);
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
-  bool acknowledge_claim(Claim claim, codec::ReasonCode reason) {
-    if (claim.consumer >= Claim::kReader) {
-      claim.consumer == Claim::kDirect
-          ? void(workspace_->direct.push_back({number, claim.number, codec::is_error(reason)}))
-          : workspace_->read.push_back(claim);
-      if (codec::is_error(reason)) ++counters_->dropped_by_client;
-    } else if (claim.consumer != 0) {
-      workspace_->acknowledged.emplace_back(claim, codec::is_error(reason));
-    }
-    return claim.consumer != 0;
-  }
+  void report_ack(const Claim& claim, codec::ReasonCode reason);
+
+  /// Messages that can wait at their source fill the output only to half of the threshold of
+  /// back-pressure.
+  std::size_t stored_output_bytes() const { return limits_->output_high_water_bytes / 2; }
+  std::size_t quantum_bytes() const { return limits_->output_high_water_bytes / 8 + 1; }
+  SendScheduler& scheduler();
+  bool may_take_slot(Source source) const;
+  bool may_write(Source source, std::size_t full_bytes);
+  bool queues_retained(std::size_t bytes) const;
+  std::uint16_t take_own_slot(codec::QoS qos);
+  void release_slot(std::uint16_t packet_id, mqtt::TimeMs now_ms);
   void pump(mqtt::TimeMs now_ms);
 
   // The field order matters for speed. A QoS 0 fan-out touches the fields from here to the start of
@@ -576,7 +589,6 @@ class Session {
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits for a permission lookup
   bool bridge_ = false;
-  bool claims_wait_ = false;
   bool has_sent_claim_ = false;
   bool clean_start_ : 1 = true;
   bool expiry_was_zero_ : 1 = true;  // the CONNECT requested a session expiry of 0
@@ -595,6 +607,7 @@ class Session {
   std::unique_ptr<Queue> queue_;
   Output output_;
   SendWindow window_;
+  std::unique_ptr<SendScheduler> scheduler_;
   std::unique_ptr<Persistent> persistent_;
   mqtt::TimeMs last_received_ms_ = 0;
   std::size_t needed_ = 2;

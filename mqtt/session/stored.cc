@@ -54,6 +54,7 @@ void Session::resume(const Resume& resume) {
                            {.sequence = accepted.sequence, .handed_out = accepted.handed_out});
   }
   persistent_->granted_expiry_s = expiry_s_;
+  persistent_->retained_up_to = resume.last;
   persistent_->out.resume(resume, window_.size());
   // Close the transient send window, because all QoS 1 and 2 messages must now come through the
   // inbox.
@@ -116,13 +117,19 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     persistent_->has_urgent_finish = true;
     return finish_unsent(seq, inbox::Receipt::Outcome::expired);
   }
-  if (!has_stored_room() || !out.has_room(seq)) return Stored::no_room;
+  if (!may_write(Source::own, stored_output_bytes()) || !out.has_room(seq) ||
+      (scheduler_ && !may_take_slot(Source::own)))
+    return Stored::no_room;
   Delivery repeatable = delivery;
   repeatable.dup = repeated;
   if (!send(forms, repeatable, delivery.granted, StoredFlow::packet_id(seq)))
     return finish_unsent(seq, inbox::Receipt::Outcome::too_large);
   if (inbox::is_direct(info)) persistent_->last_direct = seq;
   out.sent(seq, delivery.granted, forms.now_ms());
+  if (scheduler_) {
+    scheduler_->took_slot(Source::own);
+    scheduler_->wrote(Source::own, forms.publication().size_bytes());
+  }
   return Stored::sent;
 }
 
@@ -138,22 +145,18 @@ void Session::pass_over(Seq seq) {
 
 bool Session::is_behind_in_queue() const { return persistent_ && persistent_->out.behind(); }
 
-/// True if the output buffer has room for a message from the inbox. Such messages fill the buffer
-/// only to half of the back-pressure threshold, because the rest can wait in the inbox.
-bool Session::has_stored_room() const {
-  return output_.size() <= limits_->output_high_water_bytes / 2;
-}
-
 std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
   if (state_ != State::connected || !persistent_ || awaits_rights_) return std::nullopt;
   StoredFlow& out = persistent_->out;
-  const std::size_t room = limits_->output_high_water_bytes / 2;
-  if (out.reading() || !out.behind() || output_.size() > room / 2 || !out.worth_reading(now_ms)) {
+  const std::size_t room = stored_output_bytes();
+  if (out.reading() || !out.behind() || !may_write(Source::own, room / 2) ||
+      !out.worth_reading(now_ms) || !may_take_slot(Source::own)) {
     return std::nullopt;
   }
-  return Fetch{.from = out.next(),
-               .max_messages = out.start_reading(),
-               .max_bytes = room - output_.size() + 1};
+  return Fetch{
+      .from = out.next(),
+      .max_messages = out.start_reading(),
+      .max_bytes = output_.size() > room / 2 ? quantum_bytes() : room - output_.size() + 1};
 }
 
 void Session::fetch_done(Seq end, bool at_tail) {
@@ -218,9 +221,12 @@ void Session::received_committed(Seq seq) {
 void Session::on_stored_ack(PacketType type, std::uint16_t packet_id, ReasonCode reason) {
   if (type == PacketType::pubrel) return on_stored_pubrel(packet_id);
   if (type == PacketType::pubrec) return on_stored_pubrec(packet_id, reason);
-  if (type == PacketType::puback &&
-      acknowledge_claim(persistent_->out.give_back(packet_id), reason))
-    return;
+  if (type == PacketType::puback) {
+    if (const Claim claim = persistent_->out.give_back(packet_id); claim.source != Source::own) {
+      scheduler_->released_slot(claim.source);
+      return report_ack(claim, reason);
+    }
+  }
   const Stage wanted = type == PacketType::puback ? Stage::awaits_puback : Stage::awaits_pubcomp;
   const std::optional<StoredFlow::Open> open = persistent_->out.find(packet_id);
   if (!open || open->stage != wanted) {

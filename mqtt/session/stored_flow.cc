@@ -56,14 +56,11 @@ void StoredFlow::sent(Seq seq, codec::QoS qos, mqtt::TimeMs now_ms) {
   next_ = seq + 1;
   sent_up_to_ = std::max(sent_up_to_, seq);
   last_sent_ms_ = now_ms;
-  borrowed_last_ = false;
 }
 
 std::uint16_t StoredFlow::borrow(Claim claim) {
   constexpr std::uint64_t kSpan = 32'768;
-  const std::size_t half = (size() + (borrowed_last_ ? 0U : 1U)) / 2;
-  if (free() == 0 || (behind() && borrowed_.size() >= half) || open() >= kSpan) return 0;
-  borrowed_last_ = true;
+  if (free() == 0 || open() >= kSpan) return 0;
   for (;;) {
     const std::uint16_t id = packet_id(next_ + kSpan / 2 + borrow_at_++ % kSpan);
     if (!find(id) && borrowed_.try_emplace(id, claim).second) return id;

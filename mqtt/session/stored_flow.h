@@ -115,9 +115,7 @@ class StoredFlow {
   // -- claims -------------------------------------------------------------------------------------
 
   std::uint16_t window() const { return size_; }
-  /// Returns a packet id for a shared group's message, or 0 if there is no room. Shared groups may
-  /// use only half of the send window while inbox messages are waiting. If the window size is odd,
-  /// the two kinds take turns at the extra slot, so that even a window of 1 is shared.
+  /// Returns a packet id for the message of another source, or 0 if there is no room.
   std::uint16_t borrow(Claim claim);
   std::size_t borrowed() const { return borrowed_.size(); }
   /// Changes whenever a borrowed id is given back.
@@ -147,8 +145,7 @@ class StoredFlow {
   bool unsure_ = false;  // there may be messages above known_
   bool reading_ = false;
   bool cut_ = false;
-  bool has_dropped_ = false;    // in the current or last read
-  bool borrowed_last_ = false;  // no stored message was sent since the last borrow()
+  bool has_dropped_ = false;  // in the current or last read
 };
 
 }  // namespace skald::session

@@ -72,11 +72,20 @@ class ReceiveRights {
   virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
 };
 
+/// Takes the acks of claims (Session::send_claim). One per loop; outlives the sessions.
+class ClaimAcks {
+ public:
+  virtual ~ClaimAcks() = default;
+  /// Called within Session::receive(), so it must not send or close.
+  virtual void acknowledged(Session& session, const Claim& claim, bool negatively) = 0;
+};
+
 /// State that all sessions of a loop share: limits, spare buffers, counters, and the contents of
 /// the last event. Outlives the sessions.
 struct Workspace {
   Limits limits;                            // apply until the client's tenant is known
   ReceiveRights* receive_rights = nullptr;  // set before a session is restricted
+  ClaimAcks* claim_acks = nullptr;          // set before a claim is sent
   trace::Tracer* tracer = nullptr;          // null: nobody traces anything on this loop
   BufferPool pool;
   Counters counters;           // used by sessions until they call use_counters()
@@ -88,17 +97,7 @@ struct Workspace {
   std::pair<std::uint64_t, codec::Disconnect> disconnect;
   tenant::Budget delivery_memory;   // bytes in the sessions' queues and in their unread output
   tenant::SharedPayloads payloads;  // the messages that count in `delivery_memory`
-  /// Claims that clients have acknowledged and that the broker has yet to collect. The bool is true
-  /// for a negative ack.
-  std::vector<std::pair<Claim, bool>> acknowledged;
-  std::vector<Claim> read;  ///< the same for the readers of streams
-  struct DirectAck {
-    std::uint64_t session = 0;
-    std::uint64_t number = 0;
-    bool is_negative = false;
-  };
-  std::vector<DirectAck> direct;  ///< the same for the direct messages of transient sessions
-  WireForms queue_forms;          // for messages sent from a session's queue
+  WireForms queue_forms;            // for messages sent from a session's queue
   std::string properties_scratch;
   std::string encode_scratch;
   mqtt::TimeMs now_ms = 0;  // the loop's time, for Session::blocked_ms()

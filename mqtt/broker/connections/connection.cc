@@ -399,7 +399,7 @@ ClientTransport::Written Connection::write_some(std::uint64_t rate) {
     ClientCounts& counts = connections().counts(position);
     counts.sent += session_.take_sent();
     counts.sent_bytes += written.size;
-    output.consume(written.size);
+    session_.written(written.size);
   }
   return written;
 }

@@ -163,9 +163,7 @@ class Connection : public TimingWheel::Timer {
   bool lazy = false;
   // True while PersistentSessions has it listed to try reading its queue on the next tick.
   bool behind = false;
-  bool consumes = false;      // it has had a shared subscription: see Consumers
-  bool reads = false;         // it has had a subscription to a stream: see StreamReaders
-  bool has_direct = false;    // it has direct messages that are unfinished: see DirectMessages
+  std::uint8_t sources = 0;   // a bit for each MessageSource that serves it
   bool refuses_rows = false;  // it serves a rule, and PublishAdmission has refused a row
   bool read_failed = false;   // the last read of its queue failed; the next tick retries it
   bool resting = false;       // listed to have rested() called on each tick

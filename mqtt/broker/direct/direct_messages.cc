@@ -38,7 +38,7 @@ std::string request_properties(std::string_view response_topic, std::string_view
 }
 
 DirectMessages::Client& DirectMessages::enter(Connection& client) {
-  client.has_direct = true;
+  begin_to_serve(client);
   return clients_.try_emplace(client.session_id, Client{&client}).first->second;
 }
 
@@ -61,7 +61,7 @@ void DirectMessages::deliver(Connection& connection, const mqtt::PublicationRef&
     return report(connection, message->info().sequence, Fate::no_room);
   memory.add(message->size_bytes());
   client.unsent.push_back(message);
-  progressed(connection);
+  send(connection);
 }
 
 void DirectMessages::pop_unsent(Client& client) {
@@ -70,7 +70,8 @@ void DirectMessages::pop_unsent(Client& client) {
 }
 
 /// Returns nullopt if the message has to wait.
-std::optional<Fate> DirectMessages::send(Connection& client, const mqtt::PublicationRef& message) {
+std::optional<Fate> DirectMessages::send_one(Connection& client,
+                                             const mqtt::PublicationRef& message) {
   using Offer = session::Session::Offer;
   session::Session& session = client.session();
   inbox::DirectMatch match{*message};
@@ -87,17 +88,16 @@ std::optional<Fate> DirectMessages::send(Connection& client, const mqtt::Publica
   forms_.reset(view, loop_.now_ms);
   const Offer offer =
       session.send_claim(forms_, {.granted = match.qos, .subscription_ids = match.subscription_ids},
-                         {session::Claim::kDirect, view.info.sequence});
+                         {session::Source::direct, 0, view.info.sequence});
   if (offer == Offer::later) return std::nullopt;
   return offer == Offer::taken ? Fate::in_flight : Fate::too_large;
 }
 
-void DirectMessages::progressed(Connection& connection) {
-  take_acks();
+void DirectMessages::send(Connection& connection) {
   Client& client = clients_.at(connection.session_id);
   while (!client.unsent.empty()) {
     const mqtt::PublicationRef message = client.unsent.front();
-    const std::optional<Fate> outcome = send(connection, message);
+    const std::optional<Fate> outcome = send_one(connection, message);
     if (!outcome) return;
     pop_unsent(client);
     if (outcome != Fate::in_flight) {
@@ -110,17 +110,14 @@ void DirectMessages::progressed(Connection& connection) {
   }
 }
 
-void DirectMessages::take_acks() {
-  for (const auto& [session, number, is_negative] : std::exchange(loop_.workspace.direct, {})) {
-    const auto found = clients_.find(session);
-    if (found != clients_.end() && found->second.unacknowledged.erase(number) > 0)
-      report(*found->second.connection, number, is_negative ? Fate::rejected : Fate::acknowledged);
-  }
+void DirectMessages::acknowledged(Connection& client, const session::Claim& claim,
+                                  bool negatively) {
+  if (clients_.at(client.session_id).unacknowledged.erase(claim.number) > 0)
+    report(client, claim.number, negatively ? Fate::rejected : Fate::acknowledged);
 }
 
 void DirectMessages::drop(Connection& connection) {
-  take_acks();
-  connection.has_direct = false;
+  cease_to_serve(connection);
   Client client = std::move(clients_.extract(connection.session_id).mapped());
   for (const std::uint64_t number : client.unacknowledged)
     report(connection, number, Fate::in_doubt);
@@ -138,8 +135,7 @@ void DirectMessages::await_answer(Connection& connection, const mqtt::Publicatio
   awaited.push_back({message.info().sequence, std::string(*topic), loop_.now_ms + kAnswerMs});
 }
 
-void DirectMessages::published(Connection& connection) {
-  const mqtt::PublicationView& publish = loop_.workspace.publication;
+void DirectMessages::published(Connection& connection, const mqtt::PublicationView& publish) {
   std::deque<Awaited>& awaited = clients_.at(connection.session_id).awaited;
   const auto id = find_property(publish.properties, Property::correlation_data);
   const std::uint64_t number = id ? inbox::receipt_number(*id) : 0;
@@ -159,7 +155,7 @@ void DirectMessages::published(Connection& connection) {
 void DirectMessages::tick() {
   for (auto next = clients_.begin(); next != clients_.end();) {
     Client& client = next++->second;
-    progressed(*client.connection);
+    send(*client.connection);
     while (!client.awaited.empty() && client.awaited.front().until_ms <= loop_.now_ms)
       client.awaited.pop_front();
     if (client.unsent.empty() && client.unacknowledged.empty() && client.awaited.empty())

@@ -14,19 +14,19 @@
 #include <set>
 #include <string>
 
+#include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 
 namespace skald::broker {
 
-class Connection;
-
-class DirectMessages {
+class DirectMessages final : public MessageSource {
  public:
   static constexpr std::size_t kOpenMax = 256;
   /// Without Correlation Data, a later publish could not be told from a late answer.
   static constexpr mqtt::TimeMs kAnswerMs = 60'000;
 
-  DirectMessages(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
+  DirectMessages(LoopState& loop, InboxCalls& inbox)
+      : MessageSource(session::Source::direct), loop_(loop), inbox_(inbox) {}
 
   /// Takes a message for a transient session. It ignores any but a direct one.
   void deliver(Connection& client, const mqtt::PublicationRef& message);
@@ -36,14 +36,14 @@ class DirectMessages {
       await_answer(client, message);
   }
 
-  // These three require that Connection::has_direct is set.
-  /// Call this when the client's publish in the workspace is admitted.
-  void published(Connection& client);
-  /// Call this when the client has read output or sent acks.
-  void progressed(Connection& client);
-  void drop(Connection& client);
+  /// Call this for each publish of a client that it serves(), unless that is refused at once.
+  void published(Connection& client, const mqtt::PublicationView& publish);
 
-  void tick();
+  void send(Connection& client) override;
+  void acknowledged(Connection& client, const session::Claim& claim, bool negatively) override;
+  void drop(Connection& client) override;
+
+  void tick() override;
 
  private:
   struct Awaited {
@@ -60,10 +60,9 @@ class DirectMessages {
 
   Client& enter(Connection& client);
   void await_answer(Connection& client, const mqtt::Publication& message);
-  std::optional<inbox::Receipt::Outcome> send(Connection& client,
-                                              const mqtt::PublicationRef& message);
+  std::optional<inbox::Receipt::Outcome> send_one(Connection& client,
+                                                  const mqtt::PublicationRef& message);
   void pop_unsent(Client& client);
-  void take_acks();
   void report(const Connection& client, std::uint64_t number,
               std::optional<inbox::Receipt::Outcome> outcome,
               std::optional<inbox::Receipt::Answer> answer = {});

@@ -24,7 +24,7 @@ Consumer::Consumer(LoopState& loop, QueueCalls& calls, Session& session, std::ui
       queue_(queue::id_of(subscription_.filter)),
       group_(topic::parse_filter(queue_).group),
       siblings_(siblings),
-      earlier_(session.backlog(loop.now_ms).last),
+      earlier_(session.last_stored()),
       settle_{{loop.node.epoch, number}},
       follows_(replaced != nullptr && (replaced->follows_ || replaced->buffer_.taken_up_to() > 0)) {
 }
@@ -101,7 +101,7 @@ bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
   if (siblings_.alone != 0 && siblings_.alone != number()) return false;
   if (claim == alone_ && delivery.granted == QoS::at_least_once) {
     siblings_.alone = number();
-    if (session_.open_claims() > 0) return false;
+    if (session_.open_claims(session::Source::groups) > 0) return false;
   }
   Session::Offer offer = judge(claim, publication, delivery);
   if (offer == Session::Offer::taken && session_.persistent() &&
@@ -116,7 +116,7 @@ bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
     // In an ordered queue, wait for earlier messages that are sent through the session's inbox.
     if (is_ordered_ && !handed_.empty()) return false;
     forms.reset(publication, loop_.now_ms);
-    offer = session_.send_claim(forms, delivery, {number(), claim});
+    offer = session_.send_claim(forms, delivery, {session::Source::groups, number(), claim});
   }
   if (offer == Session::Offer::later) return false;
   if (offer != Session::Offer::taken) {

@@ -48,7 +48,7 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
   Consumer* const replaced = find(session_number, subscription.filter);
   if (session != nullptr) {
     const std::uint64_t number = next_number();
-    Connection::of(*session).consumes = true;
+    begin_to_serve(Connection::of(*session));
     Client& client = clients_[session_number];
     client.by_filter[subscription.filter] = number;
     client.all.insert(number);
@@ -79,7 +79,6 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
                                              [joined] { joined(SubscribeOutcome::done); });
                        });
   if (replaced == nullptr) return;
-  take_acks();
   replaced->leave(true);
   touch(*replaced);
   find(join.consumer.number)->set_credit(clients_.at(session_number).credit, false);
@@ -142,13 +141,13 @@ bool Consumers::leave_if_denied(Connection& connection, Consumer::Subscription s
   if (loop_.rights.may_consume(connection, filter)) return false;
   loop_.rights.report_denial(connection, auth::Action::subscribe, filter);
   leave(connection.session_id, filter, [] {});
-  connection.consumes = true;
+  begin_to_serve(connection);
   clients_[connection.session_id].denied.emplace(filter, subscription);
   return true;
 }
 
 void Consumers::review(Connection& connection) {
-  if (!connection.consumes || connection.session().state() != Session::State::connected) return;
+  if (connection.session().state() != Session::State::connected) return;
   const Client& client = clients_.at(connection.session_id);
   const std::uint64_t rights = loop_.rights.digest(connection);
   const auto rejoin = [&](const Consumer::Subscription& subscription) {
@@ -217,7 +216,6 @@ bool Consumers::leave(std::uint64_t session, const std::string& filter, QueueCal
     found->second.denied.erase(filter);
   Consumer* const consumer = find(session, filter);
   if (consumer == nullptr) return false;
-  take_acks();
   const QueueCalls::Done one = QueueCalls::after(2, std::move(done));
   consumer->leave(true, [one](const Answer& answer) {
     if (answer.result != Answer::Result::fenced) one();
@@ -231,8 +229,6 @@ bool Consumers::leave(std::uint64_t session, const std::string& filter, QueueCal
 }
 
 void Consumers::drop(Connection& connection) {
-  if (!std::exchange(connection.consumes, false)) return;
-  take_acks();
   const std::uint64_t session = connection.session_id;
   const auto gone = clients_.extract(session);
   const Client& client = gone.mapped();
@@ -262,25 +258,19 @@ void Consumers::hear(const queue::Claims& claims) {
   touch(*consumer);
   // If there are too many consumers to try them all, begin with this one.
   if (client.working.size() > kTriesInVain) client.served = consumer->number() - 1;
-  progressed(consumer->session());
+  serve(consumer->session(), kTriesInVain);
 }
 
-void Consumers::take_acks() {
-  Consumer* consumer = nullptr;
-  for (const auto& [claim, negatively] : loop_.workspace.acknowledged) {
-    if (consumer == nullptr || consumer->number() != claim.consumer)
-      consumer = find(claim.consumer);
-    consumer->acknowledged(claim.number, negatively);
-    touch(*consumer);
-  }
-  loop_.workspace.acknowledged.clear();
+void Consumers::acknowledged(Connection&, const session::Claim& claim, bool negatively) {
+  Consumer& consumer = *find(claim.consumer);
+  consumer.acknowledged(claim.number, negatively);
+  touch(consumer);
 }
 
 /// Sends queue messages to the client, taking its consumers in turn. Nothing is sent before SUBACK.
 /// Sending also requires the node's lease, because without it the queue may have reassigned the
 /// messages to other members.
 void Consumers::serve(Session& session, std::size_t tries_in_vain) {
-  take_acks();
   Client& client = clients_.at(session.number);
   if (client.working.empty() || session.state() != Session::State::connected) return;
   const bool may_send = !session.subscribing() && (loop_.node.shared.leases().may_act() ||
@@ -299,8 +289,6 @@ void Consumers::serve(Session& session, std::size_t tries_in_vain) {
     touch(consumer);
     at = consumer.has_work() ? std::next(at) : client.working.erase(at);
   }
-  session.set_claims_wait(!client.working.empty());
-  session.drained(loop_.now_ms);
   if (session.output().size() != before) loop_.dispatch.mark_dirty(session);
 }
 
@@ -324,7 +312,6 @@ void Consumers::tick() {
   for (const std::uint64_t number : std::exchange(watched_, {})) {
     Consumer* const consumer = find(number);
     if (consumer == nullptr) continue;
-    take_acks();
     Session& session = consumer->session();
     // A sink may wait indefinitely for its database or service, and blocks no other consumer.
     const bool is_overdue =

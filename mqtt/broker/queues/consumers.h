@@ -19,14 +19,13 @@
 #include <unordered_map>
 #include <vector>
 
+#include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/queues/consumer.h"
 #include "mqtt/broker/sessions/departures.h"
 
 namespace skald::broker {
 
-class Connection;
-
-class Consumers {
+class Consumers final : public MessageSource {
  public:
   static constexpr std::size_t kBufferedBytes = 1 << 20;
 
@@ -34,31 +33,33 @@ class Consumers {
   using Joined = std::function<void(dispatch::SubscribeOutcome)>;
 
   Consumers(LoopState& loop, QueueCalls& calls, Departures& departures)
-      : loop_(loop), calls_(calls), departures_(departures) {}
+      : MessageSource(session::Source::groups),
+        loop_(loop),
+        calls_(calls),
+        departures_(departures) {}
 
   /// Joins the subscription's queue for the connection numbered `session`. A persistent session
   /// joins even if that connection has closed. For `max_members`, see queue::Join.
   void join(std::uint64_t session, const inbox::Name& name,
             const Consumer::Subscription& subscription, std::uint32_t max_members, Joined joined);
   /// Rejoins the queues of a persistent session that has reconnected.
-  void resume(Connection& connection);
+  void resume(Connection& connection) override;
   /// Call this when the client's rights may have changed. It replaces the consumers that have acted
   /// on the old rights, so that their queues offer passed messages again.
   /// A subscription that the rules now deny stays, but has no consumer until they allow it again.
-  void review(Connection& connection);
+  void review(Connection& connection) override;
   /// Handles an UNSUBSCRIBE. Returns false, without calling `done`, if the connection has no such
   /// consumer.
   bool leave(std::uint64_t session, const std::string& filter, QueueCalls::Done done);
   /// Call this when the connection ends. The session is detached only after its queues have been
   /// told.
-  void drop(Connection& connection);
+  void drop(Connection& connection) override;
 
   void hear(const queue::Claims& claims);
-  /// Sends the client more queue messages. Call it when the client has read output or sent acks.
-  /// Requires: Connection::consumes is set.
-  void progressed(session::Session& session) { serve(session, kTriesInVain); }
+  void send(Connection& client) override { serve(client.session(), kTriesInVain); }
+  void acknowledged(Connection& client, const session::Claim& claim, bool negatively) override;
   void end_round();
-  void tick();
+  void tick() override;
 
  private:
   /// Limits the work of one call of serve(). It stops after trying this many consumers that could
@@ -91,7 +92,6 @@ class Consumers {
   void route_member(Consumer& consumer, RouteRequest::Kind kind, QueueCalls::Done done = {});
   void share_window(Client& client, const session::Session& session);
   void serve(session::Session& session, std::size_t tries_in_vain);
-  void take_acks();
   void touch(Consumer& consumer);
 
   LoopState& loop_;

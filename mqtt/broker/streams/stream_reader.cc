@@ -52,7 +52,7 @@ StreamReader::StreamReader(LoopState& loop, StreamFetches& fetches, Session& ses
 void StreamReader::send(session::WireForms& forms, bool retries) {
   if (is_paused_ || is_waiting_) return;
   if (blocked_ms_ >= kStallMs) {
-    if (!session_.has_claim_room(granted_.options.qos)) return;
+    if (!session_.request_turn(session::Source::streams, granted_.options.qos)) return;
     blocked_ms_ = 0;
   }
   while (stream::Cursor* const cursor = source_->scan.next()) {
@@ -81,7 +81,7 @@ bool StreamReader::is_within_rate() {
 bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
   const auto& [options, id] = granted_;
   const codec::QoS qos = std::min(cursor.front().info.qos, options.qos);
-  if (!session_.has_claim_room(qos)) return false;
+  if (!session_.request_turn(session::Source::streams, qos)) return false;
   mqtt::PublicationView message = cursor.front();
   message.tenant = session_.tenant();
   Session::Offer offer = session_.judge_read(message, parsed_.prefix.size(), loop_.now_ms);
@@ -102,7 +102,7 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
                                 {.granted = qos,
                                  .retain = options.retain_as_published && message.info.retain,
                                  .subscription_ids = {&id, id == 0 ? 0U : 1U}},
-                                {number_, claim});
+                                {session::Source::streams, number_, claim});
   }
   if (offer == Session::Offer::later) return false;
   if (offer == Session::Offer::taken && replay_rate_ != 0)
@@ -129,7 +129,7 @@ void StreamReader::tick() {
       fetches_.recount(*source_);
     }
   }
-  if (blocked_ms_ >= kStallMs || session_.has_claim_room(granted_.options.qos)) return;
+  if (blocked_ms_ >= kStallMs || !session_.is_full_for(granted_.options.qos)) return;
   if ((blocked_ms_ += TimingWheel::kTickMs) >= kStallMs) drop_messages();
 }
 

@@ -28,7 +28,7 @@ class StreamReader {
     session::Session::Subscription granted;
   };
 
-  /// `number` has session::Claim::kReader. `heard` is called when messages may have come.
+  /// `heard` is called when messages may have come.
   StreamReader(LoopState& loop, StreamFetches& fetches, session::Session& session,
                std::uint64_t number, Subscription subscription, const stream::Layout& layout,
                stream::Position position, std::function<void()> heard);

@@ -130,7 +130,7 @@ void StreamReaders::begin(const Wanted& wanted, const stream::Position& position
   } else {
     put(*session, wanted.subscription, position);
   }
-  loop_.dispatch.mark_dirty(*session);  // leads to a call of progressed()
+  loop_.dispatch.mark_dirty(*session);  // leads to a call of send()
 }
 
 /// Makes a reader, in place of any earlier one. If the position is that of another stream, it
@@ -138,7 +138,7 @@ void StreamReaders::begin(const Wanted& wanted, const stream::Position& position
 void StreamReaders::put(Session& session, const StreamReader::Subscription& subscription,
                         stream::Position position) {
   Connection& connection = Connection::of(session);
-  connection.reads = true;
+  begin_to_serve(connection);
   const dist::QueueReceiver* const stream =
       loop_.dispatch.stream(session.tenant(), topic::parse_stream(subscription.filter).name);
   // Without a stream its birth is 0, so it fetches nothing, and commits no position.
@@ -164,7 +164,6 @@ void StreamReaders::resume(Connection& connection) {
 }
 
 void StreamReaders::review(Connection& connection) {
-  if (!connection.reads) return;
   for (const auto& [filter, reader] : clients_.at(connection.session_id).by_filter)
     reader->pause(!reader->is_subscribed || !loop_.rights.may_consume(connection, filter));
 }
@@ -175,7 +174,6 @@ void StreamReaders::review(Connection& connection) {
 void StreamReaders::stop(std::uint64_t session, const std::string& filter) {
   StreamReader* const reader = find(session, filter);
   if (reader == nullptr) return;
-  take_acks();
   reader->is_subscribed = false;
   reader->pause(true);
   if (!reader->session().persistent() || !reader->awaits_acks())
@@ -189,8 +187,6 @@ void StreamReaders::erase(Client& client, StreamReader& reader) {
 }
 
 void StreamReaders::drop(Connection& connection) {
-  if (!std::exchange(connection.reads, false)) return;
-  take_acks();
   const auto gone = clients_.extract(connection.session_id);
   for (const auto& [filter, reader] : gone.mapped().by_filter) {
     if (SKALD_GUARD(stream::Guard::kPositionBeforeDetach)) commit(*reader);
@@ -216,18 +212,14 @@ void StreamReaders::commit(StreamReader& reader) {
 
 // -- messages
 
-void StreamReaders::take_acks() {
-  for (const session::Claim& claim : loop_.workspace.read) {
-    const auto found = by_number_.find(claim.consumer);
-    if (found != by_number_.end()) found->second->acknowledged(claim.number);
-  }
-  loop_.workspace.read.clear();
+void StreamReaders::acknowledged(Connection&, const session::Claim& claim, bool) {
+  const auto found = by_number_.find(claim.consumer);
+  if (found != by_number_.end()) found->second->acknowledged(claim.number);
 }
 
 /// Nothing is sent before SUBACK. Nor without the node's lease, because the session may have moved
 /// and the rules may have changed.
 void StreamReaders::serve(std::uint64_t number, bool retries) {
-  take_acks();
   Client& client = clients_.at(number);
   if (client.by_filter.empty()) return;
   Session& session = client.by_filter.begin()->second->session();
@@ -265,7 +257,6 @@ void StreamReaders::follow_stream(StreamReader& reader) {
 void StreamReaders::tick() {
   const bool reviews = loop_.now_ms >= review_ms_ && loop_.node.shared.leases().may_act();
   if (reviews) review_ms_ = loop_.now_ms + kCommitMs;
-  take_acks();
   for (auto& [session, client] : clients_) {
     for (auto next = client.by_filter.begin(); next != client.by_filter.end();) {
       StreamReader& reader = *next++->second;

@@ -16,15 +16,14 @@
 #include <memory>
 #include <string>
 
+#include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/streams/histories.h"
 #include "mqtt/broker/streams/stream_reader.h"
 
 namespace skald::broker {
 
-class Connection;
-
-class StreamReaders {
+class StreamReaders final : public MessageSource {
  public:
   static constexpr std::size_t kReadersMax = 64;
   static constexpr mqtt::TimeMs kCommitMs = 1000;
@@ -34,7 +33,11 @@ class StreamReaders {
   static constexpr std::string_view kStartProperty = "stream-offset";
 
   StreamReaders(LoopState& loop, InboxCalls& inbox, StreamFetches& fetches, Histories& histories)
-      : loop_(loop), inbox_(inbox), fetches_(fetches), histories_(histories) {}
+      : MessageSource(session::Source::streams),
+        loop_(loop),
+        inbox_(inbox),
+        fetches_(fetches),
+        histories_(histories) {}
 
   /// The reason why no client may subscribe to `filter`, or empty. Appends the stream's filter to
   /// `$stream/NAME`. `start` is the value of kStartProperty, or empty.
@@ -57,17 +60,15 @@ class StreamReaders {
   void start(const Wanted& wanted, Started started);
   /// Handles an UNSUBSCRIBE.
   void stop(std::uint64_t session, const std::string& filter);
-  /// Goes on with the subscriptions of a persistent session that has reconnected.
-  void resume(Connection& connection);
+  void resume(Connection& connection) override;
   /// Call this when the client's rights may have changed. A subscription that the rules now deny
   /// stays, but reads nothing until they allow it again.
-  void review(Connection& connection);
-  /// Call this when the connection ends, before its session is detached.
-  void drop(Connection& connection);
+  void review(Connection& connection) override;
+  void drop(Connection& connection) override;
 
-  /// Call this when the client has read output or sent acks. Requires: Connection::reads is set.
-  void progressed(session::Session& session) { serve(session.number, false); }
-  void tick();
+  void send(Connection& client) override { serve(client.session_id, false); }
+  void acknowledged(Connection& client, const session::Claim& claim, bool negatively) override;
+  void tick() override;
   std::size_t size() const { return by_number_.size(); }
 
  private:
@@ -86,7 +87,6 @@ class StreamReaders {
   void follow_stream(StreamReader& reader);
   void erase(Client& client, StreamReader& reader);
   void commit(StreamReader& reader);
-  void take_acks();
   void serve(std::uint64_t session, bool retries);
 
   LoopState& loop_;
@@ -95,7 +95,7 @@ class StreamReaders {
   Histories& histories_;
   std::map<std::uint64_t, Client> clients_;  // by session
   absl::flat_hash_map<std::uint64_t, StreamReader*> by_number_;
-  std::uint64_t last_number_ = session::Claim::kReader;
+  std::uint64_t last_number_ = 0;
   mqtt::TimeMs review_ms_ = 0;  // when the readers are next compared with their streams
   session::WireForms forms_;
 };

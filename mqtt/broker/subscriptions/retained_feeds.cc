@@ -67,7 +67,7 @@ std::size_t count_matching(const Subscriptions& subscriptions, std::string_view 
 }  // namespace
 
 RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits)
-    : loop_(loop), inbox_(inbox), limits_(limits) {
+    : MessageSource(session::Source::retained), loop_(loop), inbox_(inbox), limits_(limits) {
   loop_.dispatch.on_retained(
       [this](const Session& session, const auto& live) { return takes_live(session, live); });
 }
@@ -127,7 +127,7 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   order_.begin(session.number, wanted, retained_ ? retained_->number() : 0, has_any, loop_.now_ms);
   if (!has_any) {
     if (session.persistent()) tell_fed(session, wanted.filter);
-    end_feed(0);  // ends no feed; only releases the snapshot if it is unused
+    release_snapshot();
     return;
   }
   const std::uint64_t id = session.number;
@@ -138,11 +138,12 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
     // Tell the inbox that the retained messages are done, so that the refused lookup is not
     // repeated on reconnect.
     if (session.persistent()) tell_fed(session, wanted.filter);
-    end_feed(0);
+    release_snapshot();
     return;
   }
   retain::Feed::Wanted limited = wanted;
   limited.limit = session.limits().retain_match_limit;
+  begin_to_serve(Connection::of(session));
   Owed& owed = owed_[id];
   owed.feed.add(std::move(limited), retained_);
   if (!std::exchange(owed.holds, true)) {
@@ -242,7 +243,7 @@ void RetainedFeeds::round() {
       if (session.persistent()) tell_fed(session, filter);
     }
     if (owed->second.feed.empty()) {
-      end_feed(id);
+      drop(Connection::of(session));
     } else if (more) {
       ready(id);
     }
@@ -257,11 +258,6 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   std::size_t steps = kFeedStepsPerRound;
   auto& connection = Connection::of(session);
   if (session.persistent() && connection.persistent->feeding) return false;
-  // Keep live messages from starving retained ones. When the feed finds the session full, it
-  // records the backlog in `owed.behind`. Once that backlog is sent, retained QoS 1 and 2 messages
-  // get one turn, even if the session has filled up again.
-  const bool has_turn = owed.behind && session.is_beyond(*owed.behind);
-  if (has_turn) owed.behind.reset();
   std::uint64_t token = 0;  // one token for all inserts of this call; created on first use
   for (std::size_t i = 0; i < kFeedPerRound; ++i) {
     const mqtt::PublicationRef* message =
@@ -275,8 +271,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       continue;
     }
     const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);
-    if (!session.has_room(qos) && (!has_turn || qos == codec::QoS::at_most_once)) {
-      if (!owed.behind) owed.behind = session.backlog(loop_.now_ms);
+    if (!session.takes_retained(qos, (*message)->size_bytes())) {
       feed.put_back();
       return false;
     }
@@ -402,18 +397,18 @@ void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion& com
   Session* session = loop_.dispatch.find(wait.session);
   if (session == nullptr) return;
   Connection::of(*session).persistent->feeding = false;
+  session->stored_retained();
   ready(wait.session);
 }
 
-void RetainedFeeds::drop(std::uint64_t session) {
-  order_.drop(session);
-  end_feed(session);
+void RetainedFeeds::drop(Connection& client) {
+  cease_to_serve(client);
+  owed_.erase(client.session_id);
+  release_snapshot();
 }
 
-/// Stops sending retained messages to the session. If no session needs the snapshot any more,
-/// releases it to free the old messages.
-void RetainedFeeds::end_feed(std::uint64_t session) {
-  owed_.erase(session);
+/// If no session needs the snapshot any more, releases it to free the old messages.
+void RetainedFeeds::release_snapshot() {
   if (!owed_.empty()) return;
   retained_.reset();
   retained_version_ = 0;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "mqtt/broker/access/stored_limits.h"
+#include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/subscriptions/retained_order.h"
@@ -25,9 +26,7 @@
 
 namespace skald::broker {
 
-class Connection;
-
-class RetainedFeeds {
+class RetainedFeeds final : public MessageSource {
  public:
   RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits);
 
@@ -56,20 +55,21 @@ class RetainedFeeds {
   /// When a session reconnects, restarts any unfinished delivery of retained messages. Messages
   /// published after the SUBSCRIBE are skipped, because the session has received or queued them
   /// already.
-  void resume(Connection& connection);
+  void resume(Connection& connection) override;
   /// Stops sending retained messages for a subscription that was removed or refused.
   void cancel(std::uint64_t session, std::string_view filter);
-  /// Forgets a session whose connection has ended.
-  void drop(std::uint64_t session);
-  /// Call this when the session has room for more messages.
-  void ready(std::uint64_t session);
+  /// Forgets a session whose connection has ended, even if it has no feed now.
+  void forget(std::uint64_t session) { order_.drop(session); }
+  void drop(Connection& client) override;
+  /// Only lists the client for the next round(), because the search for messages takes time.
+  void send(Connection& client) override { ready(client.session_id); }
   /// Delivers `message` at once with RETAIN set, regardless of the session's pending feeds.
   void give(session::Session& session, const mqtt::PublicationRef& message,
             const retain::Feed::Wanted& wanted);
 
   /// Sends the next batch of retained messages to a few sessions. Call when Ready::feed is set.
   void round();
-  void tick();
+  void tick() override;
   void completed(const FeedWait& wait, const inbox::Completion& completion);
 
   const RetainedOrder& order() const { return order_; }
@@ -84,10 +84,6 @@ class RetainedFeeds {
     /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
     /// would reach it before the older retained one.
     bool holds = false;
-    /// The session's backlog when it had no room for a retained message. Once that much has been
-    /// sent, retained messages get a turn even if the session is full again. Otherwise a steady
-    /// stream of live messages would starve them.
-    std::optional<session::Session::Backlog> behind;
   };
 
   /// A topic to check again later, for one of two reasons:
@@ -101,7 +97,8 @@ class RetainedFeeds {
   };
 
   bool judge(const session::Session& session, const mqtt::PublicationView& live);
-  void end_feed(std::uint64_t session);
+  void ready(std::uint64_t session);
+  void release_snapshot();
   bool is_wanted(const session::Session& session, const std::string& filter) const;
   void watch_changed(const session::Session& session, retain::Feed& feed);
   void feed_changed();

@@ -129,12 +129,12 @@ BOOST_AUTO_TEST_CASE(claims_stay_with_their_ids_when_those_wrap_and_the_ring_gro
   std::vector<std::uint16_t> ids;
   for (std::uint64_t i = 0; i < 99; ++i) {
     ids.push_back(window.take(QoS::at_least_once));
-    if (i % 3 != 0) window.keep(ids.back(), {7, i});
+    if (i % 3 != 0) window.keep(ids.back(), {Source::groups, 7, i});
   }
   BOOST_CHECK_EQUAL(window.claims(), 66);
   for (std::uint64_t i = 0; i < ids.size(); ++i) {
-    BOOST_TEST(window.take_claim(ids[i]).number == (i % 3 != 0 ? i : 0));
-    BOOST_TEST(window.take_claim(ids[i]).consumer == 0U);
+    BOOST_TEST(window.claim_of(ids[i]).number == (i % 3 != 0 ? i : 0));
+    BOOST_CHECK(window.release(ids[i]) == (i % 3 != 0 ? Source::groups : Source::own));
   }
   BOOST_CHECK_EQUAL(window.claims(), 0);
 }

@@ -417,8 +417,8 @@ BOOST_AUTO_TEST_CASE(qos0_is_delivered_directly) {
   BOOST_TEST((client.peer.deliver({.payload = "0"}, {.granted = kQoS2}) == Session::Outcome::sent));
   BOOST_TEST((client.deliver(4) == Stored::sent));
   BOOST_TEST(client.peer.received() == (Lines{"PUBLISH q0 t=0", "PUBLISH q1 #5 t=x"}));
-  BOOST_TEST(client.peer.session.has_room(kQoS1));  // retained messages may still be sent
-  BOOST_TEST(client.peer.session.has_room(kQoS0));
+  BOOST_TEST(client.peer.session.takes_retained(kQoS1, 1));  // retained messages may still be sent
+  BOOST_TEST(client.peer.session.takes_retained(kQoS0, 1));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
