@@ -55,7 +55,8 @@ std::string failure_of(const Outcome& outcome) {
       break;
   }
   if (!codec::is_error(outcome.reason)) return {};
-  return std::string("the node refuses it: ") + codec::name(outcome.reason);
+  return std::string("the node refuses it: ") + codec::name(outcome.reason) +
+         (outcome.why.empty() ? "" : " (" + outcome.why + ")");
 }
 
 }  // namespace

@@ -65,8 +65,11 @@ struct QueuedMessage {
   std::uint64_t tries = 0;   ///< failed deliveries
   std::uint64_t due_ms = 0;  ///< since 1970: the end of its delay or pause; 0: none
   std::string held_by{};     ///< the client id of the consumer that has it
+  // The author, only of a delayed message and in the queue of a sink:
+  std::string client_id{};
+  std::string user{};
   SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason, tries,
-               due_ms, held_by)
+               due_ms, held_by, client_id, user)
 };
 
 inline std::vector<std::size_t> sorted_indexes(

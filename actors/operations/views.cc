@@ -369,6 +369,8 @@ std::string messages_table(const std::vector<QueuedMessage>& messages) {
           "dead letter " + std::to_string(one.seq) + ": " + or_dash(one.dead_letter_reason) + "\n";
     std::string state = one.tries == 0 ? "" : ", failed deliveries: " + std::to_string(one.tries);
     if (one.due_ms != 0) state += ", due at " + time_text(one.due_ms);
+    if (!one.client_id.empty()) state += ", from the client " + config::escaped(one.client_id);
+    if (!one.user.empty()) state += " of the user " + config::escaped(one.user);
     if (!one.held_by.empty()) state += ", held by " + config::escaped(one.held_by);
     if (!state.empty())
       reasons += "message " + std::to_string(one.seq) + ":" + state.substr(1) + "\n";

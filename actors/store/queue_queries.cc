@@ -15,6 +15,7 @@
 #include "mqtt/dispatch/chooser.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
+#include "mqtt/queue/envelope.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/topic/delayed.h"
@@ -145,6 +146,11 @@ std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& lis
     mqtt::PublicationView view = mqtt::PublicationView::of(message);
     if (const auto origin = queue::unmark(view.properties, view.info.marks))
       row.dead_letter_reason = whole_characters(origin->reason, admin::kPayloadShown);
+    if (queue::Envelope envelope; queue::has_envelopes(one.state->kind()) &&
+                                  queue::take_envelope(view.properties, envelope)) {
+      row.client_id = whole_characters(envelope.client_id, admin::kPayloadShown);
+      row.user = whole_characters(envelope.user, admin::kPayloadShown);
+    }
     const queue::Returned* history = backlog.history_of(offset);
     std::uint64_t due_ms = one.state->delays() ? backlog.segments().due_ms(offset) : 0;
     if (history != nullptr)

@@ -249,6 +249,13 @@ bool Directory::is_deleted(std::string_view tenant, std::string_view user) const
   return is_marked && by_user(tenant, user) == nullptr;
 }
 
+bool Directory::is_disabled(std::string_view tenant, std::string_view user) const {
+  const std::string_view state = tenant_state(tenant);
+  if ((!state.empty() && state != kTenantEnabled) || is_deleted(tenant, user)) return true;
+  const std::optional<StoredUser> stored = stored_user(tenant, user);
+  return stored && stored->disabled && by_user(tenant, user) == nullptr;
+}
+
 const char* Directory::why_barred(const Identity& identity, std::string_view client_id) const {
   if (const std::string_view state = tenant_state(identity.tenant);
       !state.empty() && state != kTenantEnabled) {

@@ -101,6 +101,8 @@ class Directory {
   std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
   /// True if an operator has deleted the user or its tenant, and has not added it again (P11).
   bool is_deleted(std::string_view tenant, std::string_view user) const;
+  /// True if an operator has disabled or deleted the user or its tenant.
+  bool is_disabled(std::string_view tenant, std::string_view user) const;
   /// Checks the client against the records of user, tenant and roles. Returns the reason to refuse
   /// it (a string literal such as "the user is disabled"), or null if there is none. This applies
   /// to every login method.

@@ -87,7 +87,7 @@ Relay::Outcome Relay::take(Side from, const client::Event& event, bool may_wait,
   const PacketType type = event.frame.type();
   if (type == PacketType::publish) return publish(arrival, event);
   if (type == PacketType::pubrel) return released(arrival, event.id);
-  if (type != PacketType::pubcomp) return acked(from, type, event.id, event.reason);
+  if (type != PacketType::pubcomp) return acked(from, event);
   completed(from, event.id);
   return {};
 }
@@ -223,13 +223,20 @@ void Relay::completed(Side from, std::uint16_t id) {
 }
 
 /// Handles a PUBACK or PUBREC.
-Relay::Outcome Relay::acked(Side from, PacketType type, std::uint16_t id, ReasonCode reason) {
+Relay::Outcome Relay::acked(Side from, const client::Event& ack) {
+  const std::uint16_t id = ack.id;
+  PacketType type = ack.frame.type();
+  ReasonCode reason = ack.reason;
   const Side to = other(from);
   const bool refused = codec::is_error(reason);
   const auto refusal = [&](std::string_view what) {
-    return std::string(name_of(from)).append(" refuses ").append(what) + ": " + codec::name(reason);
+    // The words of another broker may quote a payload, so they must not reach the log.
+    const bool has_words = from == Side::local && !ack.remote_text.empty();
+    return std::string(name_of(from)).append(" refuses ").append(what) + ": " +
+           codec::name(reason) + (has_words ? " (" + ack.remote_text + ")" : "");
   };
-  if (refused && may_change_its_mind(reason)) return {.trouble = refusal("a message")};
+  if (refused && !ack.is_final && may_change_its_mind(reason))
+    return {.trouble = refusal("a message")};
   std::string topic = watches_[from].answered(Request::Kind::message, id);
   if (refused) {
     refusal_ = refusal(message_on(topic));

@@ -103,7 +103,7 @@ class Relay {
   void acknowledge(Side from, const codec::PublishView& message);
   Outcome released(const Arrival& arrival, std::uint16_t id);
   void completed(Side from, std::uint16_t id);
-  Outcome acked(Side from, codec::PacketType type, std::uint16_t id, codec::ReasonCode reason);
+  Outcome acked(Side from, const client::Event& ack);
 
   const TopicMap topics_;
   const std::string state_topic_;  // the bridge's state topic at this node

@@ -11,7 +11,6 @@
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
-#include "mqtt/broker/publishing/publisher_properties.h"
 #include "mqtt/broker/publishing/sparkplug.h"
 #include "mqtt/records/state.h"
 
@@ -69,12 +68,11 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       stored_limits_(loop_),
       sys_(loop_),
       inbox_(loop_),
-      feeds_(loop_, inbox_, stored_limits_),
+      feeds_(loop_, inbox_),
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
       sessions_(loop_, inbox_, feeds_, direct_),
-      held_(loop_, {.limits = tenant_limits_,
-                    .stored_limits = stored_limits_,
+      held_(loop_, {.stored_limits = stored_limits_,
                     .inbox = inbox_,
                     .open = open_,
                     .appends = appends_,
@@ -97,6 +95,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
 void Broker::take_options(const config::Options& options) {
   tenant_limits_.set(options);
   stored_limits_.set(options);
+  loop_.accounts.set(options);
   appends_.set(options);
   declared_.set(options);
   streams_.set(options);
@@ -125,7 +124,7 @@ void Broker::tick(std::uint64_t now_us) {
   sessions_.tick();
   connections_.wake_rested();
   inserts_.tick();
-  admission_.tick();
+  ingress_.tick();
   due_.tick();
   appends_.tick();
   receipts_.tick();
@@ -154,7 +153,7 @@ void Broker::tick_lease() {
   streams_.tick();
   lease_.set_lacks_routes(lacks_routes());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
-  for (const auto& [key, will] : lease_.take_wills()) held_.publish_will(key.second, will);
+  for (const auto& [key, will] : lease_.take_wills()) wills_.publish(key.second, will);
   presence_.tick();
   lease_.tick();
 }
@@ -424,86 +423,12 @@ void Broker::session_over(Connection& connection) {
 
 // -- publications
 
-/// Checks the topic of a publish to `$delayed/`, and refuses a bad one. The message is retained
-/// only when it is due.
-bool Broker::admits_delay(Connection& from) {
-  mqtt::PublicationView& publication = loop_.workspace.publication;
-  publication.info.retains_later = std::exchange(publication.info.retain, false);
-  const bool has_level =
-      queues_.level_of(publication.tenant, queue::kDelayedId) >= queue::kRetryLevel;
-  const char* const why =
-      has_level
-          ? topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms))
-          : "a delay needs level 2; when all nodes are upgraded, run `skald ctl level 2`";
-  if (why == nullptr) return true;
-  loop_.rights.report_denial(from, auth::Action::publish, publication.topic, why);
-  open_.refuse(
-      from.session(),
-      has_level ? ReasonCode::topic_name_invalid : ReasonCode::implementation_specific_error, why);
-  return false;
-}
-
-void Broker::publish(Connection& from) {
-  Session& session = from.session();
+void Broker::publish(Connection& from, mqtt::PublicationView& publication) {
   if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
-    return appends_.add_dead_letter(session);
-  mqtt::PublicationView& publication = loop_.workspace.publication;
+    return client_publishes_.receive_dead_letter(from, publication);
   ++connections_.counts(from.position).received;
-  traffic_.published(session.tenant(), session.client_id(), publication);
-  std::string_view topic = publication.topic;
-  if (topic.front() == '$' && topic.starts_with(topic::kDelayed) && !from.peer().queue)
-      [[unlikely]] {
-    if (!admits_delay(from)) return;
-    topic = topic::destination_of(topic);
-  }
-  const auth::Decision right =
-      loop_.rights.decide(from.access(), auth::Action::publish, session.client_id(), topic);
-  const bool is_reserved =
-      session.limits().sparkplug && topic.starts_with(kCertificates) && !from.peer().own;
-  if (right != auth::Decision::allowed || is_reserved) {
-    if (right == auth::Decision::unknown) return from.close_without_rights();
-    loop_.rights.report_denial(from, auth::Action::publish, topic,
-                               is_reserved ? "the topic is reserved" : nullptr);
-    open_.refuse(session, ReasonCode::not_authorized, "the client has no right to publish it");
-    return;
-  }
-  if (session.limits().metered && !tenant_limits_.within_rates(publication)) [[unlikely]] {
-    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from, "publish rate");
-    open_.refuse(session, ReasonCode::quota_exceeded, "a rate limit of the tenant is reached");
-    return;
-  }
-  // Most publishes go straight to their receivers, so admission and dispatch share one match.
-  const bool is_plain =
-      !publication.info.retain && !from.peer().queue && !session.limits().sparkplug;
-  const dispatch::MatchEntry* const matched =
-      is_plain ? &loop_.dispatch.match(publication.tenant, publication.topic) : nullptr;
-  const PublishAdmission::Verdict verdict = admission_.judge(from, matched);
-  if (verdict == PublishAdmission::Verdict::refuse) return;
-  if (direct_.serves(from)) [[unlikely]]
-    direct_.published(from, publication);
-  if (session.limits().publisher_properties) [[unlikely]] {
-    add_publisher_properties(publication, session.client_id(), from.identity()->user,
-                             loop_.node.shared.wall_time(), properties_);
-  }
-  if (session.limits().sparkplug && !from.peer().queue) [[unlikely]]
-    held_.copy_birth(session);
-  if (verdict != PublishAdmission::Verdict::admit) return admission_.postpone(from, verdict);
-  if (held_.must_hold(session, publication.info)) {
-    held_.hold(from);
-    return;
-  }
-  if (session.persistent() && session.accepted_before()) return publishes_.hand_out_again(session);
-  const dispatch::PublishResult result =
-      matched != nullptr  ? loop_.dispatch.publish(*matched, publication, &session, loop_.now_ms)
-      : from.peer().queue ? loop_.dispatch.put_into(from.peer().queue, publication)
-                          : loop_.dispatch.publish(publication, &session, loop_.now_ms);
-  if (!result.pending && !result.awaits_nodes) {
-    session.acknowledge(result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
-  } else {
-    publishes_.send(session, result);
-  }
-  if (publication.shared) publication.shared = {};
-  loop_.settle_pressed(session);
+  traffic_.published(publication.tenant, from.session().client_id(), publication);
+  client_publishes_.receive(from, publication);
 }
 
 /// Packets of a client take effect in the order in which it sent them: a subscription does not
@@ -566,7 +491,7 @@ void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
     loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
                       "queued messages have expired");
   for (const auto& [range, will] : inbox_batch.wills) {
-    if (!lease_.hold(range, will)) held_.publish_will(range, will);
+    if (!lease_.hold(range, will)) wills_.publish(range, will);
   }
   for (const auto& [range, event] : inbox_batch.events) presence_.add(range, event);
 }
@@ -737,6 +662,7 @@ LoopLoad Broker::load() {
 
 void Broker::stop() {
   stopping_ = true;
+  loop_.accounts.stop();
   stopped_ms_ = loop_.now_ms;
   for (Connection* session : connections_.all()) {
     if (session->has_left()) {  // the client has left by itself, so its will is due

@@ -6,7 +6,7 @@
 // each input, and sends the output of take_ready() afterwards. The shell is
 // actors/broker/loop_actor.h in production, and tests/sim/nodes/mqtt_node.h in the simulator.
 //
-// This class mainly dispatches incoming publishes, accepts and ends sessions, and flushes the
+// This class mainly accepts and ends sessions, and flushes the
 // output. Most other work is done by its members, the *parts*. Each part handles one concern, and
 // may use only the parts declared before it.
 #pragma once
@@ -29,12 +29,14 @@
 #include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/broker/presence/presence_events.h"
+#include "mqtt/broker/publishing/client_publishes.h"
 #include "mqtt/broker/publishing/held_publishes.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
 #include "mqtt/broker/publishing/node_deliveries.h"
 #include "mqtt/broker/publishing/publish_admission.h"
 #include "mqtt/broker/publishing/remote_holds.h"
+#include "mqtt/broker/publishing/wills.h"
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/queues/queue_intents.h"
@@ -182,7 +184,7 @@ class Broker final : public ConnectionHost {
   codec::ReasonCode enter_tenant(Connection& connection) override;
   void attach_session(Connection& connection) override { attachments_.attach(connection); }
   void accept_session(Connection& connection, const inbox::SessionState* state) override;
-  void publish(Connection& from) override;
+  void publish(Connection& from, mqtt::PublicationView& publication) override;
   void subscribe(Connection& from) override;
   void burst_done(Connection& from) override;
   void progressed(Connection& connection) override;
@@ -201,7 +203,6 @@ class Broker final : public ConnectionHost {
   bool is_deleted(std::string_view tenant) const;
   void remember_end(const Connection& connection);
   LoopLoad load();
-  bool admits_delay(Connection& from);
   void send_requests();
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.
@@ -236,7 +237,7 @@ class Broker final : public ConnectionHost {
   Departures departures_;
   Attachments attachments_;
   DirectMessages direct_{loop_, inbox_};
-  ReceiptCalls receipts_{loop_, inbox_, stored_limits_};
+  ReceiptCalls receipts_{loop_, inbox_};
   PersistentSessions sessions_;
   OpenPublishes open_{loop_, departures_, sessions_};
   NodeDeliveries nodes_{loop_, open_};
@@ -251,17 +252,20 @@ class Broker final : public ConnectionHost {
   Histories histories_{loop_, fetches_};
   StreamReaders readers_{loop_, inbox_, fetches_, histories_};
   MessageSources sources_{loop_, {&direct_, &consumers_, &readers_, &feeds_}};
-  Publishes publishes_{loop_, open_, {&nodes_, &inserts_, &appends_}};
+  Publishes publishes_{loop_, open_, nodes_, {&nodes_, &inserts_, &appends_}};
   HeldPublishes held_;
-  PublishAdmission admission_{loop_, {stored_limits_, inbox_, open_, inserts_, appends_, held_}};
-  DueMessages due_{loop_, admission_, held_};
+  PublishAdmission admission_{loop_, {inbox_, inserts_, appends_, held_}};
+  Ingress ingress_{loop_, {admission_, open_, held_, publishes_}};
+  ClientPublishes client_publishes_{
+      loop_, {tenant_limits_, direct_, open_, nodes_, queues_, publishes_, held_, ingress_}};
+  Wills wills_{loop_, tenant_limits_, ingress_};
+  DueMessages due_{loop_, ingress_};
   QueueIntents intents_{loop_, queues_, appends_, due_};
-  PresenceEvents presence_{loop_, lease_, held_};
+  PresenceEvents presence_{loop_, lease_, ingress_};
   Subscriptions subscriptions_;
 
   Drain drain_;
   IdleMode idle_mode_;
-  std::string properties_;  // buffer for the current publish, if the broker adds properties
   mqtt::TimeMs last_tick_ms_ = 0;
   std::uint64_t records_version_ = 0;
   bool review_due_ = false;

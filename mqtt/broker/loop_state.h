@@ -62,14 +62,11 @@ class LoopState {
         {.what = what, .message = message, .reason = reason, .tenant = tenant, .client = client});
   }
 
-  /// The number of loops in the cluster, if all nodes are like this one.
-  std::uint64_t all_loops() const { return std::uint64_t{node.loops} * node.shared.nodes(); }
-
   const Node node;
   const std::uint16_t index;
   mqtt::TimeMs now_ms;         // the time of the current input
   bool cannot_commit = false;  // the disk is failing, or a stopping node has given up on commits
-  StorageAccounts accounts{node.budgets, now_ms};
+  StorageAccounts accounts{node, now_ms, cannot_commit};
   tenant::Budget transit_memory;  // bytes of copies on their way to ranges and other nodes
   tenant::Pool input_aside{transit_memory};  // input of paused clients that owe acks
   session::Workspace workspace;

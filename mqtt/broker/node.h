@@ -120,6 +120,8 @@ struct Node {
 
   /// True if no other node publishes to this node's clients, or takes over their sessions.
   bool is_alone() const { return in_memory_sessions != nullptr; }
+  /// The number of loops in the cluster, if all nodes are like this one.
+  std::uint64_t all_loops() const { return std::uint64_t{loops} * shared.nodes(); }
 };
 
 }  // namespace skald::broker

@@ -5,6 +5,7 @@
 
 #include "config/keys.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/final_refusal.h"
 
 namespace skald::client {
 
@@ -22,6 +23,16 @@ std::uint8_t byte_at(std::string_view body, std::size_t at) {
 std::uint16_t number_at(std::string_view body, std::size_t at) {
   if (body.size() < at + 2) return 0;
   return static_cast<std::uint16_t>(byte_at(body, at) << 8 | byte_at(body, at + 1));
+}
+
+void read_explanation(const codec::Frame& frame, Event& to) {
+  const auto decoded = codec::decode_control(frame, codec::Version::v5);
+  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
+  if (packet == nullptr) return;
+  const auto& ack = std::get<codec::Ack>(*packet);
+  to.remote_text = config::escaped(ack.reason_string.value_or(""));
+  for (const auto& [name, value] : ack.user_properties)
+    to.is_final |= name == mqtt::kRefusalProperty && value == mqtt::kFinalRefusal;
 }
 
 Event broken(const char* why, ReasonCode reason = ReasonCode::malformed_packet) {
@@ -100,7 +111,10 @@ Event Client::on_packet(const codec::Frame& frame) {
   if (type >= PacketType::puback && type <= PacketType::pubcomp) {
     if (id == 0) return broken(" sends an ack without a packet id");
     const bool has_reason = link.version == codec::Version::v5;
-    return {.kind = Kind::ack, .id = id, .reason = has_reason ? reason_at(2) : ReasonCode::success};
+    Event ack{
+        .kind = Kind::ack, .id = id, .reason = has_reason ? reason_at(2) : ReasonCode::success};
+    if (codec::is_error(ack.reason)) read_explanation(frame, ack);
+    return ack;
   }
   if (type == PacketType::suback && frame.body.size() >= 3) {
     return {.kind = Kind::suback, .id = id, .reason = reason_at(frame.body.size() - 1)};

@@ -54,9 +54,11 @@ struct Event {
   /// The reason for the connection's end, as text to append to the broker's name, e.g. " sends no
   /// CONNACK".
   std::string why{};
-  /// The Reason String of that end, escaped. Another broker may quote a payload in it.
+  /// The Reason String of that end or of a negative ack, escaped. Another broker may quote a
+  /// payload in it.
   std::string remote_text{};
   codec::UserProperties user_properties{};  ///< of a CONNACK
+  bool is_final = false;                    ///< of a negative ack: see mqtt/final_refusal.h
 
   std::string full_text() const {
     return remote_text.empty() ? why : why + " (" + remote_text + ")";

@@ -74,11 +74,11 @@ void Publisher::on_ack(const Event& ack) {
   if (sent.empty()) return;
   const auto one = requests_.find(sent.mapped().request);  // it may have timed out
   if (one != requests_.end())
-    settle(one, sent.mapped().index, {Outcome::State::answered, ack.reason});
+    settle(one, sent.mapped().index, {Outcome::State::answered, ack.reason, ack.remote_text});
 }
 
 void Publisher::settle(Requests::iterator one, std::size_t index, Outcome outcome) {
-  one->second.outcomes[index] = outcome;
+  one->second.outcomes[index] = std::move(outcome);
   if (++one->second.finished == one->second.messages.size()) finish(one);
 }
 

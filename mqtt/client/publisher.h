@@ -40,6 +40,7 @@ class Publisher {
     };
     State state = State::unsent;
     codec::ReasonCode reason = codec::ReasonCode::success;
+    std::string why{};  ///< the Reason String of a refusal
   };
   /// Gets the outcome of each message. It must not use the publisher.
   using Done = std::function<void(const std::vector<Outcome>&)>;

@@ -161,19 +161,15 @@ class Dispatch {
   /// InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                          mqtt::PublicationView& publication);
+  /// The same for one queue, which must last until queues() is cleared.
+  PublishResult put_into(const dist::QueueReceiver& queue) {
+    queues_.push_back(&queue);
+    return {.matched = true, .pending = true, .only_stored = true};
+  }
   /// Delivers to `routes`, one slice of a large set of persistent subscribers (see
   /// InboxMatches::of). The deliveries appear in inserts() and take_unlogged().
   void deliver_slice(const mqtt::PublicationRef& publication,
                      std::vector<const dist::InboxRoute*> routes);
-  /// The persistent sessions and groups that would store a publish of QoS 1 or 2. Valid until the
-  /// next match.
-  struct StoredReceivers {
-    const dist::InboxMatches* inboxes = nullptr;
-    std::span<const SharedTarget> groups{};
-  };
-  StoredReceivers stored_receivers(std::string_view tenant, std::string_view topic);
-  /// The queues to which publish() would send the publication. Valid until the next match.
-  std::vector<const dist::QueueReceiver*> queues_for(const mqtt::PublicationView& publication);
   bool reaches_fleet(std::string_view tenant, std::string_view topic);
   /// Delivers a publication from another loop.
   void receive(const LoopItem& item, mqtt::TimeMs now_ms);

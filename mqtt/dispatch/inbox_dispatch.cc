@@ -7,15 +7,6 @@ namespace skald::dispatch {
 
 using codec::QoS;
 
-Dispatch::StoredReceivers Dispatch::stored_receivers(std::string_view tenant,
-                                                     std::string_view topic) {
-  const MatchEntry& entry = match(tenant, topic);
-  const dist::InboxMatches* inboxes = entry.routes.inboxes.get();
-  const bool stores =
-      inboxes != nullptr && (inboxes->is_fleet() || inboxes->reaches(QoS::at_least_once, nullptr));
-  return {stores ? inboxes : nullptr, entry.groups};
-}
-
 bool Dispatch::reaches_fleet(std::string_view tenant, std::string_view topic) {
   const MatchEntry& entry = match(tenant, topic);
   return entry.routes.inboxes != nullptr && entry.routes.inboxes->is_fleet();

@@ -8,14 +8,13 @@ namespace skald::dispatch {
 
 std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publication,
                                const Options& options) {
-  const bool retained = publication->info().retain;
+  const bool retained = publication->info().retain && options.may_retain;
   const std::uint64_t number = ++last_number_;
   retained_ += retained ? 1 : 0;
   WaitQueue& queue = queues_[session];
   queue.held.push_back({.publication = std::move(publication),
                         .session = session,
-                        .ticket = options.ticket,
-                        .packet_id = options.packet_id,
+                        .retains = retained,
                         .number = number,
                         .awaits = (retained ? 1U : 0U) + (options.accept ? 1U : 0U),
                         .awaits_inbox = options.accept});
@@ -29,7 +28,7 @@ void RetainHold::pass_to_store(WaitQueue& queue) {
   auto next = std::ranges::upper_bound(queue.held, queue.passed, {}, &Held::number);
   for (; next != queue.held.end() && !next->awaits_inbox; ++next) {
     queue.passed = next->number;
-    if (!next->publication->info().retain || next->refused) continue;
+    if (!next->retains || next->refused) continue;
     to_store_.emplace_back(Place{next->session, next->number}, next->publication);
   }
 }
@@ -47,7 +46,7 @@ void RetainHold::release(std::uint64_t session, std::vector<Held>& ready) {
   const auto queue = queues_.find(session);
   std::deque<Held>& all = queue->second.held;
   while (!all.empty() && all.front().awaits == 0) {
-    retained_ -= all.front().publication->info().retain ? 1 : 0;
+    retained_ -= all.front().retains ? 1 : 0;
     ready.push_back(std::move(all.front()));
     all.pop_front();
   }

@@ -36,10 +36,9 @@ class RetainHold {
   struct Held {
     mqtt::PublicationRef publication;
     std::uint64_t session = 0;
-    std::optional<std::uint32_t> ticket;  // the deferred ack; absent for QoS 0 and wills
-    std::uint16_t packet_id = 0;  // set for a QoS 2 publish that the publisher's inbox must accept
-    std::uint64_t number = 0;     // increases with each held publish
-    std::uint32_t awaits = 0;     // commits still outstanding
+    bool retains = false;
+    std::uint64_t number = 0;  // increases with each held publish
+    std::uint32_t awaits = 0;  // commits still outstanding
     retain::StoreResult result = retain::StoreResult::done;
     std::uint64_t retain_number = 0;  // set once the message is stored
     // True if the publisher's inbox has refused this publish, or an earlier one that it waited
@@ -52,9 +51,8 @@ class RetainHold {
   bool holds(std::uint64_t session) const { return !queues_.empty() && queues_.contains(session); }
   /// Options for hold().
   struct Options {
-    std::optional<std::uint32_t> ticket{};
-    std::uint16_t packet_id = 0;
-    bool accept = false;  // if set, the publish is held until accepted() is called for it
+    bool may_retain = true;  // if not, a publish with RETAIN only waits behind earlier ones
+    bool accept = false;     // if set, the publish is held until accepted() is called for it
   };
   /// Holds a publish until its commits are done and the session's earlier publishes are released.
   /// If it is retained, take_to_store() later returns it for storing.

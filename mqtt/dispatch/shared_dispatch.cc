@@ -9,17 +9,12 @@
 #include "config/base/random.h"
 #include "config/queues.h"
 #include "mqtt/dispatch/dispatch.h"
+#include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::dispatch {
 
 namespace {
-
-bool goes_through_queue(const SharedTarget& target, codec::QoS qos) {
-  return qos != codec::QoS::at_most_once ||
-         (target.group->queue && (target.group->queue->declared || target.has_unequal_rights)) ||
-         !target.id.starts_with(topic::kShare);
-}
 
 /// The routes of a deleted stream may outlast the creation of the next one, so the newest counts.
 const dist::QueueReceiver* newest_stream(const dist::RouteSet* routes) {
@@ -97,16 +92,6 @@ void Dispatch::fill_delayed(MatchEntry& entry, std::string_view tenant) {
   entry.other_loops = 0;
   entry.routes = {};
   entry.groups.push_back({queue::kDelayedId, &group, group_hash(tenant, queue::kDelayedId)});
-}
-
-std::vector<const dist::QueueReceiver*> Dispatch::queues_for(
-    const mqtt::PublicationView& publication) {
-  std::vector<const dist::QueueReceiver*> queues;
-  for (const SharedTarget& target : match(publication.tenant, publication.topic).groups) {
-    if (target.group->queue && goes_through_queue(target, publication.info.qos))
-      queues.push_back(&*target.group->queue);
-  }
-  return queues;
 }
 
 void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,

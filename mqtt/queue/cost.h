@@ -18,9 +18,9 @@ inline constexpr tenant::Amount kDelayedMessage{
     tenant::kQueueMessage.memory +
         std::max(tenant::kSessionMessage.memory, tenant::kReturnedMessage.memory)};
 
-/// The cost of a new message in the queue `id`.
-inline tenant::Amount cost_of_message(std::string_view id) {
-  return id == kDelayedId ? kDelayedMessage : tenant::kQueueMessage;
+/// The cost of a new message in a queue of this kind.
+inline tenant::Amount cost_of_message(Kind kind) {
+  return kind == Kind::delayed ? kDelayedMessage : tenant::kQueueMessage;
 }
 
 }  // namespace skald::queue

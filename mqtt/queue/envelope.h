@@ -1,4 +1,5 @@
-// The envelope: metadata about a message that an MQTT packet does not carry. Sinks and delayed messages need it.
+// The envelope: metadata about a message that an MQTT packet does not carry. Sinks and delayed
+// messages need it.
 //
 // When the publisher's loop copies a message into such a queue, it prepends three user
 // properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge them,
@@ -49,7 +50,8 @@ struct Envelope {
 /// Gives distinct, rising times to the messages that one loop puts into one sink's queue. The loop
 /// knows only the millisecond, and a store with a key of topic and time would keep one message of a
 /// burst. The microseconds count the messages. So the times of 1,000 consecutive messages still
-/// differ when whole milliseconds are added to them, as for the rows of one message (mqtt/sink/shaper.h).
+/// differ when whole milliseconds are added to them, as for the rows of one message
+/// (mqtt/sink/shaper.h).
 class Stamps {
  public:
   /// The time in microseconds for a message that was received at `stamp_ms`. The first call begins
@@ -67,6 +69,9 @@ class Stamps {
 /// The id of a message's row with this number. Row 0 has the id of the message. Requires: `number`
 /// is below 2^14.
 std::string id_of_row(std::string_view message_id, std::size_t number);
+
+/// The most bytes that put_envelope() adds besides the client id and the user.
+inline constexpr std::size_t kEnvelopeBytes = 97;
 
 void put_envelope(std::string& properties, const Envelope& envelope);
 /// Removes the envelope from the head of `properties`. If there is none, returns false and changes

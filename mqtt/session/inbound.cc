@@ -6,6 +6,7 @@
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/codec/utf8.h"
+#include "mqtt/final_refusal.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/session_write.h"
@@ -122,8 +123,6 @@ Session::Step Session::on_repeated_publish(const codec::PublishView& publish, mq
     acknowledge(ReasonCode::success);
     return {Event::handled, 0};
   }
-  // Skip validation: the publish passed it when it was accepted, and may have reached some
-  // receivers.
   persistent_->accepted_before = true;
   hand_out(publish, entry->sequence, now_ms);
   return {Event::publish, 0};
@@ -253,7 +252,7 @@ void Session::acknowledge(ReasonCode reason) {
 
 std::uint32_t Session::defer_acknowledge() {
   const codec::PublishView& publish = workspace_->publish;
-  if (!pending_acks_) pending_acks_ = std::make_unique<std::deque<PendingAck>>();
+  if (!pending_acks_) pending_acks_ = std::make_unique<PendingAcks>();
   pending_acks_->push_back({publish.packet_id, publish.qos, false, ReasonCode::success});
   return pending_acks_base_ + static_cast<std::uint32_t>(pending_acks_->size()) - 1;
 }
@@ -261,6 +260,21 @@ std::uint32_t Session::defer_acknowledge() {
 std::optional<std::uint32_t> Session::first_deferred() const {
   if (!pending_acks_ || pending_acks_->empty()) return std::nullopt;
   return pending_acks_base_;
+}
+
+void Session::explain(std::uint32_t ticket, std::string_view why, bool is_final) {
+  constexpr std::uint32_t kFinalAckBytes = 32;
+  // A client that sends a long burst before it reads must not be closed for the size of our words.
+  constexpr std::size_t kUnreadBytesMax = 64 * 1024, kExplainedMax = 256;
+  if (state_ != State::connected || !request_problem_information_) return;
+  const bool has_words =
+      output_.urgent_size() < kUnreadBytesMax && pending_acks_->explained.size() < kExplainedMax;
+  if (!has_words && !is_final) return;
+  codec::Ack& ack =
+      pending_acks_->explained[pending_acks_->at(ticket - pending_acks_base_).packet_id] = {};
+  if (has_words) ack.reason_string = why;
+  if (is_final && maximum_packet_size_ >= kFinalAckBytes)
+    ack.user_properties.push_back({mqtt::kRefusalProperty, mqtt::kFinalRefusal});
 }
 
 void Session::acknowledge_deferred(std::uint32_t ticket, ReasonCode reason) {
@@ -302,7 +316,15 @@ void Session::write_ack(PacketType type, std::uint16_t packet_id, ReasonCode rea
     write({bytes, sizeof bytes});
     return;
   }
+  write_long_ack(type, packet_id, reason);
+}
+
+void Session::write_long_ack(PacketType type, std::uint16_t packet_id, ReasonCode reason) {
   codec::Ack ack;
+  if (reason == ReasonCode::quota_exceeded && pending_acks_) {
+    if (auto explained = pending_acks_->explained.extract(packet_id))
+      ack = std::move(explained.mapped());
+  }
   ack.type = type;
   ack.packet_id = packet_id;
   ack.reason = reason;

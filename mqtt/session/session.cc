@@ -117,7 +117,7 @@ Session::Step Session::receive(std::string_view in, mqtt::TimeMs now_ms) {
   const codec::FrameResult found = codec::next_frame(in, largest);
   switch (found.status) {
     case codec::FrameStatus::need_more:
-      needed_ = found.needed;
+      needed_ = static_cast<std::uint32_t>(found.needed);
       return {Event::need_more, 0};
     case codec::FrameStatus::too_large:
       if (state_ == State::awaits_connect && in.size() < kConnectHead) {
@@ -185,7 +185,7 @@ Session::Event Session::receive_past_block(std::string& buffered, std::size_t& s
     const std::string_view rest = std::string_view(buffered).substr(at);
     const codec::FrameResult found = codec::next_frame(rest, limits_->max_packet_size);
     if (found.status == codec::FrameStatus::need_more) {
-      needed_ = scan + found.needed;
+      needed_ = static_cast<std::uint32_t>(scan + found.needed);
       event = Event::need_more;
       break;
     }
@@ -286,6 +286,10 @@ void Session::authenticate(ReasonCode reason, std::string_view method, const std
   write_control(packet);
 }
 
+void Session::set_end_message(const char* why) {
+  end_message_ = *why == '\0' ? nullptr : std::make_unique<std::string>(why);
+}
+
 void Session::refuse(ReasonCode reason, End end, const char* why) {
   SKALD_ASSERT(state_ == State::connecting);
   codec::Connack connack;
@@ -293,7 +297,7 @@ void Session::refuse(ReasonCode reason, End end, const char* why) {
   if (*why != '\0' && request_problem_information_) connack.reason_string = why;
   state_ = State::closed;
   end_ = end;
-  end_message_ = why;
+  set_end_message(why);
   if (!codec::passes_by_itself(reason)) write_control(connack);
   connect_->password.reset();  // the rest of the CONNECT is kept for the log
   connect_->will.reset();
@@ -309,7 +313,7 @@ void Session::close(ReasonCode reason, End end, const char* why, std::string_vie
   connect_.reset();
   state_ = State::closed;
   end_ = end;
-  end_message_ = why;
+  set_end_message(why);
   if (!tell) return;
   codec::Disconnect disconnect;
   disconnect.reason = allowed_in(PacketType::disconnect, reason);
@@ -323,7 +327,7 @@ void Session::close(ReasonCode reason, End end, const char* why, std::string_vie
 
 void Session::connection_lost(End end, const char* why) {
   if (state_ == State::closed) return;
-  end_message_ = why;
+  set_end_message(why);
   connect_.reset();
   state_ = State::closed;
   end_ = end;
@@ -351,7 +355,7 @@ void Session::learn_version(const codec::Frame& frame) {
 }
 
 Session::Step Session::fail(ReasonCode reason, const char* message) {
-  end_message_ = message;
+  set_end_message(message);
   const End end = end_of(reason);
   if (state_ == State::awaits_connect) {
     // Send a CONNACK in only two cases: the protocol level is unsupported, or a v5 client has

@@ -17,6 +17,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -124,6 +125,7 @@ class Session {
   /// Returns the CONNECT of a refused client, without its password and will. Null if no CONNECT
   /// arrived, or if the client was accepted.
   const codec::Connect* refused() const { return connect_.get(); }
+  std::uint16_t packet_id() const { return workspace_->publish.packet_id; }
   // Contents of publish, subscribe, unsubscribe and auth events are in the Workspace until the next
   // receive() of any session of the loop.
 
@@ -160,7 +162,7 @@ class Session {
   /// its connection, whatever expiry the client requested.
   void accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume* resume = nullptr);
   /// Sends CONNACK with an error and closes. For a temporary reason (codec::passes_by_itself) it
-  /// closes without a CONNACK. `why`: a literal for the client and the log.
+  /// closes without a CONNACK. `why` is for the client and the log.
   void refuse(codec::ReasonCode reason, End end, const char* why = "");
   /// Sends AUTH: either the next step of an exchange (continue_authentication), or the end of a
   /// re-authentication (success).
@@ -174,6 +176,9 @@ class Session {
     return pending_acks_base_ + static_cast<std::uint32_t>(pending_acks_->size());
   }
   void acknowledge_deferred(std::uint32_t ticket, codec::ReasonCode reason);
+  /// Gives the negative ack of this ticket a Reason String, as far as the client allows one
+  /// [MQTT-3.1.2-29]. For `is_final`, see mqtt/final_refusal.h.
+  void explain(std::uint32_t ticket, std::string_view why, bool is_final);
   /// The ticket of the oldest deferred ack, for which all later acks wait. Absent if none is
   /// deferred.
   std::optional<std::uint32_t> first_deferred() const;
@@ -353,6 +358,9 @@ class Session {
   /// connection. It then keeps its original sequence, and is dispatched without another commit.
   /// Otherwise it must be committed first (inbox::Accept).
   bool accepted_before() const;
+  /// The reason to refuse such a publish, or `success`. The session refuses any other publish by
+  /// itself, but this one's packet id must first be released in the inbox.
+  codec::ReasonCode validate_resent() const { return judge(workspace_->publish); }
   /// Returns the packet ids for which PUBREL has arrived. Commit them at once, then call released()
   /// for each. If the broker refuses a publish that the inbox has already recorded (inbox::Accept),
   /// release its id in the inbox before sending the ack.
@@ -396,7 +404,7 @@ class Session {
   const Output& output() const { return output_; }
   State state() const { return state_; }
   End end() const { return end_; }
-  const char* end_message() const { return end_message_; }
+  const char* end_message() const { return end_message_ ? end_message_->c_str() : ""; }
   codec::Version version() const { return version_; }
   bool is_v5() const { return version_ == codec::Version::v5; }
   bool bridge() const { return bridge_; }
@@ -466,6 +474,9 @@ class Session {
     bool done;
     codec::ReasonCode reason;
   };
+  struct PendingAcks : std::deque<PendingAck> {
+    std::map<std::uint16_t, codec::Ack> explained;  // the properties of some, by packet id
+  };
   struct Queued {
     mqtt::PublicationRef publication;
     std::vector<std::uint32_t> subscription_ids;
@@ -525,6 +536,7 @@ class Session {
   void tell_limits(codec::Connack& connack);
   bool too_fast(mqtt::TimeMs now_ms);
   Step on_disconnect(const codec::Disconnect& disconnect);
+  void set_end_message(const char* why);
   void learn_version(const codec::Frame& frame);
   Step fail(codec::ReasonCode reason, const char* message);
 
@@ -538,6 +550,7 @@ class Session {
   void write_control(Packet packet);
   void write(std::string_view packets);
   void write_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason);
+  void write_long_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason);
   void finish_publish(std::uint16_t packet_id, codec::QoS qos, codec::ReasonCode reason);
 
   void change_expiry(std::uint32_t requested_s);
@@ -601,6 +614,7 @@ class Session {
   std::uint16_t alias_maximum_out_ = 0;
   std::uint32_t maximum_packet_size_ = codec::kMaxVarint + 5;
   std::uint32_t sent_ = 0;
+  std::uint32_t needed_ = 2;
   Workspace* workspace_;
   Counters* counters_;
   const Limits* limits_;  // the loop's limits until use_limits(), then the tenant's
@@ -610,12 +624,11 @@ class Session {
   std::unique_ptr<SendScheduler> scheduler_;
   std::unique_ptr<Persistent> persistent_;
   mqtt::TimeMs last_received_ms_ = 0;
-  std::size_t needed_ = 2;
   mqtt::Publisher publisher_;
   std::uint64_t sequence_ = 0;
   std::uint64_t rate_due_us_ = 0;  // state of the publish rate limiter; see too_fast()
   std::string_view tenant_;
-  std::unique_ptr<std::deque<PendingAck>> pending_acks_;
+  std::unique_ptr<PendingAcks> pending_acks_;
   std::uint32_t pending_acks_base_ = 0;  // ticket of the first pending ack
   std::uint32_t expiry_s_ = 0;           // 0: ends with the connection
   PacketIdSet received_;  // ids of incoming QoS 2 publishes that await PUBREL [MQTT-4.3.3-10]
@@ -623,7 +636,7 @@ class Session {
   std::unique_ptr<codec::Connect> connect_;
   std::unique_ptr<Subscriptions> subscriptions_;
   std::string client_id_;
-  const char* end_message_ = "";
+  std::unique_ptr<std::string> end_message_;
   mqtt::TimeMs blocked_ms_ = 0;
 };
 

@@ -5,12 +5,29 @@
 #include <utility>
 
 #include "mqtt/auth/authority.h"
+#include "mqtt/codec/limits.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/queue/dead_letter.h"
 
 namespace skald::sink {
 
 using codec::ReasonCode;
+
+namespace {
+
+/// True if a packet may have these properties, and the row's id (mqtt/codec/limits.h).
+bool fits_with_id(const Properties& properties, std::string_view id) {
+  constexpr std::size_t kAroundBytes = 5;
+  std::size_t count = 1, bytes = kAroundBytes + Republisher::kIdProperty.size() + id.size();
+  for (const Property& one : properties) {
+    if (one.kind != Property::Kind::user) continue;
+    ++count;
+    bytes += kAroundBytes + one.name.size() + one.value.size();
+  }
+  return count <= codec::kUserPropertiesMax && bytes <= codec::kUserPropertyBytesMax;
+}
+
+}  // namespace
 
 void Republisher::connected(std::string_view sink_name) {
   codec::Connect connect;
@@ -64,14 +81,11 @@ void Republisher::on_event(const client::Event& event) {
       return client_.send(codec::PacketType::pubrel, event.id);
     --open_;
     outcome_.taken[event.id - 1] = !is_refused;
-    if (is_refused) note_refusal(event.reason);
+    if (is_refused) note_refusal(event.reason, event.remote_text, event.is_final);
   } else if (event.is_end()) {
     if (outcome_.kind == Outcome::Kind::taken) {
       if (event.kind == Kind::closed) note_refusal(event.reason);
-      if (outcome_.kind != Outcome::Kind::refused) {
-        outcome_.kind = Outcome::Kind::failed;
-        outcome_.blame = Outcome::Blame::none;
-      }
+      if (outcome_.kind != Outcome::Kind::refused) outcome_.kind = Outcome::Kind::failed;
       outcome_.why = "its own node" + event.full_text();
     }
     is_connected_ = false;
@@ -106,6 +120,10 @@ void Republisher::send_more() {
     // The node would close the connection for these, and the acks of earlier rows would be lost.
     if (row.retain && !link.retains) {
       note_refusal(ReasonCode::retain_not_supported);
+    } else if (!fits_with_id(passed, row.id)) {
+      note_refusal(ReasonCode::quota_exceeded,
+                   "with skald-id, it has more than 1,024 user properties, or 256 KiB of them",
+                   true);
     } else if (codec::publish_size(head, row.payload.size(), link.version) > link.max_packet) {
       note_refusal(ReasonCode::packet_too_large);
     } else {
@@ -123,18 +141,20 @@ void Republisher::send_more() {
 }
 
 /// The first refusal decides the outcome.
-void Republisher::note_refusal(ReasonCode reason) {
+void Republisher::note_refusal(ReasonCode reason, const std::string& words, bool is_final) {
   constexpr ReasonCode kOfRows[] = {
       ReasonCode::malformed_packet,    ReasonCode::protocol_error,
       ReasonCode::not_authorized,      ReasonCode::topic_name_invalid,
       ReasonCode::packet_too_large,    ReasonCode::payload_format_invalid,
       ReasonCode::retain_not_supported};
   if (outcome_.kind != Outcome::Kind::taken) return;
-  const bool is_final = std::ranges::count(kOfRows, reason) > 0;
+  is_final |= std::ranges::count(kOfRows, reason) > 0;
   outcome_.kind = is_final ? Outcome::Kind::refused : Outcome::Kind::failed;
+  // An operator may skip a row that lacks room, but `max_tries` does not count for it.
   outcome_.blame =
-      reason == ReasonCode::quota_exceeded ? Outcome::Blame::batch : Outcome::Blame::none;
-  outcome_.why = std::string("its own node refuses a row: ") + codec::name(reason);
+      reason == ReasonCode::quota_exceeded ? Outcome::Blame::unclear : Outcome::Blame::none;
+  outcome_.why = std::string("its own node refuses a row: ") + codec::name(reason) +
+                 (words.empty() ? "" : " (" + words + ")");
 }
 
 Outcome Republisher::finish(std::string why_unfinished) {

@@ -40,7 +40,7 @@ class Republisher {
  private:
   void on_event(const client::Event& event);
   void send_more();
-  void note_refusal(codec::ReasonCode reason);
+  void note_refusal(codec::ReasonCode reason, const std::string& words = {}, bool is_final = false);
 
   client::Client client_{"the sink"};
   bool is_connected_ = false;

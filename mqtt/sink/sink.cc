@@ -122,6 +122,10 @@ void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std:
 
 void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
   --open_dead_letters_;
+  if (ack.is_final) {  // its queue has counted the refusal
+    note_error("a dead letter is dropped: " + ack.remote_text, now_ms);
+    return client_.send(codec::PacketType::puback, ack.id);
+  }
   is_dead_queue_full_ = ack.reason != codec::ReasonCode::success;
   if (!is_dead_queue_full_) {
     ++stats_.dead_letters;

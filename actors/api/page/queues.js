@@ -49,6 +49,7 @@ function columns(queue, button) {
   const act = (one, operation, word, text) => button("button", operation, word, `Message ${one.seq} ${text}`
     + (one.held_by ? ` Its worker ${one.held_by} is disconnected.` : ""), {number: one.seq});
   const state = (one) => [one.held_by && `held by ${one.held_by}`, one.tries && `${plural(one.tries, "failed try", "failed tries")}`,
+    one.client_id && `from ${one.client_id}${one.user && ` (user ${one.user})`}`,
     one.due_ms && `due ${time(one.due_ms)}`, one.dead_letter_reason && `dead letter: ${one.dead_letter_reason}`];
   return [["State", (one) => state(one).filter(Boolean).join(", ") || "–"],
     button && ["Actions", (one) => el("div.actions", act(one, "drop", "Drop", "is dropped."),

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "mqtt/inbox/record.h"
-#include "mqtt/queue/names.h"
 
 namespace skald::broker {
 
@@ -22,11 +21,9 @@ void StoredLimits::set(const config::Options& options) {
     const Limits limits{
         .retained_topics = limit(TenantKey::total_retain_topics),
         .retained_bytes = limit(TenantKey::total_retain_message_space_bytes),
-        .queued_bytes = limit(TenantKey::total_persistent_session_space_bytes),
         .fan_out = limit(TenantKey::max_persistent_fanout),
         .fan_out_bytes = limit(TenantKey::max_persistent_fanout_bytes),
         .fan_out_rate = limit(TenantKey::total_persistent_fan_out_bytes_per_seconds),
-        .group_bytes = limit(TenantKey::total_queue_bytes),
         .transient_rate = limit(TenantKey::total_transient_fan_out_bytes_per_seconds)};
     if (limits != unlimited) tenants_[one.name] = limits;
   }
@@ -48,8 +45,29 @@ std::vector<retain::Store::Limit> StoredLimits::retain_limits(const retain::Stor
   return limits;
 }
 
-std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, std::size_t targets,
-                                          std::size_t earlier, std::uint64_t token) {
+RefusalRef StoredLimits::retain_refusal(const mqtt::PublicationView& message) const {
+  const config::MqttOptions& of_node = loop_.node.options.mqtt;
+  const auto found = tenants_.find(message.tenant);
+  const Limits own = found == tenants_.end() ? Limits{} : found->second;
+  const bool has_topics =
+      own.retained_topics != 0 && own.retained_topics <= of_node.max_retained_messages;
+  const bool has_bytes =
+      own.retained_bytes != 0 && own.retained_bytes <= of_node.max_retained_bytes;
+  const std::uint64_t topics = has_topics ? own.retained_topics : of_node.max_retained_messages;
+  const std::uint64_t bytes = has_bytes ? own.retained_bytes : of_node.max_retained_bytes;
+  const std::string of_topics =
+      (has_topics ? "TotalRetainTopics = " : "max_retained_messages = ") + std::to_string(topics);
+  const std::string of_bytes =
+      (has_bytes ? "TotalRetainMessageSpaceBytes = " : "max_retained_bytes = ") +
+      std::to_string(bytes);
+  const std::string holder = tenant_holder(message.tenant);
+  if (message.size_bytes() > bytes) return refusal_by(of_bytes, holder, true);
+  // The range does not tell which of the two it is.
+  return refusal_by("limit of retained messages: " + of_topics + " or " + of_bytes, holder);
+}
+
+std::size_t StoredLimits::spend_on_sessions(const mqtt::Publication& publication,
+                                            std::size_t targets, std::size_t earlier) {
   const std::string_view tenant = publication.tenant();
   const auto found = tenants_.find(tenant);
   if (found == tenants_.end()) return targets;
@@ -63,97 +81,25 @@ std::size_t StoredLimits::room_in_inboxes(const mqtt::Publication& publication, 
       !loop_.node.usage.spend(tenant, kRate, room * bytes, loop_.now_ms)) {
     return 0;
   }
-  if (limits.queued_bytes == 0) return static_cast<std::size_t>(room);
-  // A delayed message or a row leaves its own queue, which counts towards the same limit.
-  const mqtt::Publisher& publisher = publication.info().publisher;
-  const bool moves =
-      publisher == queue::publisher_of_delayed(tenant) || rules_.contains(publisher.epoch);
-  const std::uint64_t added = room - (earlier == 0 && moves);
-  if (added > 0 && !reserve(tenant, added * bytes, token)) return 0;
   return static_cast<std::size_t>(room);
-}
-
-bool StoredLimits::has_space(std::string_view tenant, std::uint64_t bytes, std::size_t sessions,
-                             std::size_t queues) {
-  const auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) return true;
-  const auto fits = [&](std::uint64_t limit, TenantKey total, std::uint64_t amount) {
-    if (limit == 0 || amount == 0) return true;
-    if (!loop_.node.usage.reserve(tenant, total, amount)) {
-      loop_.node.usage.exhausted(tenant, total, limit + 1);  // counts the refusal
-      return false;
-    }
-    loop_.node.usage.release(tenant, total, amount);
-    return true;
-  };
-  const Limits& limits = found->second;
-  const std::uint64_t copies = std::min<std::uint64_t>(sessions, limits.fan_out) + queues;
-  return fits(limits.group_bytes, TenantKey::total_queue_bytes, bytes * queues) &&
-         fits(limits.queued_bytes, TenantKey::total_persistent_session_space_bytes, bytes * copies);
-}
-
-bool StoredLimits::reserve(std::string_view tenant, std::uint64_t bytes, std::uint64_t token) {
-  constexpr TenantKey kSpace = TenantKey::total_persistent_session_space_bytes;
-  if (!loop_.node.usage.reserve(tenant, kSpace, bytes)) {
-    loop_.node.usage.exhausted(tenant, kSpace, bytes);  // counts the refusal
-    return false;
-  }
-  if (token == 0) {
-    loop_.node.usage.release(tenant, kSpace, bytes);
-    return true;
-  }
-  Reserved& reserved = reserved_[token];
-  reserved.tenant = tenant;
-  reserved.bytes += bytes;
-  return true;
-}
-
-void StoredLimits::release(std::uint64_t token) {
-  const auto found = reserved_.find(token);
-  if (found == reserved_.end()) return;
-  loop_.node.usage.release(found->second.tenant, TenantKey::total_persistent_session_space_bytes,
-                           found->second.bytes);
-  reserved_.erase(found);
 }
 
 /// The message counts against both the persistent and the transient fan-out rate, because either
 /// kind of session may later take it from the queue.
-bool StoredLimits::spend_fan_out(std::string_view tenant, std::uint64_t bytes,
-                                 std::size_t earlier) {
+RefusalRef StoredLimits::spend_on_queue(std::string_view tenant, std::uint64_t bytes,
+                                        std::size_t earlier) {
   const auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) return true;
+  if (found == tenants_.end()) return nullptr;
   const Limits& limits = found->second;
-  auto& usage = loop_.node.usage;
-  const auto spend = [&](std::uint64_t limit, TenantKey rate) {
-    return limit == 0 || usage.spend(tenant, rate, bytes, loop_.now_ms);
-  };
-  return (earlier + 1) * bytes <= limits.fan_out_bytes &&
-         spend(limits.fan_out_rate, TenantKey::total_persistent_fan_out_bytes_per_seconds) &&
-         spend(limits.transient_rate, TenantKey::total_transient_fan_out_bytes_per_seconds);
-}
-
-std::optional<std::uint64_t> StoredLimits::room_in_queue(std::string_view tenant,
-                                                         std::uint64_t bytes) {
-  const auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) return 0;
-  const Limits& limits = found->second;
-  auto& usage = loop_.node.usage;
-  if (limits.queued_bytes == 0 && limits.group_bytes == 0) return 0;
-  const auto take = [&](TenantKey total) {
-    if (usage.reserve(tenant, total, bytes)) return true;
-    usage.exhausted(tenant, total, bytes);  // counts the refusal
-    return false;
-  };
-  if (!take(TenantKey::total_queue_bytes)) return std::nullopt;
-  if (take(TenantKey::total_persistent_session_space_bytes)) return bytes;
-  usage.release(tenant, TenantKey::total_queue_bytes, bytes);
-  return std::nullopt;
-}
-
-void StoredLimits::release_in_queues(std::string_view tenant, std::uint64_t bytes) {
-  if (bytes == 0) return;
-  loop_.node.usage.release(tenant, TenantKey::total_queue_bytes, bytes);
-  loop_.node.usage.release(tenant, TenantKey::total_persistent_session_space_bytes, bytes);
+  if ((earlier + 1) * bytes > limits.fan_out_bytes)
+    return refusal_by(TenantKey::max_persistent_fanout_bytes, tenant, true);
+  for (const auto& [limit, rate] :
+       {std::pair(limits.fan_out_rate, TenantKey::total_persistent_fan_out_bytes_per_seconds),
+        std::pair(limits.transient_rate, TenantKey::total_transient_fan_out_bytes_per_seconds)}) {
+    if (limit != 0 && !loop_.node.usage.spend(tenant, rate, bytes, loop_.now_ms))
+      return refusal_by(rate, tenant);
+  }
+  return nullptr;
 }
 
 }  // namespace skald::broker

@@ -46,8 +46,11 @@ session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
     limits.publishes_per_second = 0;
     limits.bytes_in_per_second = 0;
   }
-  // The configuration limits a bridge's filters, and its notes must not displace any of them.
-  if (kind == auth::ClientKind::bridge) limits.max_subscriptions = UINT32_MAX;
+  if (kind == auth::ClientKind::bridge) {
+    // The configuration limits a bridge's filters, and its notes must not displace any of them.
+    limits.max_subscriptions = UINT32_MAX;
+    limits.refuses_by_ack = true;  // so that it knows which message can never pass
+  }
   return limits;
 }
 
@@ -151,9 +154,8 @@ static bool needs_room(const Session& session, std::string_view filter) {
 
 bool TenantLimits::take_subscription(const Session& session, std::string_view filter) {
   const bool shared = topic::is_shared(filter);
-  StorageAccounts::Account& account = loop_.accounts.of(session.tenant());
   if (needs_room(session, filter) && !Connection::of(session).identity()->is_own() &&
-      !account.allows_request(cost_on_loop(filter), tenant::Place::everywhere) &&
+      !loop_.accounts.reserve(session.tenant(), cost_on_loop(filter), tenant::Place::everywhere) &&
       SKALD_GUARD(budget::Guard::kFilterCharged)) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(),
                         Connection::of(session), StorageAccounts::kUsedUp);
@@ -167,7 +169,7 @@ bool TenantLimits::take_subscription(const Session& session, std::string_view fi
        usage.take(session.tenant(), shared ? TenantKey::total_shared_subscriptions
                                            : TenantKey::total_transient_subscriptions));
   if (taken) {
-    account.charge({}, cost_on_loop(filter));
+    loop_.accounts.charge(session.tenant(), {}, cost_on_loop(filter));
     TenantStats& stats = loop_.stats.of(session.tenant());
     ++stats.subscriptions;
     if (shared) ++stats.shared;
@@ -180,7 +182,7 @@ bool TenantLimits::take_subscription(const Session& session, std::string_view fi
 
 void TenantLimits::give_back_subscription(const Session& session, std::string_view filter) {
   const bool shared = topic::is_shared(filter);
-  loop_.accounts.of(session.tenant()).charge(cost_on_loop(filter), {});
+  loop_.accounts.charge(session.tenant(), cost_on_loop(filter), {});
   TenantStats& stats = loop_.stats.of(session.tenant());
   --stats.subscriptions;
   if (shared) --stats.shared;
@@ -189,15 +191,17 @@ void TenantLimits::give_back_subscription(const Session& session, std::string_vi
                                                       : TenantKey::total_transient_subscriptions);
 }
 
-bool TenantLimits::within_rates(const mqtt::PublicationView& publication) {
+RefusalRef TenantLimits::spend_rates(const mqtt::PublicationView& publication) {
   const std::size_t bytes = publication.topic.size() + publication.payload.size();
   const auto spend = [this, &publication](TenantKey rate, std::uint64_t amount) {
-    return loop_.node.usage.spend(publication.tenant, rate, amount, loop_.now_ms);
+    return loop_.node.usage.spend(publication.tenant, rate, amount, loop_.now_ms)
+               ? nullptr
+               : refusal_by(rate, publication.tenant);
   };
-  if (!spend(TenantKey::total_inbound_bytes_per_second, bytes)) return false;
-  if (!publication.info.retain) return true;
-  return spend(TenantKey::total_retained_messages_per_seconds, 1) &&
-         spend(TenantKey::total_retained_bytes_per_second, bytes);
+  RefusalRef over = spend(TenantKey::total_inbound_bytes_per_second, bytes);
+  if (over || !publication.info.retain) return over;
+  over = spend(TenantKey::total_retained_messages_per_seconds, 1);
+  return over ? over : spend(TenantKey::total_retained_bytes_per_second, bytes);
 }
 
 dispatch::FanOut TenantLimits::fan_out_of(std::string_view tenant) const {

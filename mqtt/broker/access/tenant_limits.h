@@ -46,9 +46,8 @@ class TenantLimits final : private dispatch::FanOutLimits {
   /// there is no room.
   bool take_subscription(const session::Session& session, std::string_view filter);
   void give_back_subscription(const session::Session& session, std::string_view filter);
-  /// Charges the publication to its tenant's per-second rate limits. Returns false if one is
-  /// exceeded.
-  bool within_rates(const mqtt::PublicationView& publication);
+  /// Counts a publish towards its tenant's rates. Returns the refusal by one of them, or null.
+  RefusalRef spend_rates(const mqtt::PublicationView& publication);
 
  private:
   dispatch::FanOut fan_out_of(std::string_view tenant) const override;

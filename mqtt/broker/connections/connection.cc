@@ -197,7 +197,7 @@ bool Connection::carry_out(Session::Step step) {
     case Session::Event::handled:
       return true;
     case Session::Event::publish:
-      host_.publish(*this);
+      host_.publish(*this, loop().workspace.publication);
       return true;
     case Session::Event::subscribe:
     case Session::Event::unsubscribe:

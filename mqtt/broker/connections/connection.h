@@ -164,7 +164,7 @@ class Connection : public TimingWheel::Timer {
   // True while PersistentSessions has it listed to try reading its queue on the next tick.
   bool behind = false;
   std::uint8_t sources = 0;   // a bit for each MessageSource that serves it
-  bool refuses_rows = false;  // it serves a rule, and PublishAdmission has refused a row
+  bool refuses_rows = false;  // it serves a rule, and a row was refused for now
   bool read_failed = false;   // the last read of its queue failed; the next tick retries it
   bool resting = false;       // listed to have rested() called on each tick
   bool tried_again = false;   // CONNECT is being retried; its refusal is already logged

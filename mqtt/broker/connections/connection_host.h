@@ -3,7 +3,7 @@
 // The broker implements it, and outlives its connections.
 #pragma once
 
-#include "mqtt/codec/decoder.h"
+#include "mqtt/codec/types.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/publication.h"
 
@@ -41,7 +41,7 @@ class ConnectionHost {
   virtual void accept_session(Connection& connection, const inbox::SessionState* state) = 0;
 
   /// Dispatches and acknowledges the publish that the session has just received.
-  virtual void publish(Connection& from) = 0;
+  virtual void publish(Connection& from, mqtt::PublicationView& publication) = 0;
   /// Handles the SUBSCRIBE or UNSUBSCRIBE that was just received.
   virtual void subscribe(Connection& from) = 0;
   /// Call this after all packets from one read of the connection have been handled.

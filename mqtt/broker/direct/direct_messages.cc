@@ -144,8 +144,8 @@ void DirectMessages::published(Connection& connection, const mqtt::PublicationVi
   });
   if (found == awaited.end()) return;
   std::string_view kept = publish.payload.substr(0, inbox::Receipt::kMaxAnswerBytes);
-  if (!loop_.accounts.of(publish.tenant)
-           .allows(tenant::kResidentByte * kept.size(), tenant::Place::inboxes))
+  if (!loop_.accounts.reserve(publish.tenant, tenant::kResidentByte * kept.size(),
+                              tenant::Place::inboxes))
     kept = {};
   report(connection, found->number, {},
          inbox::Receipt::Answer{std::string(kept), publish.payload.size()});

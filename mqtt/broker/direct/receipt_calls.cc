@@ -24,7 +24,7 @@ bool is_complete(const Receipt& receipt) {
 }
 
 std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name,
-                            const std::string& id) {
+                            const std::string& id, const RefusalRef& refused) {
   const std::string client = "the client " + config::quoted(name.client_id);
   switch (answer.result) {
     case ReceiptAnswer::Result::no_client:
@@ -34,7 +34,8 @@ std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name
     case ReceiptAnswer::Result::full:
       return "the queue of " + client + " is full, or it has too many receipts";
     case ReceiptAnswer::Result::no_room:
-      return "the tenant has no room for the message; see `usage`";
+      return "the tenant has no room for the message" + (refused ? " (" + refused->why + ")" : "") +
+             "; see `usage`";
     case ReceiptAnswer::Result::too_late:
       return answer.receipts.at(0).is_final()
                  ? "the message has left its queue; `receipt` tells how"
@@ -68,19 +69,15 @@ void ReceiptCalls::finish(std::uint64_t number, Result<ReceiptAnswer> answer) {
   call.done(std::move(answer));
 }
 
-void ReceiptCalls::submit(std::uint64_t number, inbox::Operation operation,
-                          std::function<void()> first) {
+void ReceiptCalls::submit(std::uint64_t number, inbox::Operation operation, Reservation room) {
   inbox_.submit(
       std::move(operation),
-      QueueWait{[this, number, first = std::move(first)](const inbox::OperationResult& result) {
-        if (first) first();
-        hear(number, result);
-      }});
+      QueueWait{[this, number](const inbox::OperationResult& result) { hear(number, result); },
+                std::move(room)});
 }
 
 void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms,
                         Done done) {
-  constexpr auto kPlace = tenant::Place::inboxes;
   if (message.id.empty()) {
     const std::uint64_t node = Random(loop_.node.epoch.node.value ^ loop_.now_ms).next();
     message.id = hex_id(Random(node + last_number_).next());
@@ -101,26 +98,32 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
           awaits_answer ? request_properties(message.response_topic, message.id) : "",
           message.payload),
       awaits_answer};
-  const std::size_t bytes = send.message->size_bytes();
-  const tenant::Amount cost =
-      StorageAccounts::cost_of_copies(bytes, 1, 0) +
+  const tenant::Amount more =
+      tenant::kDiskByte * tenant::key_bytes(client.client_id) +
       tenant::kResidentByte *
           inbox::ReceiptTable::bytes_of(client.client_id, {message.id, message.topic});
-  const tenant::Amount room = loop_.accounts.of(client.tenant).room(kPlace).share;
-  StorageAccounts::Reservation reserved;
-  if (!loop_.cannot_commit && cost.fits(room) && limits_.has_space(client.tenant, bytes, 1, 0) &&
-      loop_.accounts.admits_request(client.tenant, bytes, kPlace, 1))
-    reserved = loop_.accounts.reserve(client.tenant, cost, kPlace);
-  send.share = StorageAccounts::share_of(room, tenant::kSessionMessage);
+  Grant grant;
+  const Verdict verdict =
+      loop_.accounts.admit({.publication = mqtt::PublicationView::of(send.message),
+                            .rules = rules_of(Origin::direct),
+                            .sessions = 1,
+                            .more = more},
+                           grant);
+  RefusalRef& refused = open_.at(number).refusal = verdict.refusal;
+  if (verdict.step == Verdict::Step::wait)
+    refused = refusal_by("pace of large requests", tenant_holder(client.tenant));
+  if (!grant.sessions_fit)
+    refused = refusal_by(config::TenantKey::total_persistent_session_space_bytes, client.tenant);
+  send.share = grant.session_share();
   // Even without room the range is asked, because the id may have a receipt.
-  send.has_room = reserved.account != nullptr;
+  send.has_room = !refused;
   if (!send.has_room)
     send.message = mqtt::Publication::make(send.message->info(), client.tenant, {}, {}, {});
   if (inbox::InMemorySessions* const unrecorded = loop_.node.in_memory_sessions) {
     if (const auto session = unrecorded->find(client))
       send.unrecorded = {loop_.node.epoch, *session};
   }
-  submit(number, std::move(send), [reserved] { StorageAccounts::release(reserved); });
+  submit(number, std::move(send), std::move(grant.reservation));
 }
 
 void ReceiptCalls::ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done) {
@@ -149,7 +152,7 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
                         : ReceiptAnswer::Result::no_subscription;
   }
   if (answer.result > ReceiptAnswer::Result::repeated)
-    return finish(number, Error{receipt_failure(answer, call.client, call.id)});
+    return finish(number, Error{receipt_failure(answer, call.client, call.id, call.refusal)});
   const bool awaits_verdict = call.sends && !call.is_repeated && receipt->seq == 0 &&
                               !receipt->is_final() && loop_.now_ms < call.until_ms + kVerdictMs;
   if (receipt == nullptr || is_complete(*receipt) ||

@@ -12,7 +12,6 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
 
 namespace skald::broker {
@@ -38,8 +37,7 @@ class ReceiptCalls {
   /// The result is `done` or `repeated`. Any other becomes an Error with words for the operator.
   using Done = std::function<void(Result<inbox::ReceiptAnswer>)>;
 
-  ReceiptCalls(LoopState& loop, InboxCalls& inbox, StoredLimits& limits)
-      : loop_(loop), inbox_(inbox), limits_(limits) {}
+  ReceiptCalls(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
 
   // `done` is called when the receipt is final and has any awaited answer, or after `wait_ms`.
   void send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done);
@@ -58,18 +56,18 @@ class ReceiptCalls {
     bool is_repeated = false;
     bool is_asked = true;
     std::uint32_t asks = 0;
+    RefusalRef refusal{};  // why the tenant has no room for the message
   };
 
   /// Returns the number of the call; 0 if it has been refused.
   std::uint64_t begin(Call call);
-  void submit(std::uint64_t number, inbox::Operation operation, std::function<void()> first = {});
+  void submit(std::uint64_t number, inbox::Operation operation, Reservation room = {});
   void hear(std::uint64_t number, const inbox::OperationResult& result);
   void ask_again(std::uint64_t number, Call& call);
   void finish(std::uint64_t number, Result<inbox::ReceiptAnswer> answer);
 
   LoopState& loop_;
   InboxCalls& inbox_;
-  StoredLimits& limits_;
   std::map<std::uint64_t, Call> open_;
   std::map<std::string, std::size_t> open_by_tenant_;
   std::uint64_t last_number_ = 0;

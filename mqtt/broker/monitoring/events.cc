@@ -31,6 +31,7 @@ std::string_view event_name(EventKind kind) {
       "PUB_ACTION_DISALLOW",
       "SUB_ACTION_DISALLOW",
       "OUT_OF_TENANT_RESOURCE",
+      "PUBLISH_TIMEOUT",
       "SUB_ACKED",
       "UNSUB_ACKED",
       "MSG_RETAINED",

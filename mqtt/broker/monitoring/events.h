@@ -37,6 +37,7 @@ enum class EventKind : std::uint8_t {
   pub_action_disallow,
   sub_action_disallow,
   out_of_tenant_resource,
+  publish_timeout,
   // outcomes of subscription changes, retained publishes and wills
   sub_acked,
   unsub_acked,

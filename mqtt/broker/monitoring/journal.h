@@ -22,7 +22,7 @@ class Journal {
   /// denial is in the sample (denials.h).
   virtual void denied(mqtt::TimeMs now_ms, EventKind kind, const Connection& connection,
                       std::string_view topic, std::string_view rule) = 0;
-  /// Reports a refusal by the tenant's limit that `what` names.
+  /// Reports a refusal for the limit or timeout that `what` names.
   virtual void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
                        const Connection& connection, std::string_view what) = 0;
   /// Reports the outcome of a client's request. `what` is the topic or filter, as the client wrote

@@ -56,7 +56,7 @@ std::string level_of(std::string_view name) {
 }
 
 /// The stored format of inbox::Presence::origin.
-struct Origin {
+struct PresenceOrigin {
   std::string_view node;
   std::string_view address;
   std::uint64_t port = 0;
@@ -68,8 +68,8 @@ struct Origin {
   }
 };
 
-std::string payload_of(const inbox::PresenceEvent& event, const Origin& origin, mqtt::TimeMs at_ms,
-                       WallTime wall) {
+std::string payload_of(const inbox::PresenceEvent& event, const PresenceOrigin& origin,
+                       mqtt::TimeMs at_ms, WallTime wall) {
   const bool is_connected = event.kind == inbox::PresenceEvent::Kind::connected;
   std::string out = "{";
   out.reserve(512);
@@ -104,8 +104,8 @@ inbox::Presence presence_of(const Connection& client, std::string_view node) {
   const codec::Connect& packet = session.connect_packet();
   inbox::Presence presence;
   presence.keeps_state = session.limits().presence == config::Presence::state;
-  FieldWriter{presence.origin}(Origin{node, client.peer().address, client.peer().local_port,
-                                      static_cast<std::uint8_t>(packet.version)});
+  FieldWriter{presence.origin}(PresenceOrigin{node, client.peer().address, client.peer().local_port,
+                                              static_cast<std::uint8_t>(packet.version)});
   json_writer::Members json(presence.details);
   json.number("keepalive", packet.keep_alive_s);
   json.flag("clean_start", packet.clean_start);
@@ -186,7 +186,7 @@ PresenceMessages messages_of(const inbox::PresenceEvent& event, WallTime wall) {
   std::string payload;
   if (event.kind != Event::Kind::none) {
     Reader in(event.origin);
-    Origin origin;
+    PresenceOrigin origin;
     FieldReader{in}(origin);
     payload = payload_of(event, origin, info.stamp_ms, wall);
     const std::string topic =

@@ -28,8 +28,14 @@ void PresenceEvents::publish(RangeId range, const inbox::PresenceEvent& event) {
   for (const mqtt::PublicationRef* message : {&messages.event, &messages.state}) {
     if (!*message) continue;
     ++open.publishes;
-    held_.publish_presence(*message, {&open.publishes});
+    ingress_.submit({.publication = mqtt::PublicationView::of(*message),
+                     .origin = Origin::presence,
+                     .completion = [&open](const PublishOutcome&) { --open.publishes; },
+                     .once = SKALD_GUARD(presence::Guard::kEventOnce),
+                     .done_below = (*message)->info().sequence},
+                    nullptr);
   }
+  if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
 /// Events are reported as done strictly in order, because a new range leader publishes all

@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "mqtt/broker/publishing/held_publishes.h"
+#include "mqtt/broker/publishing/ingress.h"
 #include "mqtt/broker/publishing/lease_barrier.h"
 
 namespace skald::broker {
@@ -17,8 +17,8 @@ namespace skald::broker {
 class PresenceEvents {
  public:
   /// All arguments must outlive this object.
-  PresenceEvents(LoopState& loop, const LeaseBarrier& lease, HeldPublishes& held)
-      : loop_(loop), lease_(lease), held_(held) {}
+  PresenceEvents(LoopState& loop, const LeaseBarrier& lease, Ingress& ingress)
+      : loop_(loop), lease_(lease), ingress_(ingress) {}
 
   void add(RangeId range, const inbox::PresenceEvent& event);
   /// Call this every TimingWheel::kTickMs.
@@ -35,7 +35,7 @@ class PresenceEvents {
 
   LoopState& loop_;
   const LeaseBarrier& lease_;
-  HeldPublishes& held_;
+  Ingress& ingress_;
   // Events that have not been published yet, ordered by event number.
   std::map<std::pair<std::uint64_t, RangeId>, inbox::PresenceEvent> waiting_;
   // For each tenant, the events that are published but not yet reported as done. Pending publishes

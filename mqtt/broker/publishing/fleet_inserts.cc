@@ -16,7 +16,7 @@ constexpr std::size_t kUnansweredSlicesATick = 4;
 constexpr std::size_t kSlicesSortedAtOnce = 16;
 
 std::size_t waiting_size(const dispatch::InboxDelivery& delivery) {
-  return ClientPublish::credit_for(delivery.publication->size_bytes());
+  return DeferredAck::credit_for(delivery.publication->size_bytes());
 }
 
 auto publisher_of(const dispatch::InboxDelivery& delivery) {
@@ -41,7 +41,7 @@ void InboxInserts::begin_fleet(Message message, session::Session* publisher) {
   const std::string_view tenant = message.delivery.publication->tenant();
   const mqtt::Publication& publication = *message.delivery.publication;
   if (publication.info().qos == codec::QoS::at_most_once && !has_room_for_fleet(tenant) &&
-      parts_.open.give_up(message.publish))
+      parts_.open.give_up(message.publish, kHolder))
     return drop_unlogged(publication);
   if (publisher != nullptr)
     parts_.open.pause_publisher(message.publish, *publisher, dispatch::PauseReason::many_sessions);
@@ -95,7 +95,7 @@ void InboxInserts::send_slice(Fleet& fleet) {
   if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kUnansweredSlicesATick == 0)
     rest_until_ms_ = loop_.now_ms + inbox::InsertThrottle::kTickUs / 1000 - 1;
   for (dispatch::InboxDelivery& delivery : std::exchange(loop_.dispatch.inserts(), {})) {
-    Message slice{std::move(delivery), whole.publish, whole.options};
+    Message slice{std::move(delivery), whole.publish, whole.options, true};
     slice.options.shares = true;
     in_flight_.push_back(insert(slice, fleet.inserted));
     slice.delivery.for_each([&fleet](const dispatch::InboxTarget&) { ++fleet.inserted; });
@@ -138,7 +138,7 @@ void InboxInserts::tick_fleets() {
       Connection::of(*publisher).owed.publishes = {};
     if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kTimeoutMs) continue;
     const PublisherKey key = publisher_of(fleet->message.delivery);
-    if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish)) {
+    if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish, kHolder)) {
       if (fleet->message.delivery.publication->info().qos == codec::QoS::at_most_once)
         drop_unlogged(*fleet->message.delivery.publication);
       end_fleet(fleet);

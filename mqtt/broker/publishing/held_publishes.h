@@ -3,10 +3,11 @@
 // publishes of the same publishers wait behind them.
 //
 // A part of the loop's broker. dispatch::RetainHold decides which publish waits for which. This
-// class talks to the retain range, and is also the entry point for wills.
+// class talks to the retain range.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/node_hash_map.h>
 
 #include <cstdint>
 #include <map>
@@ -15,7 +16,6 @@
 
 #include "kv/route/router.h"
 #include "mqtt/broker/access/stored_limits.h"
-#include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/publishes.h"
@@ -31,7 +31,6 @@ class HeldPublishes {
  public:
   /// The parts that this class uses; they must outlive it.
   struct Parts {
-    const TenantLimits& limits;
     const StoredLimits& stored_limits;
     InboxCalls& inbox;
     OpenPublishes& open;
@@ -40,23 +39,19 @@ class HeldPublishes {
   };
   HeldPublishes(LoopState& loop, const Parts& parts);
 
-  /// True if the publish that was just received must wait, either for its own commit or behind an
-  /// earlier publish of the same session.
-  bool must_hold(const session::Session& from, const mqtt::PublicationInfo& info) const {
-    return (info.retain && SKALD_GUARD(Guard::kRetainFirst)) ||
-           (hold_.holds(from.number) && SKALD_GUARD(Guard::kBehindHeld)) ||
-           (info.qos == codec::QoS::exactly_once && from.persistent() && !from.accepted_before() &&
-            SKALD_GUARD(Guard::kAcceptFirst));
+  /// True if the session's next publish must wait behind an earlier one.
+  bool holds(std::uint64_t session) const {
+    return hold_.holds(session) && SKALD_GUARD(Guard::kBehindHeld);
   }
-  void hold(Connection& from);
-  /// The cost of the retained message that the publication would replace or clear.
-  tenant::Amount replaced_by(const mqtt::PublicationView& publication) const;
-  /// Holds or dispatches the connection's latest publish, which has waited for its admission.
-  void resume(Connection& from, const mqtt::PublicationRef& publication,
-              const ClientPublish& publish, std::uint16_t packet_id);
-  /// If the publish that was just received is a Sparkplug birth message, publishes a retained copy
-  /// of it first.
-  void copy_birth(session::Session& from);
+  /// True if the publish must wait, either for its own commit or behind an earlier one.
+  bool must_hold(const Publish& publish) const {
+    return (publish.retains && SKALD_GUARD(Guard::kRetainFirst)) || holds(publish.session) ||
+           (publish.packet_id != 0 && !publish.is_resent && SKALD_GUARD(Guard::kAcceptFirst));
+  }
+  /// Takes an admitted publish. `publisher` is its session, if it has one.
+  void hold(Publish&& publish, session::Session* publisher);
+  /// Counts that the publish is not retained. It goes on to its receivers, unless it is refused.
+  void do_not_retain(Publish& publish, const Refusal& why);
   /// Makes the SUBSCRIBE or UNSUBSCRIBE that was just received wait behind the client's held
   /// publishes. Later packets wait, too. Returns false if the client has no held publishes.
   bool put_behind(const Connection& from);
@@ -68,13 +63,6 @@ class HeldPublishes {
   /// session number.
   std::vector<std::pair<std::uint64_t, Deferred>> take_due();
   void drop(std::uint64_t session) { behind_.erase(session); }
-  /// Publishes a due will like any other message, in its session's name. Rights are checked again.
-  void publish_will(RangeId range, const inbox::PublishWill& will);
-  /// Publishes a presence message, in order with the others of its publisher.
-  void publish_presence(const mqtt::PublicationRef& message, PresencePublish publish);
-  /// Publishes a delayed message that is due and admitted, in order with the stand-in's others.
-  void publish_delayed(session::Session& stand_in, const mqtt::PublicationRef& message,
-                       QueueAppends::Author author, DelayedPublish publish);
 
   void on_replies(const Replies& replies);
   void completed(const AcceptWait& wait, const inbox::Completion& completion);
@@ -85,14 +73,15 @@ class HeldPublishes {
   std::size_t size() const { return hold_.retained(); }
 
  private:
-  void hold(Connection& from, const mqtt::PublicationRef& kept, const ClientPublish& publish,
-            std::uint16_t packet_id);
-  std::uint64_t hold(std::uint64_t session, const mqtt::PublicationRef& publication,
-                     const dispatch::RetainHold::Options& options = {});
-  bool may_retain(const mqtt::PublicationView& own);
+  struct Entry {
+    Publish publish;
+    inbox::Incarnation incarnation = 0;  // of the publisher's connection, for Publish::packet_id
+    dispatch::PausePtr pause{};
+  };
+
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);
-  void count_refused(const mqtt::Publication& publication);
+  void refuse(Entry& entry, RefusalRef why);
   void release_one(const dispatch::RetainHold::Held& held);
 
   LoopState& loop_;
@@ -101,12 +90,7 @@ class HeldPublishes {
   route::Router router_;  // sends commands to the retain range
   std::uint64_t last_store_ = 0;
   bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
-  // Held publishes that the broker has made itself (wills, presence, Sparkplug copies), by number.
-  absl::flat_hash_map<std::uint64_t, Publish> own_;
-  absl::flat_hash_map<std::uint64_t, StorageAccounts::Reservation> reservations_;  // by number
-  std::uint64_t last_will_ = 0;
-  // Held publishes with very many persistent subscribers; their publishers are paused.
-  std::map<std::uint64_t, dispatch::PausePtr> to_fleets_;
+  absl::node_hash_map<std::uint64_t, Entry> entries_;  // by RetainHold::Held::number
   // The SUBSCRIBE or UNSUBSCRIBE that waits behind a session's held publishes, by session number.
   absl::flat_hash_map<std::uint64_t, Deferred> behind_;
 };

@@ -26,9 +26,12 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
   return targets;
 }
 
-/// As a tenant nears its share, the shares of its sessions go towards 0. A session that holds as
-/// little as this still drops nothing: the tenant becomes full instead, and publishers are refused.
-constexpr queue::Share kLeastShare{queue::kPassingBytes, queue::kPassingMessages};
+/// A share that no session can reach is left out of the command.
+queue::Share share_for(const Grant& grant, const session::Limits& limits) {
+  const queue::Share share = grant.session_share();
+  const std::uint64_t most = limits.max_queued_bytes;
+  return share.exceeds(most, most / tenant::kSessionMessage.disk) ? queue::Share{} : share;
+}
 
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   if (failure.result != inbox::Result::full) return;
@@ -40,65 +43,38 @@ void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
 
 // -- to the inboxes
 
-/// Wills and presence events have passed no admission, so sessions take them while the tenant has
-/// room or allowance. Beyond that, small amounts pass through; the rest is dropped (nullopt).
-std::optional<queue::Share> InboxInserts::share_for_will(const Outgoing& outgoing) {
-  StorageAccounts::Account& account = loop_.accounts.of(outgoing.publication.tenant);
-  const auto& to = loop_.dispatch.inserts().front().matches();
-  const std::size_t sessions = to.is_fleet() ? loop_.node.fleet.above : to.inboxes.size();
-  const tenant::Amount cost =
-      StorageAccounts::cost_of_copies(outgoing.publication.size_bytes(), sessions, 0);
-  const bool fits = account.allows_burst(cost, tenant::Place::inboxes, loop_.all_loops());
-  if (!fits && !(account.under_way + cost).fits(StorageAccounts::kSmall)) {
-    loop_.stats.of(outgoing.publication.tenant).dropped_inbox_full += sessions;
-    loop_.tell_tracer(What::dropped, outgoing.publication.tenant, outgoing.publication, {},
-                      StorageAccounts::kUsedUp);
-    return std::nullopt;
-  }
-  account.under_way += cost;
-  parts_.open.release_at_end(outgoing.publish, {&account, cost});
-  return fits ? queue::Share{} : queue::kNoShare;
-}
-
-/// A share that no session can reach is left out of the command.
-queue::Share InboxInserts::share_for(const Outgoing& outgoing, const session::Limits& limits) {
-  StorageAccounts::Account& account = loop_.accounts.of(outgoing.publication.tenant);
-  // A subscriber may have come while a publish that needed no room was held.
-  const tenant::Amount room = account.admitted_room != tenant::Amount{}
-                                  ? account.admitted_room
-                                  : account.room(tenant::Place::inboxes).share;
-  const queue::Share of_room = StorageAccounts::share_of(room, tenant::kSessionMessage);
-  const queue::Share share{std::max(of_room.bytes, kLeastShare.bytes),
-                           std::max(of_room.messages, kLeastShare.messages)};
-  const std::uint64_t most = limits.max_queued_bytes;
-  return share.exceeds(most, most / tenant::kSessionMessage.disk) ? queue::Share{} : share;
-}
-
 void InboxInserts::send(const Outgoing& outgoing) {
   send_rest();  // earlier QoS 0 messages must go first
   std::vector<dispatch::InboxDelivery>& inserts = loop_.dispatch.inserts();
   if (inserts.empty()) return;
-  const session::Limits& limits = parts_.limits.of(outgoing.publication.tenant);
   SKALD_ASSERT(inserts.size() == 1);
-  const std::optional<queue::Share> room =
-      outgoing.is_will ? share_for_will(outgoing) : share_for(outgoing, limits);
-  if (!room) return inserts.clear();
-  const queue::Share share = *room;
+  const Publish& publish = outgoing.publish;
+  const std::string_view tenant = publish.publication.tenant;
+  const dist::InboxMatches& to = inserts.front().matches();
+  if (publish.grant.drops() && publish.publication.info.qos != codec::QoS::at_most_once) {
+    loop_.stats.of(tenant).dropped_inbox_full +=
+        to.is_fleet() ? loop_.node.fleet.above : to.inboxes.size();
+    loop_.tell_tracer(What::dropped, tenant, publish.publication, {}, StorageAccounts::kUsedUp);
+    return inserts.clear();
+  }
+  const session::Limits& limits = parts_.limits.of(tenant);
+  const queue::Share share = share_for(publish.grant, limits);
   Message message{std::move(inserts.front()),
-                  outgoing.publish,
-                  {.once = outgoing.once,
-                   .done_below = outgoing.done_below,
+                  outgoing.id,
+                  {.once = publish.once,
+                   .done_below = publish.done_below,
                    .share = share,
                    .queue = {std::min<std::uint64_t>(limits.max_queued_messages, share.messages),
                              std::min(limits.max_queued_bytes, share.bytes)}}};
   inserts.clear();
+  message.options.has_room = publish.grant.sessions_fit;
   if (message.delivery.matches().is_fleet())
     return begin_fleet(std::move(message), outgoing.publisher);
   if (!fleets_.empty() && put_behind_fleet(message)) return;
   // If the insert is delayed because connected subscribers are behind
   // (mqtt/inbox/insert_throttle.h), stop reading its publisher, too.
   if (parts_.inbox.is_held(insert(message)) && outgoing.publisher != nullptr)
-    parts_.open.pause_publisher(outgoing.publish, *outgoing.publisher,
+    parts_.open.pause_publisher(outgoing.id, *outgoing.publisher,
                                 dispatch::PauseReason::inbox_behind);
 }
 
@@ -124,6 +100,21 @@ void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
                     "QoS 0, and the inbox store is overloaded");
 }
 
+/// The number of the insert's targets that the tenant's limits allow.
+std::size_t InboxInserts::within_limits(const Message& message, std::size_t earlier,
+                                        InsertWait& wait) {
+  if (!message.options.has_room) return 0;
+  const mqtt::Publication& publication = *message.delivery.publication;
+  const std::size_t allowed =
+      parts_.stored_limits.empty()
+          ? wait.targets
+          : parts_.stored_limits.spend_on_sessions(publication, wait.targets, earlier);
+  const bool fits =
+      !message.is_slice || loop_.accounts.reserve_slice(
+                               publication.tenant(), allowed * publication.size_bytes(), wait.room);
+  return fits ? allowed : 0;
+}
+
 /// Submits the message to its inboxes, and returns the token that identifies the answer. If the
 /// message is sent in slices, `earlier` is the number of inboxes in the previous slices.
 std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) {
@@ -131,16 +122,15 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
   std::vector<inbox::Insert::Target> targets = targets_of(insert);
   InsertWait wait{.targets = targets.size()};
   if (SKALD_GUARD(Guard::kAckStored)) parts_.open.await(wait.publish = message.publish);
-  const std::uint64_t token = parts_.inbox.wait_for(wait);
+  const auto room = static_cast<std::ptrdiff_t>(within_limits(message, earlier, wait));
+  const std::uint64_t token = parts_.inbox.wait_for(std::move(wait));
   deadlines_.emplace_back(loop_.now_ms + kTimeoutMs, token);
   if (loop_.is_traced()) [[unlikely]] {
     trace_targets(insert, true);
     traced_[token] = insert.publication;
   }
   const inbox::Client::Options& options = message.options;
-  if (!parts_.stored_limits.empty()) {
-    const auto room = static_cast<std::ptrdiff_t>(
-        parts_.stored_limits.room_in_inboxes(*insert.publication, targets.size(), earlier, token));
+  if (room < std::ssize(targets)) {
     std::vector<inbox::Insert::Target> over(std::make_move_iterator(targets.begin() + room),
                                             std::make_move_iterator(targets.end()));
     targets.erase(targets.begin() + room, targets.end());
@@ -150,9 +140,7 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
       loop_.tell_tracer(What::refused, target.name.tenant, *insert.publication,
                         target.name.client_id, "the queues of the tenant are full");
     }
-    if (!over.empty()) {
-      parts_.inbox.insert(insert.publication, without_room, std::move(over), token);
-    }
+    parts_.inbox.insert(insert.publication, without_room, std::move(over), token);
   }
   if (!targets.empty()) {
     parts_.inbox.insert(insert.publication, options, std::move(targets), token);
@@ -164,7 +152,6 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
 // -- answers from the inboxes
 
 void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& completion) {
-  parts_.stored_limits.release(completion.token);
   if (std::erase(in_flight_, completion.token) > 0) parts_.inbox.watch_throttle();
   if (!traced_.empty()) [[unlikely]]
     trace_failures(completion);
@@ -177,7 +164,12 @@ void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& co
     if (failure.result == inbox::Result::no_inbox) ++loop_.stats.totals().stale_routes;
     count_if_full(loop_, failure);
   }
-  if (wait.publish != 0) parts_.open.answered(wait.publish, reason);
+  if (wait.publish == 0) return;
+  if (reason != kDropped) return parts_.open.answered(wait.publish, {reason});
+  const std::string holder = session_holder(completion.failures.front().target.name.client_id);
+  parts_.open.answered(
+      wait.publish,
+      {kDropped, refusal_by("limit of queued messages, or one of its tenant", holder)});
 }
 
 /// Refuses publishes whose inbox has not answered in time, so that no publisher waits for ever. The
@@ -193,7 +185,7 @@ void InboxInserts::tick() {
       deadlines_.emplace_back(loop_.now_ms + kTimeoutMs, token);
       continue;
     }
-    if (!parts_.open.give_up(wait->publish)) continue;
+    if (!parts_.open.give_up(wait->publish, kHolder)) continue;
     // Unlink the InsertWait from the publish, but keep it, because the answer may still come. Do
     // not use `wait` here: give_up() may have invalidated that pointer.
     parts_.inbox.waiting<InsertWait>(token)->publish = 0;

@@ -36,6 +36,9 @@ class InboxInserts final : public ReceiverKind {
     InboxCalls& inbox;
     OpenPublishes& open;
   };
+  /// For a refusal, where the loop does not know which session it is.
+  static constexpr const char* kHolder = "a persistent session";
+
   InboxInserts(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
 
   void send(const Outgoing& outgoing) override;
@@ -58,6 +61,7 @@ class InboxInserts final : public ReceiverKind {
     dispatch::InboxDelivery delivery;
     std::uint64_t publish = 0;  // id in OpenPublishes, if the message goes through the log
     inbox::Client::Options options{};
+    bool is_slice = false;
   };
   struct Fleet {
     Message message;
@@ -68,9 +72,8 @@ class InboxInserts final : public ReceiverKind {
   };
   using PublisherKey = std::pair<LivenessEpoch, std::uint64_t>;
 
-  std::optional<queue::Share> share_for_will(const Outgoing& outgoing);
-  queue::Share share_for(const Outgoing& outgoing, const session::Limits& limits);
   std::uint64_t insert(const Message& message, std::size_t earlier = 0);
+  std::size_t within_limits(const Message& message, std::size_t earlier, InsertWait& wait);
   void pass(const dispatch::InboxDelivery& delivery);
   void drop_unlogged(const mqtt::Publication& publication);
 

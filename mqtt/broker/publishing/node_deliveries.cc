@@ -33,13 +33,11 @@ NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
       receiver_(loop.node.epoch),
       unasked_bytes_(loop.node.loops) {}
 
-void NodeDeliveries::send(const Outgoing& outgoing) {
+void NodeDeliveries::send(const session::Session* publisher, codec::QoS qos, std::uint64_t id) {
   if (!loop_.dispatch.has_to_nodes()) return;
-  if (outgoing.publisher != nullptr) period_.count(outgoing.publisher->number);
-  if (outgoing.publication.info.qos == codec::QoS::at_most_once ||
-      !SKALD_GUARD(Guard::kNodesAwaited))
-    return send_rest();
-  open_.await(outgoing.publish, put_on_channels(outgoing.publish));
+  if (publisher != nullptr) period_.count(publisher->number);
+  if (qos == codec::QoS::at_most_once || !SKALD_GUARD(Guard::kNodesAwaited)) return send_rest();
+  open_.await(id, put_on_channels(id));
 }
 
 void NodeDeliveries::settle() {

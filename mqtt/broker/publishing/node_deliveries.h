@@ -44,7 +44,10 @@ class NodeDeliveries final : public ReceiverKind {
 
   NodeDeliveries(LoopState& loop, OpenPublishes& open);
 
-  void send(const Outgoing& outgoing) override;
+  void send(const Outgoing& outgoing) override {
+    send(outgoing.publisher, outgoing.publish.publication.info.qos, outgoing.id);
+  }
+  void send(const session::Session* publisher, codec::QoS qos, std::uint64_t id);
   void send_rest() override { put_on_channels(0); }
 
   void on_batch(const wire::DeliveryBatch& batch);

@@ -1,87 +1,89 @@
 #include "mqtt/broker/publishing/open_publishes.h"
 
+#include <utility>
+
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 
 using codec::QoS;
 using codec::ReasonCode;
+using session::End;
 using session::Session;
 
 namespace {
 
-void acknowledge(Session& session, const ClientPublish& publish, ReasonCode reason) {
-  for (std::uint32_t i = 0; publish.ticket && i <= publish.joined; ++i) {
-    session.acknowledge_deferred(*publish.ticket + i, reason);
+void acknowledge(Session& session, const DeferredAck& ack, ReasonCode reason) {
+  for (std::uint32_t i = 0; ack.ticket && i <= ack.joined; ++i) {
+    session.acknowledge_deferred(*ack.ticket + i, reason);
   }
 }
 
-/// The ack of a publish that every receiver has dropped. A client of MQTT 3.x would be closed, and
-/// a bridge or rule would stop, for as long as one absent session is full.
-ReasonCode reason_for_drop(const Session* publisher, const ClientPublish& publish) {
-  const bool is_told = publisher != nullptr && publish.ticket && publisher->is_v5() &&
-                       Connection::of(*publisher).identity()->kind != auth::ClientKind::bridge &&
-                       Connection::of(*publisher).identity()->kind != auth::ClientKind::rule;
-  return is_told && SKALD_GUARD(budget::Guard::kDropTold) ? ReasonCode::quota_exceeded
-                                                          : ReasonCode::success;
+/// True if the publisher learns that every receiver has dropped its message. A client of MQTT 3.x
+/// would be closed, and a bridge or rule would stop, for as long as one absent session is full.
+bool is_told_of_drop(const Session* publisher, const DeferredAck& ack) {
+  return publisher != nullptr && ack.ticket && publisher->is_v5() && ack.origin == Origin::client &&
+         SKALD_GUARD(budget::Guard::kDropTold);
 }
 
 }  // namespace
 
-ClientPublish OpenPublishes::defer(Session& from, bool is_copy) {
-  const mqtt::PublicationView& publication = loop_.workspace.publication;
-  ClientPublish publish{.session = from.number,
-                        .lent = ClientPublish::credit_for(publication.size_bytes()),
-                        .is_copy = is_copy};
-  if (publication.info.qos != QoS::at_most_once && !is_copy)
-    publish.ticket = from.defer_acknowledge();
-  if (!is_copy) publish.reservation = loop_.accounts.reserve_admitted();
-  loop_.dispatch.back_pressure().lend(from, publish.lent);
+void OpenPublishes::defer(Session& from, Publish& publish) {
+  const mqtt::PublicationView& publication = publish.publication;
+  DeferredAck& ack = std::get<DeferredAck>(publish.completion);
+  ack.session = from.number;
+  ack.sequence = publication.info.sequence;
+  ack.lent = DeferredAck::credit_for(publication.size_bytes() + publish.author_bytes());
+  ack.origin = publish.origin;
+  if (publish.is_resent) ack.accepted = publish.packet_id;
+  if (publication.info.qos != QoS::at_most_once && publish.origin != Origin::birth_copy)
+    ack.ticket = from.defer_acknowledge();
+  loop_.dispatch.back_pressure().lend(from, ack.lent);
   departures_.hold(from.number);
-  return publish;
 }
 
-std::uint64_t OpenPublishes::open(const Publish& publish) {
-  open_.emplace(++last_id_, Open{publish});
+std::uint64_t OpenPublishes::open(Publish& publish) {
+  open_.try_emplace(++last_id_, publish);
   return last_id_;
 }
 
-bool OpenPublishes::join(std::uint64_t id, Session& from) {
+bool OpenPublishes::join(std::uint64_t id, Session& from, std::size_t bytes) {
   const auto found = open_.find(id);
   if (found == open_.end()) return false;
-  auto& first = std::get<ClientPublish>(found->second.publish);
+  auto& first = std::get<DeferredAck>(found->second.completion);
   if (first.session != from.number || *first.ticket + first.joined + 1 != from.next_ticket())
     return false;
   from.defer_acknowledge();
-  const std::size_t bytes = loop_.workspace.publication.size_bytes();
   loop_.dispatch.back_pressure().lend(from, bytes);
   first.lent += bytes;
   ++first.joined;
-  ++found->second.answers;
   return true;
 }
 
-void OpenPublishes::answered(std::uint64_t id, ReasonCode reason) {
+void OpenPublishes::answered(std::uint64_t id, const PublishOutcome& outcome) {
   const auto found = open_.find(id);
-  ReasonCode& so_far = found->second.reason;
+  Open& open = found->second;
+  const ReasonCode so_far = open.outcome.reason;
   if (so_far == ReasonCode::no_matching_subscribers ||
-      (so_far == kDropped && reason == ReasonCode::success) ||
-      (codec::is_error(reason) && so_far != kEpochEnded))
-    so_far = reason;
-  if (--found->second.answers > 0) return;
-  Open done = std::move(found->second);
+      (so_far == kDropped &&
+       (outcome.reason == ReasonCode::success ||
+        (outcome.reason == kDropped && outcome.refusal->kind != Refusal::Kind::final))) ||
+      (codec::is_error(outcome.reason) && so_far != kEpochEnded))
+    open.outcome = outcome;
+  if (--open.answers > 0) return;
+  const Completion completion = std::move(open.completion);
+  const PublishOutcome of_all = std::move(open.outcome);
   open_.erase(found);
-  done.pause.reset();
-  StorageAccounts::release(done.reservation);
-  settle(done.publish, done.reason);
+  settle(completion, of_all);
 }
 
-bool OpenPublishes::give_up(std::uint64_t id) {
-  const Publish& publish = open_.at(id).publish;
-  if (may_come_again(publish)) return false;
-  const bool is_told = std::get<ClientPublish>(publish).ticket.has_value();
-  answered(id, is_told ? ReasonCode::quota_exceeded : ReasonCode::success);
+/// A message that would be repeated anyway keeps waiting, so that it is not stored twice.
+bool OpenPublishes::give_up(std::uint64_t id, std::string_view holder) {
+  const auto* ack = std::get_if<DeferredAck>(&open_.at(id).completion);
+  if (ack == nullptr || ack->accepted != 0 || ack->origin == Origin::dead_letter) return false;
+  answered(id, ack->ticket ? PublishOutcome::refused(timeout_of(holder)) : PublishOutcome{});
   return true;
 }
 
@@ -91,61 +93,68 @@ void OpenPublishes::pause_publisher(std::uint64_t id, Session& publisher,
   if (!pause) pause = loop_.dispatch.back_pressure().pause(publisher, reason);
 }
 
-void OpenPublishes::settle(const Publish& any, ReasonCode reason) {
-  if (const auto* will = std::get_if<WillPublish>(&any)) {
-    if (reason != kEpochEnded)
-      loop_.ready.inbox.emplace_back(IntentsDone{will->range, {will->intent}});
-    return;
-  }
-  if (const auto* presence = std::get_if<PresencePublish>(&any)) {
-    if (reason != kEpochEnded) --*presence->open;
-    return;
-  }
-  if (const auto* delayed = std::get_if<DelayedPublish>(&any)) {
-    StorageAccounts::release(delayed->reservation);
-    if (reason != kEpochEnded)
-      std::exchange(*delayed->settled, nullptr)(reason != kDropped && !codec::is_error(reason));
-    return;
-  }
-  const auto& publish = std::get<ClientPublish>(any);
-  StorageAccounts::release(publish.reservation);
-  if (reason == kDropped) reason = reason_for_drop(loop_.dispatch.find(publish.session), publish);
-  if (publish.is_copy && reason != kEpochEnded) reason = ReasonCode::success;
-  codec::is_error(reason) ? departures_.release(publish.session) : departures_.published(publish);
-  Session* session = loop_.dispatch.find(publish.session);
+void OpenPublishes::refuse(Publish& publish, const PublishOutcome& outcome) {
+  publish.grant = {};
+  loop_.tell_tracer(trace::What::refused, publish.publication.tenant, publish.publication,
+                    publish.author.client_id, outcome.refusal->why);
+  settle(publish.completion, outcome);
+}
+
+void OpenPublishes::settle(const Completion& completion, const PublishOutcome& outcome) {
+  if (const auto* ack = std::get_if<DeferredAck>(&completion)) return settle(*ack, outcome);
+  if (outcome.reason != kEpochEnded) std::get<Settled>(completion)(outcome);
+}
+
+void OpenPublishes::settle(const DeferredAck& ack, const PublishOutcome& outcome) {
+  Session* session = loop_.dispatch.find(ack.session);
+  const bool is_dropped = outcome.reason == kDropped;
+  const bool is_refused =
+      is_dropped ? is_told_of_drop(session, ack) : codec::is_error(outcome.reason);
+  is_refused ? departures_.release(ack.session) : departures_.published(ack);
   if (session == nullptr) return;
-  loop_.dispatch.back_pressure().give_back(*session, publish.lent);
-  if (codec::is_error(reason)) {
-    refuse(*session, publish, reason);
-    if (session->state() != Session::State::connected) return;  // refuse() closed the connection
+  loop_.dispatch.back_pressure().give_back(*session, ack.lent);
+  if (is_refused) {
+    tell_refusal(Connection::of(*session), ack, outcome);
+    if (session->state() != Session::State::connected) return;
   } else {
-    if (publish.accepted != 0) sessions_.handed_out(Connection::of(*session), publish);
-    acknowledge(*session, publish, reason);
+    if (ack.accepted != 0) sessions_.handed_out(Connection::of(*session), ack);
+    acknowledge(*session, ack, is_dropped ? ReasonCode::success : outcome.reason);
   }
   loop_.settle_pressed(*session);
   loop_.dispatch.mark_dirty(*session);
 }
 
 /// MQTT 3.x has no reason codes, so an unauthorised publish is acked and dropped [MQTT-3.3.5-2].
-/// Any other refusal closes a 3.x connection, so that the client publishes again.
-void OpenPublishes::refuse(Session& session, const ClientPublish& publish, ReasonCode reason) {
-  if (reason == kEpochEnded) {
-    Connection::of(session).close(reason, session::End::shutting_down);
-  } else if (!session.is_v5() && reason != ReasonCode::not_authorized) {
-    Connection::of(session).close(reason, session::End::quota);
-  } else if (publish.accepted != 0) {
-    sessions_.forget(session, publish.accepted, publish.ticket, reason);
-  } else {
-    acknowledge(session, publish, reason);
+/// Any other refusal of QoS 1 or 2 closes a 3.x connection, so that the client publishes again.
+void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
+                                 const PublishOutcome& outcome) {
+  if (outcome.reason == kEpochEnded) return client.close(kEpochEnded, End::shutting_down);
+  Session& session = client.session();
+  const Refusal& refused = *outcome.refusal;
+  const ReasonCode reason =
+      outcome.reason == kDropped ? ReasonCode::quota_exceeded : outcome.reason;
+  const bool is_final = refused.kind == Refusal::Kind::final;
+  End end = End::protocol_error;
+  if (refused.kind == Refusal::Kind::timeout) {
+    end = End::server_busy;
+    loop_.node.journal.refused(loop_.now_ms, EventKind::publish_timeout, session.tenant(), client,
+                               refused.why);
+  } else if (outcome.reason == ReasonCode::quota_exceeded) {
+    end = End::quota;
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), client, refused.why);
   }
-}
-
-void OpenPublishes::refuse(Session& from, ReasonCode reason, const char* why) {
-  loop_.tell_tracer(trace::What::refused, from.tenant(), loop_.workspace.publication,
-                    from.client_id(), why);
-  if (loop_.workspace.publication.info.qos == QoS::at_most_once) return;
-  const std::uint16_t accepted = from.accepted_before() ? loop_.workspace.publish.packet_id : 0;
-  refuse(from, {.ticket = from.defer_acknowledge(), .accepted = accepted}, reason);
+  if (!ack.ticket) return;
+  // A rule has many rows in flight. None may overtake this one, so it has to connect again.
+  client.refuses_rows |= ack.origin == Origin::rule && !is_final;
+  const bool has_ack =
+      session.is_v5()
+          ? session.limits().refuses_by_ack ||
+                codec::reason_allowed(codec::PacketType::puback, static_cast<std::uint8_t>(reason))
+          : reason == ReasonCode::not_authorized;
+  if (!has_ack) return client.close(reason, end, refused.why.c_str());
+  if (reason == ReasonCode::quota_exceeded) session.explain(*ack.ticket, refused.why, is_final);
+  if (ack.accepted != 0) return sessions_.forget(session, ack.accepted, ack.ticket, reason);
+  acknowledge(session, ack, reason);
 }
 
 }  // namespace skald::broker

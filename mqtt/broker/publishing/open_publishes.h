@@ -20,50 +20,50 @@ class OpenPublishes {
   OpenPublishes(LoopState& loop, Departures& departures, PersistentSessions& sessions)
       : loop_(loop), departures_(departures), sessions_(sessions) {}
 
-  /// Defers the ack of the publish that was just received. Until it is settled, its bytes count
-  /// against the publisher's flow-control credit, and the session is not detached.
-  ClientPublish defer(session::Session& from, bool is_copy = false);
-  /// Starts tracking the publish and returns its id. The count of awaited answers starts at one, so
-  /// the caller must call answered() once it has addressed all receivers.
-  std::uint64_t open(const Publish& publish);
+  /// Sets the completion of the publish that was just received, or of its birth copy. Until it is
+  /// settled, its bytes count against the publisher's flow-control credit, and the session is not
+  /// detached.
+  void defer(session::Session& from, Publish& publish);
+  /// Takes the completion and reservation of the publish, and returns its id. The count of awaited
+  /// answers starts at one, so the caller must call answered() once it has addressed all receivers.
+  std::uint64_t open(Publish& publish);
   /// Merges the publish that was just received into its predecessor `id`, so that both are acked
   /// together. This is cheaper than calling defer() and open() for each publish of a long burst.
   /// Returns false if they cannot be merged.
-  bool join(std::uint64_t id, session::Session& from);
+  bool join(std::uint64_t id, session::Session& from, std::size_t bytes);
 
   void await(std::uint64_t id, std::uint32_t answers = 1) { open_.at(id).answers += answers; }
   /// Records one receiver's answer. If any receiver refuses, the whole publish is refused. "No
   /// matching subscribers" is reported only if all answers say so, and kDropped only if no
   /// receiver has the message.
-  void answered(std::uint64_t id, codec::ReasonCode reason = codec::ReasonCode::success);
+  void answered(std::uint64_t id, const PublishOutcome& outcome = {});
   /// Stops waiting for one overdue answer, which counts as a refusal unless the publish needs no
-  /// ack. Returns false, and keeps waiting, for a publish that never times out (may_come_again()).
-  bool give_up(std::uint64_t id);
-  /// For a publish that has passed no admission. Call it at most once.
-  void release_at_end(std::uint64_t id, StorageAccounts::Reservation reservation) {
-    open_.at(id).reservation = reservation;
-  }
+  /// ack. Returns false, and keeps waiting, for a publish that never times out.
+  bool give_up(std::uint64_t id, std::string_view holder);
   /// Stops reading the publisher until the publish is settled.
   void pause_publisher(std::uint64_t id, session::Session& publisher, dispatch::PauseReason reason);
 
   /// Finishes a publish that all receivers have got, or that was refused. For a publish tracked by
   /// open(), call answered() instead.
-  void settle(const Publish& publish, codec::ReasonCode reason);
-  /// Refuses the publish that was just received. Even a resent QoS 2 publish that was accepted
-  /// earlier can be refused, because permissions are checked again. Without that check, a client
-  /// could reuse an accepted packet id to publish on any topic.
-  void refuse(session::Session& from, codec::ReasonCode reason, const char* why);
+  void settle(const Completion& completion, const PublishOutcome& outcome);
+  /// Traces and settles a publish that nobody has got.
+  void refuse(Publish& publish, const PublishOutcome& outcome);
 
  private:
   struct Open {
-    Publish publish;
+    explicit Open(Publish& publish)
+        : completion(std::move(publish.completion)),
+          reservation(std::move(publish.grant.reservation)) {}
+
+    Completion completion;
+    Reservation reservation;
     std::uint32_t answers = 1;  // the number of answers that are still awaited
-    codec::ReasonCode reason = codec::ReasonCode::no_matching_subscribers;
-    dispatch::PausePtr pause{};
-    StorageAccounts::Reservation reservation{};
+    PublishOutcome outcome{codec::ReasonCode::no_matching_subscribers};
+    dispatch::PausePtr pause;
   };
 
-  void refuse(session::Session& session, const ClientPublish& publish, codec::ReasonCode reason);
+  void settle(const DeferredAck& ack, const PublishOutcome& outcome);
+  void tell_refusal(Connection& client, const DeferredAck& ack, const PublishOutcome& outcome);
 
   LoopState& loop_;
   Departures& departures_;

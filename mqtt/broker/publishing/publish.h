@@ -1,62 +1,23 @@
-// Describes a publish in progress: its publisher, and the ack to send once all receivers have the
-// message.
+// A publish: one message on its way through the loop's broker, with its author, its room, and the
+// answer that it owes. Each origin makes one, and passes it to Ingress (docs/internals/publish.md).
+//
+// It is moved from part to part, and its completion is settled exactly once (OpenPublishes).
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <variant>
 
-#include "config/base/ids.h"
-#include "mqtt/broker/access/storage_accounts.h"
+#include "mqtt/broker/access/demand.h"
 #include "mqtt/codec/types.h"
+#include "mqtt/dist/route_snapshot.h"
+#include "mqtt/queue/envelope.h"
 
 namespace skald::broker {
-
-struct ClientPublish {
-  /// The flow-control credit that a publication takes from its publisher: its bytes, plus 256 for
-  /// bookkeeping.
-  static constexpr std::size_t credit_for(std::size_t bytes) { return bytes + 256; }
-
-  std::uint64_t session = 0;
-  std::optional<std::uint32_t> ticket{};  ///< identifies the deferred ack; absent for QoS 0
-  /// The packet id if this is a QoS 2 publish of a persistent session, and 0 for all other
-  /// publishes.
-  std::uint16_t accepted = 0;
-  std::uint64_t sequence = 0;  ///< the publish's sequence number, if `accepted` is set
-  std::size_t lent = 0;        ///< bytes charged to the publisher's flow-control credit
-  std::uint32_t joined = 0;    ///< number of following publishes that are acked with this one
-  bool is_copy = false;  ///< a copy made by the broker (Sparkplug); its refusal is not reported
-  StorageAccounts::Reservation reservation{};
-};
-
-/// A will, identified by the pending task (intent) that its inbox range has recorded for it.
-struct WillPublish {
-  RangeId range;
-  std::uint64_t intent = 0;
-};
-
-/// A presence message.
-struct PresencePublish {
-  std::uint32_t* open = nullptr;  ///< a counter to decrement when the publish is settled
-};
-
-/// A delayed message that is due.
-struct DelayedPublish {
-  /// Is emptied and called, unless the epoch has ended. False: each receiver has dropped it.
-  std::function<void(bool)>* settled = nullptr;
-  std::uint64_t done_below = 0;  ///< see inbox::Insert
-  StorageAccounts::Reservation reservation{};
-};
-
-using Publish = std::variant<ClientPublish, WillPublish, PresencePublish, DelayedPublish>;
-
-/// True if the publish is repeated after a failure: a will, a presence or delayed message, or QoS 2
-/// from a persistent session. Receivers must deduplicate such a publish, and it never times out.
-inline bool may_come_again(const Publish& publish) {
-  const auto* client = std::get_if<ClientPublish>(&publish);
-  return client == nullptr || client->accepted != 0;
-}
 
 /// The result of a publish that a range has rejected because this node's liveness epoch has ended.
 /// A client is disconnected without an ack, so that it publishes again on another node. A will
@@ -64,5 +25,85 @@ inline bool may_come_again(const Publish& publish) {
 inline constexpr codec::ReasonCode kEpochEnded = codec::ReasonCode::server_shutting_down;
 /// The answer of a receiver that has dropped and counted the message. It is never sent to a client.
 inline constexpr codec::ReasonCode kDropped = codec::ReasonCode::no_subscription_existed;
+
+/// The answer of one receiver, or of all together.
+struct PublishOutcome {
+  codec::ReasonCode reason = codec::ReasonCode::success;
+  RefusalRef refusal{};  ///< for kDropped, and for each error but kEpochEnded
+
+  static PublishOutcome refused(RefusalRef why) {
+    return {codec::ReasonCode::quota_exceeded, std::move(why)};
+  }
+};
+
+/// The completion of a publish that has come over a connection.
+struct DeferredAck {
+  /// The flow-control credit that a publication takes from its publisher: its bytes, plus 256 for
+  /// bookkeeping.
+  static constexpr std::size_t credit_for(std::size_t bytes) { return bytes + 256; }
+
+  std::uint64_t session = 0;
+  std::optional<std::uint32_t> ticket{};  ///< identifies the ack; absent if none is owed
+  std::uint64_t sequence = 0;             ///< the publish's sequence number, if `accepted` is set
+  std::size_t lent = 0;                   ///< bytes charged to the publisher's flow-control credit
+  std::uint32_t joined = 0;  ///< number of following publishes that are acked with this one
+  /// The packet id of a QoS 2 publish that the publisher's inbox records; otherwise 0.
+  std::uint16_t accepted = 0;
+  Origin origin = Origin::client;
+};
+/// The completion of any other publish. It is not called once the liveness epoch has ended.
+using Settled = std::function<void(const PublishOutcome&)>;
+using Completion = std::variant<DeferredAck, Settled>;
+
+struct Author {
+  std::string_view client_id{};  ///< empty for a presence message
+  std::string_view user{};       ///< empty: anonymous
+  bool is_rule = false;          ///< its messages enter no rule again
+};
+
+struct Publish {
+  /// This and the author point into the caller's memory until keep() is called.
+  mqtt::PublicationView publication;
+  Origin origin = Origin::client;
+  Author author{};
+  /// The number of the session that is paused for it, and whose publishes keep their order. 0 for
+  /// wills and presence messages.
+  std::uint64_t session = 0;
+  Completion completion{};
+  /// The packet id of a QoS 2 publish of a persistent session; otherwise 0.
+  std::uint16_t packet_id = 0;
+  bool is_resent = false;  ///< see Session::accepted_before()
+  /// True if it is to be stored as retained. Receivers see its RETAIN flag in any case.
+  bool retains = publication.info.retain;
+  // For deduplication; see the same fields of inbox::Insert.
+  bool once = false;
+  std::uint64_t done_below = 0;
+  // Its only receiver, whatever its topic: for an import, and for a dead letter. The latter is
+  // never kept, because the pointer lasts only until the next match.
+  std::shared_ptr<const dist::InboxMatches> only_inbox{};
+  const dist::QueueReceiver* only_queue = nullptr;
+  Grant grant{};                         ///< set by PublishAdmission
+  std::unique_ptr<std::string> names{};  ///< holds the author's names after keep()
+
+  /// True if it is refused as a whole. Otherwise each part that lacks room is dropped and counted.
+  bool is_refusable() const {
+    return publication.info.qos != codec::QoS::at_most_once && rules_of(origin).waits;
+  }
+  std::size_t author_bytes() const { return author.client_id.size() + author.user.size(); }
+  /// The size of its copy in a queue of this kind.
+  std::size_t bytes_in(queue::Kind kind) const {
+    return publication.size_bytes() +
+           (queue::has_envelopes(kind) ? queue::kEnvelopeBytes + author_bytes() : 0);
+  }
+  /// Copies all that it points to, so that it can wait.
+  void keep() {
+    if (names) return;
+    publication = mqtt::PublicationView::of(publication.share());
+    names = std::make_unique<std::string>(author.client_id);
+    const std::string_view both = names->append(author.user);
+    author.user = both.substr(author.client_id.size());
+    author.client_id = both.substr(0, author.client_id.size());
+  }
+};
 
 }  // namespace skald::broker

@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "mqtt/broker/publishing/node_deliveries.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
 
@@ -14,19 +15,18 @@ namespace skald::broker {
 class Publishes {
  public:
   /// All arguments must outlive this object.
-  Publishes(LoopState& loop, OpenPublishes& open, std::vector<ReceiverKind*> kinds)
-      : loop_(loop), open_(open), kinds_(std::move(kinds)) {}
+  Publishes(LoopState& loop, OpenPublishes& open, NodeDeliveries& nodes,
+            std::vector<ReceiverKind*> kinds)
+      : loop_(loop), open_(open), nodes_(nodes), kinds_(std::move(kinds)) {}
 
-  /// Sends the publish that was just received to other nodes, inboxes and queues. `result` comes
-  /// from Dispatch::publish().
-  void send(session::Session& from, const dispatch::PublishResult& result);
-  /// Dispatches a publication whose delivery was postponed. `publisher` is null for wills and
-  /// presence messages, and if the session is gone.
-  void hand_out(mqtt::PublicationView& publication, session::Session* publisher,
-                const Publish& publish);
-  /// Dispatches a resent QoS 2 publish again. It was accepted on an earlier connection, but may not
-  /// have reached all receivers.
-  void hand_out_again(session::Session& from);
+  /// Dispatches an admitted publish to all its receivers. `publisher` is its session, if that
+  /// exists.
+  void hand_out(Publish& publish, session::Session* publisher);
+  /// Sends a client's publish that needed no room, and that Dispatch::publish() has not finished.
+  void send_dispatched(Publish& publish, session::Session& from,
+                       const dispatch::PublishResult& result);
+  /// The same for one that awaits only other nodes, if it can be acked with the one before.
+  bool join(session::Session& from, const mqtt::PublicationView& publication);
   /// Call this after the packets of one socket read.
   void burst_done() { joinable_ = 0; }
   /// Makes each kind of receiver send the messages that it has batched.
@@ -35,10 +35,12 @@ class Publishes {
   }
 
  private:
-  void send(Outgoing outgoing, const dispatch::PublishResult& result);
+  std::uint64_t send(Publish& publish, session::Session* publisher,
+                     const dispatch::PublishResult& result);
 
   LoopState& loop_;
   OpenPublishes& open_;
+  NodeDeliveries& nodes_;
   const std::vector<ReceiverKind*> kinds_;
   // The id of the previous publish, if the next one may be merged into it (OpenPublishes::join());
   // otherwise 0. Publishes to inboxes or queues are never merged, because each may be refused

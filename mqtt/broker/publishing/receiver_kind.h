@@ -6,23 +6,16 @@
 // that answer arrives.
 #pragma once
 
-#include "mqtt/publication.h"
+#include "mqtt/broker/publishing/publish.h"
 #include "mqtt/session/session.h"
 
 namespace skald::broker {
 
 struct Outgoing {
-  mqtt::PublicationView& publication;
+  Publish& publish;  ///< OpenPublishes has taken its completion and its reservation
   /// The publisher's session. Null for a will or a presence message, and if the session is gone.
   session::Session* publisher = nullptr;
-  std::uint64_t publish = 0;  ///< id in OpenPublishes
-  bool is_will = false;       ///< true for a will or a presence message
-  // For deduplication; see the same fields of inbox::Insert.
-  bool once = false;
-  std::uint64_t done_below = 0;
-
-  /// True if PublishAdmission has found room for it, so that it must not be refused any more.
-  bool is_admitted() const { return publication.info.qos != codec::QoS::at_most_once && !is_will; }
+  std::uint64_t id = 0;  ///< in OpenPublishes
 };
 
 class ReceiverKind {

@@ -12,11 +12,14 @@ namespace skald::broker {
 
 inline constexpr std::string_view kCertificates = "$sparkplug/certificates/";
 
+inline bool is_birth(std::string_view topic) {
+  return topic::matches("spBv1.0/+/NBIRTH/+", topic) ||
+         topic::matches("spBv1.0/+/DBIRTH/+/+", topic);
+}
+
 /// Returns the retained copy, or null if the publication is not a birth message.
 inline mqtt::PublicationRef certificate_of(const mqtt::PublicationView& birth) {
-  if (!topic::matches("spBv1.0/+/NBIRTH/+", birth.topic) &&
-      !topic::matches("spBv1.0/+/DBIRTH/+/+", birth.topic))
-    return {};
+  if (!is_birth(birth.topic)) return {};
   const std::string name = std::string(kCertificates).append(birth.topic);
   if (topic::check_name(name) != topic::Refusal::none) return {};
   mqtt::PublicationInfo info = birth.info;

@@ -1,6 +1,10 @@
 #include "mqtt/broker/queues/due_messages.h"
 
+#include "config/keys.h"
+#include "mqtt/auth/bans.h"
+#include "mqtt/auth/stored_user.h"
 #include "mqtt/queue/envelope.h"
+#include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/topic/delayed.h"
 
@@ -35,12 +39,15 @@ void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::ui
       .expiry_ms = info.expiry_ms == 0 ? 0 : loop_.now_ms + info.expiry_ms - info.stamp_ms,
       .qos = info.qos,
       .retain = info.retain};
+  Publish publish{.publication = stored,
+                  .origin = Origin::delayed,
+                  .author = {envelope.client_id, envelope.user},
+                  .session = publisher.session.number,
+                  .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
+                  .done_below = lowest};
+  publish.keep();
   publisher.due.push_back(
-      {stored.share(),
-       {stored.info.publisher, std::string(envelope.client_id), std::string(envelope.user)},
-       lowest,
-       loop_.now_ms + ReceiverKind::kTimeoutMs,
-       std::move(told)});
+      {std::move(publish), loop_.now_ms + ReceiverKind::kTimeoutMs, std::move(told)});
 }
 
 void DueMessages::go_on() {
@@ -48,42 +55,63 @@ void DueMessages::go_on() {
 }
 
 void DueMessages::go_on(Publisher& publisher) {
-  using Verdict = PublishAdmission::Verdict;
-  while (!publisher.due.empty() && !publisher.awaits_admission) {
-    if (publisher.due.front().until_ms <= loop_.now_ms) {
-      const Told told = std::move(publisher.due.front().told);
-      publisher.due.pop_front();
-      told(std::nullopt);
-      continue;
-    }
-    // Without the serve lease, this node's routes may be stale.
-    if (publisher.session.publish_blocked() || !loop_.node.shared.leases().may_act()) break;
-    const Verdict verdict =
-        admission_.judge_due(publisher.due.front().message, [this, &publisher](bool is_admitted) {
-          publisher.awaits_admission = false;
-          if (loop_.node.shared.leases().may_act()) publish_first(publisher, is_admitted);
-          go_on(publisher);
-        });
-    publisher.awaits_admission = verdict > Verdict::refuse;
-    if (!publisher.awaits_admission) publish_first(publisher, verdict == Verdict::admit);
+  while (!publisher.due.empty()) {
+    const bool is_late = publisher.due.front().until_ms <= loop_.now_ms;
+    // Without the serve lease, this node's routes and records may be stale.
+    if (!is_late && (publisher.session.publish_blocked() || !loop_.node.shared.leases().may_act()))
+      break;
+    Due due = std::move(publisher.due.front());
+    publisher.due.pop_front();
+    is_late ? due.told(std::nullopt) : publish(publisher, std::move(due));
   }
   if (loop_.dispatch.has_batches()) loop_.send_batches(&publisher.session);
 }
 
-void DueMessages::publish_first(Publisher& publisher, bool is_admitted) {
-  Due due = std::move(publisher.due.front());
-  publisher.due.pop_front();
+/// Returns the outcome of a message that must not be published now.
+std::optional<queue::Outcome> DueMessages::judge_author(const Publish& publish) {
+  const auth::Directory& users = loop_.authority.directory();
+  const std::string_view tenant = publish.publication.tenant;
+  const Author& author = publish.author;
+  // In a cluster, a user that this node's files lack may be in those of another.
+  const bool is_unknown = !author.user.empty() && author.user != auth::kUnrestrictedUser &&
+                          !users.knows(tenant, author.user);
+  if (users.is_deleted(tenant, author.user) || (is_unknown && loop_.node.is_alone())) {
+    const std::string why = "its author, the user " + config::quoted(author.user) + ", is deleted";
+    loop_.tell_tracer(trace::What::dropped, tenant, publish.publication, author.client_id, why);
+    warn_of_drop(tenant, why);
+    return queue::Outcome::discarded;
+  }
+  if (!is_unknown && !users.is_disabled(tenant, author.user) &&
+      !auth::is_client_banned(*users.records(), tenant, author.user, author.client_id,
+                              loop_.now_ms))
+    return std::nullopt;
+  loop_.tell_tracer(trace::What::held, tenant, publish.publication, author.client_id,
+                    "its author is banned, disabled or unknown to this node");
+  return queue::Outcome::rejected;
+}
+
+void DueMessages::warn_of_drop(std::string_view tenant, std::string_view why) {
+  constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
+  if (loop_.now_ms < warn_ms_) return;
+  warn_ms_ = loop_.now_ms + kWarnEveryMs;
+  loop_.ready.notices.push_back(
+      {Notice::Level::warning,
+       "a delayed message of " + tenant_holder(tenant) + " is dropped: " + std::string(why)});
+}
+
+void DueMessages::publish(Publisher& publisher, Due due) {
   publisher.used_ms = loop_.now_ms;
-  if (!is_admitted) return due.told(queue::Outcome::rejected);
-  const std::uint64_t number = ++last_number_;
-  auto& settled = under_way_[number] = [this, number, stand_in = publisher.session.number,
-                                        told = std::move(due.told)](bool is_taken) {
-    under_way_.erase(number);
+  if (const auto barred = judge_author(due.publish)) return due.told(barred);
+  due.publish.completion = [this, tenant = std::string(due.publish.publication.tenant),
+                            stand_in = publisher.session.number,
+                            told = std::move(due.told)](const PublishOutcome& outcome) {
     if (session::Session* session = loop_.dispatch.find(stand_in)) loop_.settle_pressed(*session);
-    told(is_taken ? queue::Outcome::done : queue::Outcome::rejected);
+    if (!outcome.refusal) return told(queue::Outcome::done);
+    if (outcome.refusal->kind != Refusal::Kind::final) return told(queue::Outcome::rejected);
+    warn_of_drop(tenant, outcome.refusal->why);
+    told(queue::Outcome::discarded);
   };
-  held_.publish_delayed(publisher.session, due.message, std::move(due.author),
-                        {&settled, due.lowest, loop_.accounts.reserve_admitted()});
+  ingress_.submit(std::move(due.publish), &publisher.session);
   loop_.settle_pressed(publisher.session);
 }
 

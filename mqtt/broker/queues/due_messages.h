@@ -2,6 +2,10 @@
 // admission, and receivers that are behind pause the others. For that, each tenant's messages have
 // a session without a connection as their publisher (Session::stand_in()).
 //
+// A message that is refused for now, or whose author is banned or disabled, returns to its queue
+// for a pause, so it holds up no other. One that can never pass, or whose author is deleted, is
+// dropped and counted.
+//
 // A part of the loop's broker. It loses nothing by forgetting a message, whose claim stays open.
 #pragma once
 
@@ -12,19 +16,18 @@
 #include <optional>
 #include <string>
 
-#include "mqtt/broker/publishing/publish_admission.h"
+#include "mqtt/broker/publishing/ingress.h"
 
 namespace skald::broker {
 
 class DueMessages {
  public:
-  /// Gets Outcome::done, or Outcome::rejected if nobody has the message for lack of room. Absent:
+  /// Gets Outcome::done, Outcome::rejected for another try, or Outcome::discarded. Absent:
   /// it was not published within ReceiverKind::kTimeoutMs, so its queue may have another leader.
   using Told = std::function<void(std::optional<queue::Outcome>)>;
 
   /// All arguments must outlive this object.
-  DueMessages(LoopState& loop, PublishAdmission& admission, HeldPublishes& held)
-      : loop_(loop), admission_(admission), held_(held) {}
+  DueMessages(LoopState& loop, Ingress& ingress) : loop_(loop), ingress_(ingress) {}
 
   /// `stored` is the message as its queue has it, and `lowest` the lowest claim that is open. Call
   /// go_on() after the last one.
@@ -36,9 +39,7 @@ class DueMessages {
 
  private:
   struct Due {
-    mqtt::PublicationRef message;
-    QueueAppends::Author author;
-    std::uint64_t lowest = 0;
+    Publish publish;
     mqtt::TimeMs until_ms = 0;
     Told told;
   };
@@ -47,18 +48,18 @@ class DueMessages {
 
     session::Session session;
     std::deque<Due> due;
-    bool awaits_admission = false;  // for the first of `due`
     mqtt::TimeMs used_ms = 0;
   };
 
   void go_on(Publisher& publisher);
-  void publish_first(Publisher& publisher, bool is_admitted);
+  void publish(Publisher& publisher, Due due);
+  std::optional<queue::Outcome> judge_author(const Publish& publish);
+  void warn_of_drop(std::string_view tenant, std::string_view why);
 
   LoopState& loop_;
-  PublishAdmission& admission_;
-  HeldPublishes& held_;
-  std::map<std::string, Publisher> publishers_;                   // by tenant
-  std::map<std::uint64_t, std::function<void(bool)>> under_way_;  // see DelayedPublish
+  Ingress& ingress_;
+  std::map<std::string, Publisher> publishers_;  // by tenant
+  mqtt::TimeMs warn_ms_ = 0;                     // earliest time of the next warning about a drop
   std::uint64_t last_number_ = 0;
 };
 

@@ -3,10 +3,8 @@
 #include <algorithm>
 
 #include "config/base/random.h"
-#include "mqtt/broker/connections/connection.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/queue/block.h"
-#include "mqtt/queue/cost.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/topic.h"
@@ -28,17 +26,21 @@ constexpr mqtt::TimeMs kForgetDeclaredMs = 600'000;
 constexpr mqtt::TimeMs kStaysFullMs = 100;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
 
-bool is_rule(const session::Session& publisher) {
-  return Connection::of(publisher).identity()->kind == auth::ClientKind::rule;
+/// What the queue may do with the message, by its grant. With Room::none, not even the log has
+/// room.
+queue::Append::Room room_in(const QueueAppends::Pipeline& queue, const Grant& grant) {
+  using Room = queue::Append::Room;
+  if (grant.kind == Grant::Kind::admitted)
+    return queue.is_declared && SKALD_GUARD(budget::Guard::kRefusedFirst) ? Room::admitted
+                                                                          : Room::any;
+  const queue::Fill fill = queue.fill.value_or(queue::Fill{});
+  if (grant.covers(queue.kind, fill.bytes, fill.messages)) return Room::any;
+  return grant.drops() || queue.kind == queue::Kind::delayed ? Room::none : Room::passing;
 }
 
-/// Counts a message of QoS 0 as written, unless its tenant writes too fast. Even one that its queue
-/// drops goes through the log.
-bool keeps_pace(LoopState& loop, const mqtt::PublicationView& publication) {
-  StorageAccounts::Account& account = loop.accounts.of(publication.tenant);
-  if (account.writes_too_fast(tenant::Place::inboxes)) return false;
-  account.count_written(publication.size_bytes(), tenant::Place::inboxes, loop.all_loops());
-  return true;
+RefusalRef refusal_by_limit(const QueueAppends::Pipeline& queue, std::size_t bytes) {
+  return refusal_by(queue.is_declared ? "max_bytes" : "max_group_bytes", queue_holder(queue.id),
+                    queue.fill && bytes > queue.fill->max_bytes);
 }
 
 }  // namespace
@@ -51,7 +53,7 @@ queue::Append QueueAppends::begin(std::uint64_t route) const {
 }
 
 std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
-  return room == 0 ? 0 : (room - 1) / loop_.all_loops() + 1;
+  return room == 0 ? 0 : (room - 1) / loop_.node.all_loops() + 1;
 }
 
 QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& publication,
@@ -68,6 +70,7 @@ QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& p
     auto made = std::make_unique<Pipeline>();
     made->tenant = tenant;
     made->id = queue.queue;
+    made->kind = queue::kind_of(queue.queue);
     made->partition = partition;
     made->memory = &memory_.of(tenant);
     made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
@@ -86,121 +89,108 @@ QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& p
 // -- room
 
 bool QueueAppends::Pipeline::takes(std::uint64_t bytes, std::uint64_t more,
-                                   tenant::Amount tenant_room) const {
+                                   const Grant& grant) const {
   const std::uint64_t size = fill->bytes + more;
   if (size + bytes > fill->max_bytes) return !refuses;  // one that drops grows no further
-  return StorageAccounts::share_of(tenant_room, queue::cost_of_message(id))
-             .exceeds(size, fill->messages) ||
-         (fill->has_consumers && id != queue::kDelayedId && size < queue::kPassingBytes) ||
+  return grant.covers(kind, size, fill->messages) ||
+         (fill->has_consumers && kind != queue::Kind::delayed && size < queue::kPassingBytes) ||
          !SKALD_GUARD(budget::Guard::kQueueShare);
 }
 
-std::optional<bool> QueueAppends::has_room(const mqtt::PublicationView& publication,
-                                           const dist::QueueReceiver& queue, tenant::Amount room,
-                                           bool has_asked) {
-  if (!SKALD_GUARD(budget::Guard::kRefusedFirst)) return true;
-  Pipeline& pipeline = pipeline_of(publication, queue);
-  const bool has_share = room != tenant::Amount{};
+Verdict QueueAppends::judge(Pipeline& pipeline, const Publish& publish, bool has_asked) {
+  if (!SKALD_GUARD(budget::Guard::kRefusedFirst)) return {};
+  const Grant& grant = publish.grant;
+  const bool has_share = grant.kind != Grant::Kind::passes;
   const bool is_fresh =
       pipeline.heard_ms != 0 && (has_asked || loop_.now_ms < pipeline.heard_ms + kStaysFullMs);
-  if (!is_fresh && (!has_share || (pipeline.heard_ms == 0 && queue.declared))) return std::nullopt;
-  if (!pipeline.fill) return has_share;
-  const std::size_t bytes = publication.size_bytes();
-  if (pipeline.takes(bytes, pipeline.on_way, room)) return true;
-  if (!has_asked && (!is_fresh || pipeline.takes(bytes, 0, room))) return std::nullopt;
-  ++pipeline.refused;
-  warn_of_refusals(pipeline);
-  return false;
+  if (!is_fresh && (!has_share || (pipeline.heard_ms == 0 && pipeline.is_declared)))
+    return {Verdict::Step::ask_queues};
+  const std::size_t bytes = publish.bytes_in(pipeline.kind);
+  if (pipeline.fill ? pipeline.takes(bytes, pipeline.on_way, grant) : has_share) return {};
+  if (pipeline.fill) {
+    if (!has_asked && (!is_fresh || pipeline.takes(bytes, 0, grant)))
+      return {Verdict::Step::ask_queues};
+    ++pipeline.refused;
+    warn_of_refusals(pipeline);
+    if (pipeline.fill->bytes + pipeline.on_way + bytes > pipeline.fill->max_bytes)
+      return Verdict::refuse(refusal_by_limit(pipeline, bytes));
+  }
+  return Verdict::refuse(
+      refusal_by_share(has_share ? queue_holder(pipeline.id) : tenant_holder(pipeline.tenant)));
 }
 
-void QueueAppends::ask(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue,
-                       QueueCalls::Done done) {
-  submit(pipeline_of(publication, queue), std::move(done));
-}
-
-bool QueueAppends::spend_fan_out(const mqtt::PublicationView& publication,
-                                 std::span<const dispatch::SharedTarget> groups) {
+Verdict QueueAppends::spend_fan_out(const Publish& publish, std::span<Pipeline* const> pipelines) {
+  if (limits_.empty() || (publish.retains && publish.publication.payload.empty())) return {};
   std::size_t earlier = 0;
-  return std::ranges::all_of(groups, [&](const dispatch::SharedTarget& target) {
-    const auto& queue = target.group->queue;
-    return !queue || !pipeline_of(publication, *queue).refuses ||
-           limits_.spend_fan_out(publication.tenant, publication.size_bytes(), earlier++);
-  });
-}
-
-/// The room for a message that has passed no admission: one of QoS 0, a will or a presence event.
-queue::Append::Room QueueAppends::room_for(const Pipeline& pipeline, const Outgoing& outgoing,
-                                           std::size_t queues) {
-  using Room = queue::Append::Room;
-  constexpr auto kPlace = tenant::Place::inboxes;
-  StorageAccounts::Account& account = loop_.accounts.of(pipeline.tenant);
-  const std::size_t bytes = outgoing.publication.size_bytes();
-  const tenant::Amount each = queue::cost_of_message(pipeline.id);
-  // The account does not know the bytes of earlier messages of this kind that are on their way.
-  const tenant::Amount cost = tenant::kDiskByte * pipeline.memory->held() - account.under_way +
-                              tenant::kDiskByte * bytes + each * queues;
-  if (!account.allows_burst(cost, kPlace, loop_.all_loops()))
-    return outgoing.is_will && cost.fits(StorageAccounts::kSmall) ? Room::passing : Room::none;
-  if (outgoing.is_will) return Room::any;
-  // A delayed message costs much, so a loop counts only on its part of the tenant's room.
-  const bool is_delayed = pipeline.id == queue::kDelayedId;
-  const bool fits = account.has_certain_room(cost, kPlace, is_delayed ? loop_.all_loops() : 1) &&
-                    (!pipeline.fill || StorageAccounts::share_of(account.room(kPlace).share, each)
-                                           .exceeds(pipeline.fill->bytes, pipeline.fill->messages));
-  if (fits) return Room::any;
-  return is_delayed ? Room::none : Room::passing;
+  for (const Pipeline* one : pipelines) {
+    if (!one->refuses) continue;
+    if (RefusalRef over =
+            limits_.spend_on_queue(one->tenant, publish.bytes_in(one->kind), earlier++))
+      return Verdict::refuse(std::move(over));
+  }
+  return {};
 }
 
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
   if (loop_.now_ms < pipeline.warn_ms) return;
   pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
-  const std::string what = pipeline.is_stream()
-                               ? "stream " + std::string(topic::parse_stream(pipeline.id).name)
-                               : "queue " + std::string(topic::parse_filter(pipeline.id).group);
   loop_.ready.notices.push_back(
-      {Notice::Level::warning, "the " + what + " of the tenant " + pipeline.tenant +
+      {Notice::Level::warning, queue_holder(pipeline.id) + " of the tenant " + pipeline.tenant +
                                    " has no room, and refuses publishes"});
 }
 
 // -- appending
 
 /// Each queue needs its own copy of a publish. Above an eighth of the tenant's share, the publisher
-/// is paused. If the extra copies do not fit, a message that has passed no admission is dropped.
-bool QueueAppends::admits_copies(const Outgoing& outgoing, std::size_t queues) {
-  const mqtt::PublicationView& publication = outgoing.publication;
+/// is paused. If the extra copies do not fit, a message that cannot be refused is dropped.
+bool QueueAppends::admits_copies(const Outgoing& outgoing,
+                                 std::span<const dist::QueueReceiver* const> queues) {
+  const Publish& publish = outgoing.publish;
+  const mqtt::PublicationView& publication = publish.publication;
   const tenant::Pool::Holder& memory = memory_.of(publication.tenant);
   const std::uint64_t share = memory.held() + memory.room();
-  const std::uint64_t bytes = memory.held() + (queues - 1) * publication.size_bytes();
+  std::uint64_t bytes = memory.held();
+  for (const dist::QueueReceiver* queue : queues)
+    bytes += publish.bytes_in(queue::kind_of(queue->queue));
+  bytes -= publication.size_bytes();
   if (bytes > share / 8 && outgoing.publisher != nullptr)
-    open_.pause_publisher(outgoing.publish, *outgoing.publisher,
-                          dispatch::PauseReason::many_queues);
-  if (bytes <= share || outgoing.is_admitted()) return true;
+    open_.pause_publisher(outgoing.id, *outgoing.publisher, dispatch::PauseReason::many_queues);
+  if (bytes <= share || publish.is_refusable()) return true;
   ++loop_.stats.of(publication.tenant).dropped_fan_out;
-  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {}, kTooManyCopies);
+  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
+                    "the copies for its groups exceed the fan-out limit in bytes");
   return false;
 }
 
-bool QueueAppends::leaves_out(const mqtt::PublicationView& publication,
-                              const session::Session* publisher,
-                              const dist::QueueReceiver& queue) const {
-  const bool is_row = publisher != nullptr && publisher->shell != nullptr
-                          ? is_rule(*publisher)
-                          : author_.is_rule && author_.publisher == publication.info.publisher;
-  return is_row && loop_.dispatch.is_of_rule(publication.tenant, queue.queue);
+/// The rows of a sink of type `mqtt` enter no such sink again.
+bool QueueAppends::leaves_out(const Publish& publish, const dist::QueueReceiver& queue) const {
+  return publish.author.is_rule &&
+         loop_.dispatch.is_of_rule(publish.publication.tenant, queue.queue);
+}
+
+void QueueAppends::find_pipelines(const Publish& publish, const dispatch::MatchEntry& entry,
+                                  std::vector<Pipeline*>& to) {
+  for (const dispatch::SharedTarget& target : entry.groups) {
+    const dist::QueueReceiver* queue =
+        dispatch::storing_queue(target, publish.publication.info.qos);
+    if (queue != nullptr && !leaves_out(publish, *queue))
+      to.push_back(&pipeline_of(publish.publication, *queue));
+  }
 }
 
 void QueueAppends::send(const Outgoing& outgoing) {
   std::vector<const dist::QueueReceiver*>& queues = loop_.dispatch.queues();
-  std::erase_if(queues, [&](const dist::QueueReceiver* queue) {
-    return leaves_out(outgoing.publication, outgoing.publisher, *queue);
-  });
-  if (queues.size() > 1 && !admits_copies(outgoing, queues.size())) return queues.clear();
-  const mqtt::PublicationView& publication = outgoing.publication;
+  if (queues.empty()) return;
+  const Publish& publish = outgoing.publish;
+  if (publish.author.is_rule)
+    std::erase_if(queues, [&](const auto* queue) { return leaves_out(publish, *queue); });
+  if (queues.size() > 1 && !admits_copies(outgoing, queues)) return queues.clear();
+  const mqtt::PublicationView& publication = publish.publication;
   std::size_t added = 0;
   for (const dist::QueueReceiver* queue : queues) {
     if (publication.info.qos != codec::QoS::at_most_once ||
-        (!loop_.cannot_commit && memory_.of(publication.tenant).room() > 0 &&
-         (outgoing.is_will || keeps_pace(loop_, publication)))) {
+        (publish.grant.kind != Grant::Kind::too_fast &&
+         memory_.of(publication.tenant).room() > 0)) {
       add(pipeline_of(publication, *queue), outgoing, added++);
       continue;
     }
@@ -216,26 +206,21 @@ void QueueAppends::send(const Outgoing& outgoing) {
 /// tell. The queue refuses or drops any new message with that mark.
 void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier) {
   using Room = queue::Append::Room;
-  const mqtt::PublicationInfo& info = outgoing.publication.info;
-  const std::size_t size = outgoing.publication.size_bytes();
-  const bool is_admitted = outgoing.is_admitted();
-  Room room =
-      is_admitted ? Room::any : room_for(pipeline, outgoing, loop_.dispatch.queues().size());
-  if (room == Room::none) {  // not even the log has room
+  Publish& publish = outgoing.publish;
+  const mqtt::PublicationInfo& info = publish.publication.info;
+  Room room = room_in(pipeline, publish.grant);
+  if (room == Room::none) {
     ++loop_.stats.of(pipeline.tenant).dropped_group_full;
-    return loop_.tell_tracer(trace::What::dropped, pipeline.tenant, outgoing.publication, {},
+    return loop_.tell_tracer(trace::What::dropped, pipeline.tenant, publish.publication, {},
                              StorageAccounts::kUsedUp);
   }
-  if (is_admitted && pipeline.is_declared && SKALD_GUARD(budget::Guard::kRefusedFirst))
-    room = Room::admitted;
-  std::optional<std::uint64_t> reserved;
-  if (limits_.empty() || (is_admitted && pipeline.refuses) ||
-      limits_.spend_fan_out(pipeline.tenant, size, earlier)) {
-    reserved = limits_.room_in_queue(pipeline.tenant, size);
-    if (!reserved && !is_admitted) room = Room::none;
-  } else {
+  const bool is_admitted = publish.grant.kind == Grant::Kind::admitted;
+  // Admission has spent the fan-out of a queue that refuses. A dead letter has none.
+  const bool spends =
+      !limits_.empty() && !(is_admitted && pipeline.refuses) && publish.only_queue == nullptr;
+  if ((!is_admitted && !publish.grant.queues_fit) ||
+      (spends && limits_.spend_on_queue(pipeline.tenant, publish.bytes_in(pipeline.kind), earlier)))
     room = Room::none;
-  }
   if (!pipeline.messages.empty() && pipeline.append.room != room) submit(pipeline);
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
@@ -244,34 +229,32 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
       pipeline.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked);
     gathering_.push_back(&pipeline);
   }
-  if (outgoing.once) {
+  if (publish.once) {
     // A will is deduplicated under a publisher id of its own, because later publishes of the
     // session may arrive first.
     mqtt::Publisher publisher = info.publisher;
-    if (outgoing.is_will) publisher.session = ~publisher.session;
+    if (publish.session == 0) publisher.session = ~publisher.session;
     pipeline.append.once.push_back({static_cast<std::uint32_t>(pipeline.messages.size()), publisher,
-                                    info.sequence, outgoing.done_below});
+                                    info.sequence, publish.done_below});
   }
-  add_copy(pipeline, outgoing);
+  add_copy(pipeline, publish);
   Message& message = pipeline.messages.emplace_back();
-  message.reserved = static_cast<std::uint32_t>(reserved.value_or(0));
-  message.is_told = info.qos != codec::QoS::at_most_once;
-  if (!message.is_told)  // admission has reserved for the others
-    loop_.accounts.of(pipeline.tenant).under_way += queue::cost_of_message(pipeline.id);
-  if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.publish);
+  message.bytes = pipeline.append.heads.back().bytes;
+  message.is_told = is_admitted || publish.origin == Origin::dead_letter;
+  if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.id);
   if (loop_.is_traced()) [[unlikely]] {
-    message.traced = outgoing.publication.share();
+    message.traced = publish.publication.share();
     tell_tracer(pipeline, message, trace::What::queued, "");
   }
-  const std::size_t bytes = pipeline.append.heads.back().bytes;
+  const std::size_t bytes = message.bytes;
   pipeline.memory->add(bytes);
   count_on_way(pipeline, bytes, outgoing.publisher);
   if (queue::is_full(pipeline.append)) submit(pipeline);
 }
 
-void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
+void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   if (pipeline.is_stream()) {  // see stream::Block
-    const mqtt::PublicationView& all = outgoing.publication;
+    const mqtt::PublicationView& all = publish.publication;
     mqtt::PublicationView kept;
     kept.info.stamp_ms = loop_.node.shared.wall_time().of(all.info.stamp_ms);
     kept.info.expiry_ms = all.info.expiry_ms;
@@ -282,14 +265,23 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
     kept.payload = all.payload;
     return queue::add_message(pipeline.append, kept);
   }
-  const bool is_delayed = pipeline.id == queue::kDelayedId;
-  if (!is_delayed && queue::kind_of(pipeline.id) != queue::Kind::sink) {
-    outgoing.publication.info.marks = pipeline.marks;
-    queue::add_message(pipeline.append, outgoing.publication);
-    outgoing.publication.info.marks = queue::kMarksUnknown;
+  if (publish.origin == Origin::dead_letter) {
+    // It needs an envelope, so that it can be requeued.
+    mqtt::PublicationView letter = publish.publication;
+    queue::Envelope envelope;
+    if (auto rest = letter.properties; !queue::take_envelope(rest, envelope))
+      letter = with_envelope(publish, pipeline.stamps);
+    letter.info.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked + 1);
+    return queue::add_message(pipeline.append, letter);
+  }
+  const bool is_delayed = pipeline.kind == queue::Kind::delayed;
+  if (!queue::has_envelopes(pipeline.kind)) {
+    publish.publication.info.marks = pipeline.marks;
+    queue::add_message(pipeline.append, publish.publication);
+    publish.publication.info.marks = queue::kMarksUnknown;
     return;
   }
-  mqtt::PublicationView copy = with_envelope(outgoing, pipeline.stamps);
+  mqtt::PublicationView copy = with_envelope(publish, pipeline.stamps);
   mqtt::PublicationInfo& info = copy.info;
   info.marks = pipeline.marks;
   if (is_delayed) info.retain = info.retains_later;
@@ -304,7 +296,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, const Outgoing& outgoing) {
 }
 
 /// Copies the publication, adding an envelope with its id, time and publisher.
-mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, queue::Stamps& stamps) {
+mqtt::PublicationView QueueAppends::with_envelope(const Publish& publish, queue::Stamps& stamps) {
   if (last_id_ == 0) {
     // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
     // be recovered from the ids, which are public. The seed must stay secret, because hash tables
@@ -313,50 +305,19 @@ mqtt::PublicationView QueueAppends::with_envelope(const Outgoing& outgoing, queu
     last_id_ =
         Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
   }
-  mqtt::PublicationView copy = outgoing.publication;
+  mqtt::PublicationView copy = publish.publication;
   const WallTime wall = loop_.node.shared.wall_time();
   const queue::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
   const std::uint64_t time_us = stamps.next_us(copy.info.stamp_ms, Random(last_id_).next());
   queue::Envelope envelope{id.text(), wall.of(time_us / 1000),
                            static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
   envelope.micros = static_cast<std::uint16_t>(time_us % 1000);
-  if (outgoing.publisher != nullptr && outgoing.publisher->shell != nullptr) {
-    envelope.client_id = outgoing.publisher->client_id();
-    envelope.user = Connection::of(*outgoing.publisher).identity()->user;
-  } else if (author_.publisher == copy.info.publisher) {
-    envelope.client_id = author_.client_id;
-    envelope.user = author_.user;
-  }
+  envelope.client_id = publish.author.client_id;
+  envelope.user = publish.author.user;
   properties_.clear();
   queue::put_envelope(properties_, envelope);
   copy.properties = properties_.append(copy.properties);
   return copy;
-}
-
-void QueueAppends::add_dead_letter(session::Session& sink) {
-  const mqtt::PublicationView& carrier = loop_.workspace.publication;
-  const dist::QueueReceiver* queue = loop_.dispatch.declared(sink.tenant(), carrier.topic);
-  Reader reader(carrier.payload);
-  mqtt::PublicationView letter;
-  if (queue == nullptr || !mqtt::read_publication(reader, letter))
-    return open_.refuse(sink, ReasonCode::quota_exceeded, "the dead letter cannot be stored");
-  letter.info = carrier.info;
-  letter.tenant = carrier.tenant;
-  // A dead letter needs an envelope, so that it can be requeued.
-  queue::Envelope envelope;
-  queue::Stamps stamps;
-  if (auto rest = letter.properties; !queue::take_envelope(rest, envelope))
-    letter = with_envelope({letter}, stamps);
-  letter.info.marks = marks_for(sink.tenant(), queue->queue, queue::kUnmarked + 1);
-  const std::uint64_t publish = open_.open(open_.defer(sink));
-  queue::Append append = begin(queue->incarnation);
-  queue::add_message(append, letter);
-  calls_.call(
-      sink.tenant(), queue->queue, std::move(append), [this, publish](const Answer& answer) {
-        const bool is_stored =
-            answer.result == Answer::Result::done && (!answer.refuses || answer.left_out.empty());
-        open_.answered(publish, is_stored ? ReasonCode::success : ReasonCode::quota_exceeded);
-      });
 }
 
 void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
@@ -370,25 +331,19 @@ void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
   loop_.ready.watch_throttle = true;
 }
 
-void QueueAppends::expect(std::uint64_t number, const mqtt::PublicationView& publication,
+void QueueAppends::expect(std::uint64_t number, const Publish& publish,
                           session::Session& publisher) {
-  for (const dist::QueueReceiver* queue : loop_.dispatch.queues_for(publication)) {
-    Expected& expected = expected_[number];
-    if (queue::kind_of(queue->queue) == queue::Kind::sink || queue->queue == queue::kDelayedId) {
-      expected.author = {publication.info.publisher, publisher.client_id(),
-                         Connection::of(publisher).identity()->user, is_rule(publisher)};
-    }
-    if (leaves_out(publication, &publisher, *queue)) continue;
-    expected.bytes = ClientPublish::credit_for(publication.size_bytes());
-    expected.pipelines.push_back(&pipeline_of(publication, *queue));
-    count_on_way(*expected.pipelines.back(), expected.bytes, &publisher);
-  }
+  const mqtt::PublicationView& publication = publish.publication;
+  Expected expected{DeferredAck::credit_for(publication.size_bytes() + publish.author_bytes()), {}};
+  find_pipelines(publish, loop_.dispatch.match(publication.tenant, publication.topic),
+                 expected.pipelines);
+  for (Pipeline* pipeline : expected.pipelines) count_on_way(*pipeline, expected.bytes, &publisher);
+  if (!expected.pipelines.empty()) expected_.emplace(number, std::move(expected));
 }
 
 void QueueAppends::forget_expected(std::uint64_t number) {
   const auto expected = expected_.extract(number);
   if (!expected) return;
-  author_ = std::move(expected.mapped().author);
   for (Pipeline* pipeline : expected.mapped().pipelines)
     pipeline->on_way -= expected.mapped().bytes;
 }
@@ -423,10 +378,6 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   --pipeline.calls;
   pipeline.on_way -= block.bytes;
   pipeline.memory->remove(block.bytes);
-  if (const auto untold = std::ranges::count(block.messages, false, &Message::is_told)) {
-    StorageAccounts::release(
-        {&loop_.accounts.of(pipeline.tenant), queue::cost_of_message(pipeline.id) * untold});
-  }
   pipeline.room =
       own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
   if (answer.refuses && !answer.left_out.empty()) warn_of_refusals(pipeline);
@@ -440,27 +391,29 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   }
   for (std::uint32_t i = 0; i < block.messages.size(); ++i) {
     const Message& message = block.messages[i];
-    limits_.release_in_queues(pipeline.tenant, message.reserved);
-    ReasonCode reason = ReasonCode::success;
+    PublishOutcome outcome;
     const bool is_invalid = answer.result == Answer::Result::invalid;  // too large for a command
     if (answer.result == Answer::Result::fenced) {
-      reason = kEpochEnded;
+      outcome.reason = kEpochEnded;
     } else if (answer.result == Answer::Result::no_queue) {
-      reason = ReasonCode::no_matching_subscribers;
+      outcome.reason = ReasonCode::no_matching_subscribers;
       tell_tracer(pipeline, message, trace::What::dropped, ", which has ended");
     } else if (is_invalid || std::ranges::binary_search(answer.left_out, i)) {
       const bool refuses = message.is_told && (answer.refuses || is_invalid);
+      outcome.refusal = is_invalid
+                            ? refusal_by("the largest command", queue_holder(pipeline.id), true)
+                            : refusal_by_limit(pipeline, message.bytes);
       if (refuses) {
-        reason = ReasonCode::quota_exceeded;
+        outcome.reason = ReasonCode::quota_exceeded;
       } else {
-        reason = kDropped;
+        outcome.reason = kDropped;
         ++loop_.stats.of(pipeline.tenant).dropped_group_full;
         loop_.workspace.most_affected.add(pipeline.tenant, pipeline.id);
       }
       tell_tracer(pipeline, message, refuses ? trace::What::refused : trace::What::dropped,
                   ", which has no room");
     }
-    if (message.publish != 0) open_.answered(message.publish, reason);
+    if (message.publish != 0) open_.answered(message.publish, outcome);
   }
 }
 
@@ -492,7 +445,9 @@ void QueueAppends::tick() {
        at != blocks_.end() && at->second.give_up_ms <= loop_.now_ms; ++at) {
     given_up_ = at->first;
     for (Message& message : at->second.messages) {
-      if (message.publish == 0 || !open_.give_up(message.publish)) continue;
+      if (message.publish == 0 ||
+          !open_.give_up(message.publish, queue_holder(at->second.pipeline->id)))
+        continue;
       message.publish = 0;
       tell_tracer(*at->second.pipeline, message, trace::What::refused,
                   ", which does not answer: its range may have no leader");

@@ -29,79 +29,10 @@ namespace skald::broker {
 
 class QueueAppends final : public ReceiverKind {
  public:
-  static constexpr const char* kTooManyCopies =
-      "the copies for its groups exceed the fan-out limit in bytes";
-
-  /// A copy of a publisher's identity, because its session may be gone when the message is handed
-  /// out.
-  struct Author {
-    mqtt::Publisher publisher;
-    std::string client_id;
-    std::string user;
-    bool is_rule = false;  ///< auth::ClientKind::rule
-  };
-
-  QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
-      : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
-
-  void set(const config::Options& options) { group_bytes_ = options.mqtt.max_group_bytes; }
-  /// Returns an empty Append that carries the current limits.
-  queue::Append begin(std::uint64_t route) const;
-
-  /// Announces a publish that will reach its queues only after another commit (held_publishes.h).
-  /// It counts against the queues' room from now until forget_expected(). This lets a queue that is
-  /// behind pause the publisher early.
-  void expect(std::uint64_t number, const mqtt::PublicationView& publication,
-              session::Session& publisher);
-  void forget_expected(std::uint64_t number);
-  /// Records the author of a will or a delayed message, which sinks get with it. `held` is its
-  /// number in HeldPublishes, or 0 if it is dispatched now.
-  void name_author(Author author, std::uint64_t held) {
-    (held == 0 ? author_ : expected_[held].author) = std::move(author);
-  }
-  /// The marks (queue/dead_letter.h) with which a message enters the queue `id`.
-  std::uint8_t marks_for(std::string_view tenant, std::string_view id, std::uint8_t marks) const {
-    return calls_.level_of(tenant, id) >= queue::kRetryLevel ? marks : queue::kMarksUnknown;
-  }
-  /// Appends an undeliverable message to the sink's dead-letter queue. Reads the message from the
-  /// payload of the publish that the sink has just sent (mqtt/sink/message.h).
-  void add_dead_letter(session::Session& sink);
-  /// True if the queue takes no part in a publish of this session, which may be null: the rows of a
-  /// sink of type `mqtt` enter no such sink again.
-  bool leaves_out(const mqtt::PublicationView& publication, const session::Session* publisher,
-                  const dist::QueueReceiver& queue) const;
-  /// Tells whether the queue has room for the publication, by its own limit and by its share of the
-  /// tenant's `room`. A no is counted as a refusal. Absent: ask() first, and then pass `has_asked`.
-  std::optional<bool> has_room(const mqtt::PublicationView& publication,
-                               const dist::QueueReceiver& queue, tenant::Amount room,
-                               bool has_asked);
-  /// The memory that the tenant's copies may take on their way to queues.
-  std::uint64_t transit_share(std::string_view tenant) {
-    const tenant::Pool::Holder& memory = memory_.of(tenant);
-    return memory.held() + memory.room();
-  }
-  /// Calls `done` when the queue has told how full it is.
-  void ask(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue,
-           QueueCalls::Done done);
-  /// Charges the copies for queues that refuse to the tenant's limits of fan-out. False: the
-  /// publish must be refused.
-  bool spend_fan_out(const mqtt::PublicationView& publication,
-                     std::span<const dispatch::SharedTarget> groups);
-
-  void send(const Outgoing& outgoing) override;
-  void send_rest() override;
-  void tick();
-  /// Asks each queue that has paused publishers whether it has room again. Called by
-  /// Broker::tick_throttle().
-  void watch();
-  /// The number of queues that publishers are waiting for.
-  std::size_t behind() const { return behind_.size(); }
-
- private:
   struct Message {
     std::uint64_t publish = 0;  // id in OpenPublishes, or 0 if the publish no longer waits
-    bool is_told = false;  // true for QoS 1 and 2, where a refusal is reported to the publisher
-    std::uint32_t reserved = 0;  // bytes reserved against the tenant's limit
+    bool is_told = false;       // a refusal reaches a publisher that can repeat the message
+    std::uint32_t bytes = 0;
     mqtt::PublicationRef traced{};
   };
   struct Held {
@@ -109,10 +40,11 @@ class QueueAppends final : public ReceiverKind {
     mqtt::TimeMs until_ms = 0;
     std::size_t bytes = 0;  // size of the publisher's last message
   };
-  /// This loop's pending appends to one queue.
+  /// This loop's pending appends to one queue. Other parts only read it, and keep no pointer.
   struct Pipeline {
     std::string tenant;
     std::string id;
+    queue::Kind kind = queue::Kind::group;
     std::uint32_t partition = 0;  // of a stream
     std::uint64_t route = 0;
     queue::Append append;  // The next Append to send. `messages[i]` belongs to `append.heads[i]`.
@@ -132,12 +64,58 @@ class QueueAppends final : public ReceiverKind {
     std::optional<queue::Fill> fill;
     std::uint64_t refused = 0;  // publishes that the queue has not counted yet
 
-    bool is_stream() const { return stream::is_id(id); }
+    bool is_stream() const { return kind == queue::Kind::stream; }
     /// True if the queue takes `bytes` when it has grown by `more`. Requires: `fill`.
-    bool takes(std::uint64_t bytes, std::uint64_t more, tenant::Amount tenant_room) const;
+    bool takes(std::uint64_t bytes, std::uint64_t more, const Grant& grant) const;
   };
+
+  QueueAppends(LoopState& loop, QueueCalls& calls, OpenPublishes& open, StoredLimits& limits)
+      : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
+
+  void set(const config::Options& options) { group_bytes_ = options.mqtt.max_group_bytes; }
+  /// Returns an empty Append that carries the current limits.
+  queue::Append begin(std::uint64_t route) const;
+
+  /// Announces a publish that will reach its queues only after another commit (held_publishes.h).
+  /// It counts against the queues' room from now until forget_expected(). This lets a queue that is
+  /// behind pause the publisher early.
+  void expect(std::uint64_t number, const Publish& publish, session::Session& publisher);
+  void forget_expected(std::uint64_t number);
+  /// The marks (queue/dead_letter.h) with which a message enters the queue `id`.
+  std::uint8_t marks_for(std::string_view tenant, std::string_view id, std::uint8_t marks) const {
+    return calls_.level_of(tenant, id) >= queue::kRetryLevel ? marks : queue::kMarksUnknown;
+  }
+
+  // -- for PublishAdmission
+
+  Pipeline& pipeline_of(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue);
+  /// Adds the queues of the match that would store the publish.
+  void find_pipelines(const Publish& publish, const dispatch::MatchEntry& entry,
+                      std::vector<Pipeline*>& to);
+  /// Judges the queue's own limit, and its share of the publish's grant. A refusal is counted.
+  /// After Step::ask_queues, ask() and then pass `has_asked`.
+  Verdict judge(Pipeline& pipeline, const Publish& publish, bool has_asked);
+  /// The memory that the tenant's copies may take on their way to queues.
+  std::uint64_t transit_share(std::string_view tenant) {
+    const tenant::Pool::Holder& memory = memory_.of(tenant);
+    return memory.held() + memory.room();
+  }
+  /// Calls `done` when the queue has told how full it is.
+  void ask(Pipeline& pipeline, QueueCalls::Done done) { submit(pipeline, std::move(done)); }
+  /// Charges the copies for queues that refuse to the tenant's limits of fan-out.
+  Verdict spend_fan_out(const Publish& publish, std::span<Pipeline* const> pipelines);
+
+  void send(const Outgoing& outgoing) override;
+  void send_rest() override;
+  void tick();
+  /// Asks each queue that has paused publishers whether it has room again. Called by
+  /// Broker::tick_throttle().
+  void watch();
+  /// The number of queues that publishers are waiting for.
+  std::size_t behind() const { return behind_.size(); }
+
+ private:
   struct Expected {
-    Author author;
     std::size_t bytes = 0;
     std::vector<Pipeline*> pipelines;
   };
@@ -149,15 +127,13 @@ class QueueAppends final : public ReceiverKind {
     std::vector<Message> messages;
   };
 
-  Pipeline& pipeline_of(const mqtt::PublicationView& publication, const dist::QueueReceiver& queue);
+  bool leaves_out(const Publish& publish, const dist::QueueReceiver& queue) const;
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
-  void add_copy(Pipeline& pipeline, const Outgoing& outgoing);
-  mqtt::PublicationView with_envelope(const Outgoing& outgoing, queue::Stamps& stamps);
+  void add_copy(Pipeline& pipeline, Publish& publish);
+  mqtt::PublicationView with_envelope(const Publish& publish, queue::Stamps& stamps);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
-  bool admits_copies(const Outgoing& outgoing, std::size_t queues);
-  queue::Append::Room room_for(const Pipeline& pipeline, const Outgoing& outgoing,
-                               std::size_t queues);
+  bool admits_copies(const Outgoing& outgoing, std::span<const dist::QueueReceiver* const> queues);
   void warn_of_refusals(Pipeline& pipeline);
   void submit(Pipeline& pipeline, QueueCalls::Done done = {});
   void answered(const Block& block, const queue::Answer& answer);
@@ -181,7 +157,6 @@ class QueueAppends final : public ReceiverKind {
   std::map<std::uint64_t, Block> blocks_;      // the Appends in flight, oldest first
   std::uint64_t last_block_ = 0;
   std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
-  Author author_;               // the publisher of the message being handed out
   std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (queue::Id)
   std::string properties_;      // holds the properties of the copy that with_envelope() returns
 };

@@ -135,9 +135,9 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
   attach.may_connect = TenantLimits::has_place(connection) || attaching.arrival.displaces();
   const std::size_t will_bytes = attach.will ? attach.will->publication->size_bytes() : 0;
   const bool leaves_more = will_bytes > kSmallWillBytes;
-  if (!loop_.accounts.admits_request(tenant,
-                                     (leaves_more ? will_bytes : 0) + attach.name.client_id.size(),
-                                     tenant::Place::inboxes, loop_.all_loops())) {
+  if (!loop_.accounts.paces_request(tenant,
+                                    (leaves_more ? will_bytes : 0) + attach.name.client_id.size(),
+                                    tenant::Place::inboxes)) {
     if (admitted) admission_.answered(*admitted);
     return refuse_for_room(loop_, connection, StorageAccounts::kTooFast);
   }
@@ -150,8 +150,8 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     const std::size_t bytes = will_bytes + attach.name.client_id.size() + attach.user.size();
     wait.room = loop_.accounts.reserve(tenant, tenant::kSession + tenant::kResidentByte * bytes,
                                        tenant::Place::inboxes);
-    attach.may_begin = wait.room.account != nullptr || connection.peer().own ||
-                       !SKALD_GUARD(budget::Guard::kSessionCharged);
+    attach.may_begin =
+        wait.room || connection.peer().own || !SKALD_GUARD(budget::Guard::kSessionCharged);
     wait.lacks_room = !attach.may_begin;
     if (leaves_more && wait.lacks_room) attach.may_connect = false;
   }
@@ -215,7 +215,6 @@ bool Attachments::attach_in_memory(Connection& connection, const inbox::Attach& 
 void Attachments::completed(const AttachWait& wait, const inbox::Completion& completion) {
   const inbox::OperationResult& result = completion.result;
   if (wait.admitted) admission_.answered(*wait.admitted);
-  StorageAccounts::release(wait.room);
   if (wait.reserved) {
     loop_.node.usage.release(wait.name.tenant, TenantKey::total_persistent_sessions);
   }

@@ -8,7 +8,7 @@
 
 namespace skald::broker {
 
-void Departures::published(const ClientPublish& publish) {
+void Departures::published(const DeferredAck& publish) {
   const inbox::Detach* detach = sequencer_.waiting(publish.session);
   if (detach != nullptr && publish.accepted != 0) {
     inbox_.submit(

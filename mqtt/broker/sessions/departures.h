@@ -30,7 +30,7 @@ class Departures {
   }
   void release(std::uint64_t session) { carry_out(session, sequencer_.release(session)); }
   /// Like release(), for a publish that has reached all its receivers.
-  void published(const ClientPublish& publish);
+  void published(const DeferredAck& publish);
 
   /// Reports that the connection has closed. `detach` is sent once every hold() on the session has
   /// been released (inbox::DetachSequencer).

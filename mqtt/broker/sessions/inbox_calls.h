@@ -27,7 +27,7 @@ struct AttachWait {
   bool reserved = false;  // a slot in the tenant's quota of persistent sessions is reserved
   std::optional<RangeId> admitted{};  // the range in which this request holds an Admission slot
   bool lacks_room = false;
-  StorageAccounts::Reservation room{};
+  Reservation room{};
 };
 /// Waits to learn which user owns the session that had this incarnation.
 struct OwnerWait {
@@ -43,7 +43,7 @@ struct SubscribeWait {
   std::string filter;
   session::Session::Subscription subscription;
   bool reserved = false;  // a slot in the tenant's quota of subscriptions is reserved
-  StorageAccounts::Reservation room{};
+  Reservation room{};
 };
 struct UnsubscribeWait {
   AckEntry ack;
@@ -57,10 +57,12 @@ struct AcceptWait {
 struct InsertWait {
   std::uint64_t publish = 0;  // key in OpenPublishes; 0: the publish no longer waits
   std::size_t targets = 0;
+  Reservation room{};  // of a slice
 };
 /// Waits for the result of an operation on a queue or stream, or of another one with a callback.
 struct QueueWait {
   std::function<void(const inbox::OperationResult&)> answered;
+  Reservation room{};
 };
 struct ReceivedWait {
   std::uint64_t session = 0;
@@ -75,7 +77,7 @@ struct ReleaseWait {
 };
 struct FeedWait {
   std::uint64_t session = 0;
-  StorageAccounts::Reservation room{};
+  Reservation room{};
 };
 
 class InboxCalls {

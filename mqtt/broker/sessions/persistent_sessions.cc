@@ -41,9 +41,11 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
   // Skip the message as superseded if the session gets the same or a newer retained value by
   // another path. Never skip a shared group's message, because shared subscriptions get no retained
   // messages. We recognize a group's message by its having both is_fed and a retain_number.
+  // Retained messages of QoS 0 are never fed through the inbox.
   const bool is_of_group = delivery.is_fed && publication.info.retain_number != 0;
   const bool is_superseded =
-      !is_of_group && !feeds_.takes_stored(*session, publication, delivery.retain);
+      !is_of_group &&
+      !feeds_.takes_stored(*session, publication, delivery.retain && delivery.seq != 0);
   if (delivery.seq == 0) {
     const bool comes_again = loop_.dispatch.comes_again(publication.info, *session, loop_.now_ms);
     if (!is_superseded && !comes_again) deliver_unlogged(*session, delivery);
@@ -220,7 +222,7 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
   loop_.dispatch.mark_dirty(*session);
 }
 
-void PersistentSessions::handed_out(Connection& connection, const ClientPublish& publish) {
+void PersistentSessions::handed_out(Connection& connection, const DeferredAck& publish) {
   if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
   connection.persistent->handed_out.push_back({publish.accepted, publish.sequence});
   tell_sometime(connection);

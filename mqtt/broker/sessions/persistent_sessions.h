@@ -35,7 +35,7 @@ class PersistentSessions {
   /// room.
   void collect(Connection& connection);
   /// Call when a QoS 2 publish of the client has reached all its receivers.
-  void handed_out(Connection& connection, const ClientPublish& publish);
+  void handed_out(Connection& connection, const DeferredAck& publish);
   /// Call this to refuse a QoS 2 publish whose packet id the inbox has already recorded. The id is
   /// removed before the refusal is sent. Otherwise the client's next message with this id would
   /// count as a duplicate.

@@ -66,8 +66,8 @@ std::size_t count_matching(const Subscriptions& subscriptions, std::string_view 
 
 }  // namespace
 
-RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits)
-    : MessageSource(session::Source::retained), loop_(loop), inbox_(inbox), limits_(limits) {
+RetainedFeeds::RetainedFeeds(LoopState& loop, InboxCalls& inbox)
+    : MessageSource(session::Source::retained), loop_(loop), inbox_(inbox) {
   loop_.dispatch.on_retained(
       [this](const Session& session, const auto& live) { return takes_live(session, live); });
 }
@@ -358,23 +358,23 @@ void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
 /// the queue's quota. Returns false if the tenant has no room. `token` is 0 for a new chunk.
 bool RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& message,
                           const retain::Feed::Wanted& wanted, std::uint64_t& token) {
-  const std::size_t bytes = message->size_bytes();
-  const tenant::Amount cost = tenant::kSessionMessage + tenant::kDiskByte * bytes;
-  StorageAccounts::Account& account = loop_.accounts.of(message->tenant());
+  Grant grant;
   // Only the first message of a chunk may use the allowance.
-  const bool fits = token == 0
-                        ? account.allows_burst(cost, tenant::Place::inboxes, loop_.all_loops())
-                        : account.has_certain_room(cost, tenant::Place::inboxes, loop_.all_loops());
-  if (!(fits && limits_.has_space(message->tenant(), bytes, 1, 0)) &&
+  const auto fits = [token](const Grant& found) {
+    const bool has_room = found.sessions_fit && (token == 0 || found.kind != Grant::Kind::passes);
+    return Verdict{has_room ? Verdict::Step::admit : Verdict::Step::wait};
+  };
+  const mqtt::PublicationView view = mqtt::PublicationView::of(message);
+  const Demand demand{.publication = view,
+                      .rules = rules_of(Origin::retained),
+                      .sessions = 1,
+                      .more = tenant::kDiskByte * tenant::key_bytes(connection.client_id())};
+  if (!loop_.accounts.admit(demand, grant, fits).admits() &&
       SKALD_GUARD(budget::Guard::kFeedCharged))
     return false;
-  if (account.writes_too_fast(tenant::Place::inboxes)) return false;
-  account.count_written(bytes, tenant::Place::inboxes, loop_.all_loops());
-  if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id, {&account}});
+  if (token == 0) token = inbox_.wait_for(FeedWait{connection.session_id});
   connection.persistent->feeding = true;
-  account.under_way += cost;
-  inbox_.waiting<FeedWait>(token)->room.cost += cost;
-  if (!limits_.empty()) limits_.reserve(message->tenant(), bytes, token);
+  inbox_.waiting<FeedWait>(token)->room.merge(std::move(grant.reservation));
 
   inbox::Insert::Target target;
   target.name = {connection.identity()->tenant, connection.session().client_id()};
@@ -391,9 +391,7 @@ bool RetainedFeeds::queue(Connection& connection, const mqtt::PublicationRef& me
   return true;
 }
 
-void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion& completion) {
-  StorageAccounts::release(wait.room);
-  limits_.release(completion.token);
+void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
   Session* session = loop_.dispatch.find(wait.session);
   if (session == nullptr) return;
   Connection::of(*session).persistent->feeding = false;

@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -28,7 +27,7 @@ namespace skald::broker {
 
 class RetainedFeeds final : public MessageSource {
  public:
-  RetainedFeeds(LoopState& loop, InboxCalls& inbox, StoredLimits& limits);
+  RetainedFeeds(LoopState& loop, InboxCalls& inbox);
 
   /// Call when the session gains a subscription that wants retained messages. Later, call either
   /// start() or cancel() for it.
@@ -113,7 +112,6 @@ class RetainedFeeds final : public MessageSource {
 
   LoopState& loop_;
   InboxCalls& inbox_;
-  StoredLimits& limits_;
   absl::flat_hash_map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
   std::deque<std::uint64_t> ready_;     // sessions with room for more messages, without duplicates
   std::vector<std::uint64_t> waiting_;  // sessions whose feeds resume with the next tick

@@ -113,8 +113,7 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
   const tenant::Amount cost = tenant::kSubscription + tenant::kResidentByte * wait.filter.size() +
                               tenant::cost_of_path(wait.filter);
   wait.room = loop_.accounts.reserve(pending.name.tenant, cost, tenant::Place::everywhere);
-  subscribe.may_add = wait.reserved &&
-                      (wait.room.account != nullptr || !SKALD_GUARD(budget::Guard::kFilterCharged));
+  subscribe.may_add = wait.reserved && (wait.room || !SKALD_GUARD(budget::Guard::kFilterCharged));
   parts_.inbox.submit(std::move(subscribe), std::move(wait));
 }
 
@@ -123,22 +122,20 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
 /// is really used up.
 bool Subscriptions::try_again(const SubscribeWait& wait) {
   const PendingAck& pending = pending_.at(wait.ack.pending);
-  if (wait.room.account == nullptr ||
-      loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
+  if (!wait.room || loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
     if (const Session* session = loop_.dispatch.find(pending.session)) {
-      loop_.stats.refused(
-          EventKind::out_of_tenant_resource, pending.name.tenant, Connection::of(*session),
-          wait.room.account == nullptr ? StorageAccounts::kUsedUp : "subscriptions");
+      loop_.stats.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
+                          Connection::of(*session),
+                          !wait.room ? StorageAccounts::kUsedUp : "subscriptions");
     }
     return false;
   }
-  submit_subscribe(pending, wait);
+  submit_subscribe(pending, {wait.ack, wait.filter, wait.subscription});
   return true;
 }
 
 /// Adds the route once the inbox has stored the subscription.
 void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion& completion) {
-  StorageAccounts::release(wait.room);
   PendingAck& pending = pending_.at(wait.ack.pending);
   if (wait.reserved) loop_.node.usage.release(pending.name.tenant, total_of(wait.filter));
   const inbox::OperationResult& result = completion.result;

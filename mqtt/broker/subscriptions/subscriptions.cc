@@ -135,7 +135,6 @@ Subscriptions::PendingAck Subscriptions::pending_ack(const Connection& from,
 void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAck pending) {
   if ((pending.waiting == 0 && !awaits_lease(key, pending)) ||
       (!pending.persistent && !SKALD_GUARD(Guard::kSubackVisible))) {
-    StorageAccounts::release(pending.routes);
     acknowledge(session, std::move(pending));
     return;
   }
@@ -305,8 +304,7 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
   const std::size_t bytes = entry.filter.size() + session.client_id().size();
-  if (!loop_.accounts.admits_request(session.tenant(), bytes, tenant::Place::everywhere,
-                                     loop_.all_loops())) {
+  if (!loop_.accounts.paces_request(session.tenant(), bytes, tenant::Place::everywhere)) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
                         StorageAccounts::kTooFast);
     return ReasonCode::quota_exceeded;
@@ -323,10 +321,8 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
                                 ? subscribe_kept(from, entry.filter, change, pending)
                                 : subscribe_here(session, parsed, entry.filter, change, pending);
   if (reason == ReasonCode::success) {  // its route is under way until the SUBACK
-    StorageAccounts::Account& account = loop_.accounts.of(session.tenant());
-    const tenant::Amount route = tenant::cost_of_path(entry.filter);
-    account.under_way += route;
-    pending.routes = {&account, pending.routes.cost + route};
+    loop_.accounts.reserve_anyway(session.tenant(), tenant::cost_of_path(entry.filter),
+                                  pending.routes);
   }
   return reason == ReasonCode::success ? static_cast<ReasonCode>(entry.options.qos) : reason;
 }
@@ -525,7 +521,6 @@ void Subscriptions::settle(std::uint64_t key) {
   if (--found->second.waiting > 0 || awaits_lease(key, found->second)) return;
   PendingAck complete = std::move(found->second);
   pending_.erase(found);
-  StorageAccounts::release(complete.routes);
   const std::uint64_t number = complete.session;
   const bool kept = complete.persistent != nullptr;
   if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {

@@ -101,7 +101,7 @@ class Subscriptions {
     bool is_fenced = false;
     // Set if an operator made the change. It gets the result, and the client gets no ack.
     std::function<void(codec::ReasonCode)> to_operator{};
-    StorageAccounts::Reservation routes{};
+    Reservation routes{};
     std::string stream_start{};  // see StreamReaders::kStartProperty
     std::string why{};           // the Reason String for a refused subscription to a stream
   };

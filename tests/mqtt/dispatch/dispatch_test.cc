@@ -2,6 +2,7 @@
 // which flags.
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/dispatch/stored_receivers.h"
 #include "tests/mqtt/dispatch/core.h"
 
 namespace skald::dispatch::dispatch_test {
@@ -193,7 +194,7 @@ BOOST_AUTO_TEST_CASE(a_new_table_with_the_same_versions_outdates_cached_matches)
     table.put({"t", filter, dist::InboxReceiver{"c", 0, codec::QoS::at_least_once}});
     take_routes(table, receivers);
     dispatch.new_burst();
-    BOOST_TEST((dispatch.stored_receivers("t", "a").inboxes != nullptr) == (filter == "a"));
+    BOOST_TEST(is_stored(dispatch.match("t", "a"), codec::QoS::at_least_once) == (filter == "a"));
   }
 }
 

@@ -341,15 +341,15 @@ BOOST_AUTO_TEST_CASE(behind_a_retained_one) {
   RetainHold hold;
   BOOST_CHECK(!hold.holds(1));
   BOOST_CHECK(!hold.has_to_store());
-  hold.hold(1, make({.sequence = 1, .retain = true}), {.ticket = 10});
-  hold.hold(1, make({.sequence = 2, .retain = false}), {.ticket = std::nullopt});
-  hold.hold(1, make({.sequence = 3, .retain = true}), {.ticket = 11});
-  hold.hold(1, make({.sequence = 4, .retain = false}), {.ticket = 12});
+  hold.hold(1, make({.sequence = 1, .retain = true}), {});
+  hold.hold(1, make({.sequence = 2, .retain = false}), {});
+  hold.hold(1, make({.sequence = 3, .retain = true}), {});
+  hold.hold(1, make({.sequence = 4, .retain = false}), {});
   BOOST_CHECK(hold.holds(1));
   BOOST_CHECK(!hold.holds(2));
   BOOST_CHECK_EQUAL(hold.take_to_store(1).size(), 2U);
   BOOST_CHECK(!hold.has_to_store());
-  hold.hold(1, make({.sequence = 5, .retain = true}), {.ticket = 13});
+  hold.hold(1, make({.sequence = 5, .retain = true}), {});
   BOOST_CHECK_EQUAL(hold.take_to_store(2).size(), 1U);
   const auto sequences = [](const std::vector<RetainHold::Held>& ready) {
     std::vector<std::uint64_t> all;
@@ -360,8 +360,8 @@ BOOST_AUTO_TEST_CASE(behind_a_retained_one) {
   BOOST_CHECK(hold.stored(2, {.results = {StoreResult::done}}).empty());
   const auto ready = hold.stored(1, {.results = {StoreResult::quota, StoreResult::done}});
   BOOST_CHECK(sequences(ready) == (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
-  BOOST_CHECK(ready[0].result == StoreResult::quota && ready[0].ticket == 10U);
-  BOOST_CHECK(ready[1].result == StoreResult::done && !ready[1].ticket);
+  BOOST_CHECK(ready[0].result == StoreResult::quota && ready[0].number == 1U);
+  BOOST_CHECK(ready[1].result == StoreResult::done && ready[1].number == 2U);
   BOOST_CHECK(ready[2].result == StoreResult::done && ready[4].result == StoreResult::done);
   BOOST_CHECK(!hold.holds(1));
 }
@@ -376,7 +376,7 @@ BOOST_AUTO_TEST_CASE(large_ones_are_stored_in_several_commands) {
     mqtt::PublicationInfo info;
     info.sequence = i;
     info.retain = true;
-    hold.hold(i, mqtt::Publication::make(info, "t", "a", "", payload), {.ticket = 1});
+    hold.hold(i, mqtt::Publication::make(info, "t", "a", "", payload), {});
   }
   std::uint64_t command = 0;
   std::uint64_t taken = 0;
@@ -399,31 +399,27 @@ BOOST_AUTO_TEST_CASE(large_ones_are_stored_in_several_commands) {
 /// inbox has accepted it. The client's later publishes wait their turn.
 BOOST_AUTO_TEST_CASE(accepted_and_then_stored) {
   RetainHold hold;
-  const auto first = hold.hold(1, make({.sequence = 1, .retain = false}),
-                               {.ticket = 1, .packet_id = 7, .accept = true});
-  const auto second = hold.hold(1, make({.sequence = 2, .retain = true}),
-                                {.ticket = 2, .packet_id = 8, .accept = true});
-  hold.hold(1, make({.sequence = 3, .retain = true}), {.ticket = 3});
+  const auto first = hold.hold(1, make({.sequence = 1, .retain = false}), {.accept = true});
+  const auto second = hold.hold(1, make({.sequence = 2, .retain = true}), {.accept = true});
+  hold.hold(1, make({.sequence = 3, .retain = true}), {});
   BOOST_CHECK(hold.accepted(1, second, true).empty());
   BOOST_CHECK(!hold.has_to_store());
   const auto accepted = hold.accepted(1, first, true);
   BOOST_REQUIRE_EQUAL(accepted.size(), 1U);
-  BOOST_CHECK_EQUAL(accepted[0].packet_id, 7);
+  BOOST_CHECK_EQUAL(accepted[0].number, 1U);
   BOOST_CHECK_EQUAL(hold.take_to_store(1).size(), 2U);
   const auto stored = hold.stored(1, {.results = {StoreResult::done, StoreResult::done}});
   BOOST_REQUIRE_EQUAL(stored.size(), 2U);
-  BOOST_CHECK(!stored[0].refused && stored[0].packet_id == 8);
+  BOOST_CHECK(!stored[0].refused && stored[0].number == 2U);
   BOOST_CHECK_EQUAL(stored[1].publication->info().sequence, 3U);
   BOOST_CHECK(!hold.holds(1));
 }
 
 BOOST_AUTO_TEST_CASE(a_publish_that_no_inbox_accepts_is_neither_stored_nor_overtaken) {
   RetainHold hold;
-  const auto refused = hold.hold(1, make({.sequence = 1, .retain = true}),
-                                 {.ticket = 1, .packet_id = 7, .accept = true});
-  hold.hold(1, make({.sequence = 2, .retain = true}), {.ticket = 2});
-  const auto third = hold.hold(1, make({.sequence = 3, .retain = true}),
-                               {.ticket = 3, .packet_id = 8, .accept = true});
+  const auto refused = hold.hold(1, make({.sequence = 1, .retain = true}), {.accept = true});
+  hold.hold(1, make({.sequence = 2, .retain = true}), {});
+  const auto third = hold.hold(1, make({.sequence = 3, .retain = true}), {.accept = true});
   hold.hold(1, make({.sequence = 4, .retain = false}), {});
   for (const auto number : {refused, third}) {
     const auto ready = hold.accepted(1, number, false);
@@ -451,13 +447,11 @@ BOOST_AUTO_TEST_CASE(random_lines) {
       const std::uint64_t session = random.below(8);
       const bool more = step < 300;
       if (more && random.one_in(3)) {
-        hold.hold(session, make({.sequence = ++sequence, .retain = true}),
-                  {.ticket = std::nullopt});
+        hold.hold(session, make({.sequence = ++sequence, .retain = true}), {});
         sent_by[session].push_back(sequence);
         results[sequence] = random.one_in(4) ? StoreResult::quota : StoreResult::done;
       } else if (more && hold.holds(session)) {
-        hold.hold(session, make({.sequence = ++sequence, .retain = false}),
-                  {.ticket = std::nullopt});
+        hold.hold(session, make({.sequence = ++sequence, .retain = false}), {});
         sent_by[session].push_back(sequence);
       }
       if (hold.has_to_store() && random.one_in(3)) {

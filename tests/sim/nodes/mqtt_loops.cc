@@ -273,7 +273,7 @@ std::string MqttNode::unrest() {
   for (const auto& loop : loops_) {
     const broker::LoopLoad load = loop->broker->report().load;
     tenant::Amount reserved;
-    for (const auto& [name, kept] : names_) reserved += loop->broker->accounts().of(name).under_way;
+    for (const auto& [name, kept] : names_) reserved += loop->broker->accounts().under_way(name);
     const auto busy = [&](std::uint64_t n, const char* what) {
       return n == 0 ? "" : "loop " + std::to_string(loop->index) + ": " + std::to_string(n) + what;
     };

@@ -99,6 +99,8 @@ class MqttClientEnd {
   virtual config::Anonymous listener() const { return config::Anonymous::standard; }
   /// The name in the client's certificate, as "tenant/user".
   virtual std::optional<std::string> certified_user() const { return std::nullopt; }
+  /// See broker::Peer::own.
+  virtual auth::IdentityRef own_identity() const { return nullptr; }
 };
 
 inline constexpr tenant::Amount kBoundless{tenant::StorageBudgets::kUnlimited,
@@ -371,6 +373,8 @@ class MqttNode final : private broker::Shared {
   Micros paused_until_ = 0;
   std::deque<Letter> deferred_;  // actions that wait while the process is frozen
   std::map<Actor, std::deque<Letter>> mailboxes_;
+  class Totals;
+  std::unique_ptr<Totals> totals_;  // outlives the reservations of the loops
   std::unique_ptr<broker::RouteKeeper> keeper_;
   std::vector<std::unique_ptr<Loop>> loops_;
   // Loops that have ended. They are kept alive because scheduled actions still refer to them.
@@ -392,8 +396,6 @@ class MqttNode final : private broker::Shared {
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   class Journal;
-  class Totals;
-  std::unique_ptr<Totals> totals_;
   std::unique_ptr<tenant::StorageBudgets> budgets_;
 };
 

@@ -16,6 +16,7 @@ MqttSocket::MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& cli
                    .local_port = 1883,
                    .loopback = true,
                    .anonymous = client.listener(),
+                   .own = client.own_identity(),
                    .number = around_.number}) {
   around_.input([this](broker::Broker& of) { of.add(connection_); });
 }

@@ -1,0 +1,189 @@
+#include "mqtt/broker/publishing/client_publishes.h"
+
+#include <utility>
+
+#include "mqtt/broker/publishing/publisher_properties.h"
+#include "mqtt/broker/publishing/sparkplug.h"
+#include "mqtt/codec/reasons.h"
+#include "mqtt/dispatch/stored_receivers.h"
+#include "mqtt/publication_codec.h"
+
+namespace skald::broker {
+
+using codec::QoS;
+using codec::ReasonCode;
+using session::Session;
+
+namespace {
+
+/// A topic alias or the publisher's properties can make a message far larger than its packet. From
+/// this size on, its copies for other loops and nodes are charged at once, not after the burst.
+constexpr std::size_t kLargeHeadBytes = 1024;
+
+Origin origin_of(auth::ClientKind kind) {
+  switch (kind) {
+    case auth::ClientKind::bridge:
+      return Origin::bridge;
+    case auth::ClientKind::rule:
+      return Origin::rule;
+    case auth::ClientKind::sink:
+      return Origin::dead_letter;
+    case auth::ClientKind::network:
+    case auth::ClientKind::operator_:
+    case auth::ClientKind::importer:
+      break;
+  }
+  return Origin::client;
+}
+
+/// True if the publisher's inbox records the packet id.
+bool is_recorded(const Session& from, const mqtt::PublicationView& publication) {
+  return publication.info.qos == QoS::exactly_once && from.persistent();
+}
+
+}  // namespace
+
+/// Defers the ack, so the result must be submitted or refused.
+Publish ClientPublishes::begin(Connection& from, const mqtt::PublicationView& publication) {
+  Session& session = from.session();
+  const Origin origin = origin_of(from.identity()->kind);
+  Publish publish{publication,
+                  origin,
+                  {session.client_id(), from.identity()->user, origin == Origin::rule},
+                  session.number};
+  if (is_recorded(session, publication)) {
+    publish.packet_id = session.packet_id();
+    publish.is_resent = session.accepted_before();
+    publish.once = SKALD_GUARD(Guard::kInsertOnce);
+  }
+  if (from.peer().queue && !publish.retains) publish.only_inbox = from.peer().queue;
+  parts_.open.defer(session, publish);
+  return publish;
+}
+
+/// Both return false, for the checks to pass on.
+bool ClientPublishes::refuse(Connection& from, const mqtt::PublicationView& publication,
+                             const PublishOutcome& outcome) {
+  Publish publish = begin(from, publication);
+  parts_.open.refuse(publish, outcome);
+  return false;
+}
+
+bool ClientPublishes::refuse(Connection& from, const mqtt::PublicationView& publication,
+                             ReasonCode reason, const char* why) {
+  return refuse(from, publication, {reason, refusal(why, Refusal::Kind::final)});
+}
+
+/// Checks the topic of a publish to `$delayed/`, and refuses a bad one. The message is retained
+/// only when it is due.
+bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publication) {
+  publication.info.retains_later = std::exchange(publication.info.retain, false);
+  const bool has_level =
+      parts_.queues.level_of(publication.tenant, queue::kDelayedId) >= queue::kRetryLevel;
+  const char* const why =
+      has_level
+          ? topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms))
+          : "a delay needs level 2; when all nodes are upgraded, run `skald ctl level 2`";
+  if (why == nullptr) return true;
+  loop_.rights.report_denial(from, auth::Action::publish, publication.topic, why);
+  return refuse(
+      from, publication,
+      has_level ? ReasonCode::topic_name_invalid : ReasonCode::implementation_specific_error, why);
+}
+
+/// A resent QoS 2 publish is checked like a new one, because only its packet id says that it is the
+/// same message.
+inline bool ClientPublishes::passes_checks(Connection& from, mqtt::PublicationView& publication) {
+  Session& session = from.session();
+  if (is_recorded(session, publication) && session.accepted_before()) [[unlikely]] {
+    if (const ReasonCode fault = session.validate_resent(); codec::is_error(fault))
+      return refuse(from, publication, fault, codec::name(fault));
+  }
+  std::string_view topic = publication.topic;
+  bool is_reserved = false;
+  if (topic.front() == '$' && !from.peer().queue) [[unlikely]] {
+    if (topic.starts_with(topic::kDelayed) && !admits_delay(from, publication)) return false;
+    topic = topic::destination_of(topic);
+    is_reserved =
+        session.limits().sparkplug && topic.starts_with(kCertificates) && !from.peer().own;
+  }
+  const auth::Decision right =
+      loop_.rights.decide(from.access(), auth::Action::publish, session.client_id(), topic);
+  if (right != auth::Decision::allowed || is_reserved) [[unlikely]] {
+    if (right == auth::Decision::unknown) {
+      from.close_without_rights();
+      return false;
+    }
+    loop_.rights.report_denial(from, auth::Action::publish, topic,
+                               is_reserved ? "the topic is reserved" : nullptr);
+    return refuse(from, publication, ReasonCode::not_authorized,
+                  "the client has no right to publish it");
+  }
+  if (!from.refuses_rows && !session.limits().metered) [[likely]]
+    return true;
+  const RefusalRef why = from.refuses_rows && publication.info.qos != QoS::at_most_once
+                             ? refusal("an earlier row was refused")
+                             : parts_.limits.spend_rates(publication);
+  return !why || refuse(from, publication, PublishOutcome::refused(why));
+}
+
+/// Returns false, and does nothing, if the message needs room or a commit.
+inline bool ClientPublishes::dispatch_at_once(Connection& from,
+                                              mqtt::PublicationView& publication) {
+  Session& session = from.session();
+  if (publication.info.retain || is_recorded(session, publication) || from.peer().queue ||
+      parts_.held.holds(session.number) ||
+      (session.limits().sparkplug && is_birth(publication.topic)))
+    return false;
+  const dispatch::MatchEntry& entry = loop_.dispatch.match(publication.tenant, publication.topic);
+  if (dispatch::is_stored(entry, publication.info.qos)) return false;
+  const dispatch::PublishResult result =
+      loop_.dispatch.publish(entry, publication, &session, loop_.now_ms);
+  if (!result.pending && !result.awaits_nodes) {
+    session.acknowledge(result.matched ? ReasonCode::success : ReasonCode::no_matching_subscribers);
+  } else if (result.pending || !parts_.publishes.join(session, publication)) {
+    Publish publish = begin(from, publication);
+    parts_.publishes.send_dispatched(publish, session, result);
+  }
+  if (publication.shared) publication.shared = {};
+  return true;
+}
+
+void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publication) {
+  if (!passes_checks(from, publication)) return;
+  Session& session = from.session();
+  if (session.limits().publisher_properties) [[unlikely]] {
+    add_publisher_properties(publication, session.client_id(), from.identity()->user,
+                             loop_.node.shared.wall_time(), properties_);
+  }
+  if (!dispatch_at_once(from, publication) &&
+      !parts_.ingress.submit(begin(from, publication), &session))
+    return;
+  if (from.sources != 0 && parts_.direct.serves(from)) [[unlikely]]
+    parts_.direct.published(from, publication);
+  loop_.settle_pressed(session);
+  if (publication.topic.size() + publication.properties.size() < kLargeHeadBytes) [[likely]]
+    return;
+  if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
+  parts_.nodes.burst_done(from);
+}
+
+void ClientPublishes::receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier) {
+  const dist::QueueReceiver* queue = loop_.dispatch.declared(carrier.tenant, carrier.topic);
+  Reader reader(carrier.payload);
+  mqtt::PublicationView letter;
+  if (queue == nullptr || !mqtt::read_publication(reader, letter)) {
+    refuse(sink, carrier,
+           PublishOutcome::refused(
+               refusal("the queue " + std::string(carrier.topic) + " is missing")));
+    return;
+  }
+  letter.info = carrier.info;
+  letter.tenant = carrier.tenant;
+  Publish publish = begin(sink, letter);
+  publish.author = {};  // the letter's envelope has its author
+  publish.only_queue = queue;
+  parts_.ingress.submit(std::move(publish), &sink.session());
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,52 @@
+// Takes the PUBLISH packets of all connections, also those of the node's own clients. It checks the
+// topic, the right and the rates. A message that nobody stores needs no room, so it goes straight
+// to its receivers; any other becomes a Publish for Ingress.
+//
+// A part of the loop's broker.
+#pragma once
+
+#include <string>
+
+#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/direct/direct_messages.h"
+#include "mqtt/broker/publishing/ingress.h"
+
+namespace skald::broker {
+
+class ClientPublishes {
+ public:
+  /// The parts that this class uses; they must outlive it.
+  struct Parts {
+    TenantLimits& limits;
+    DirectMessages& direct;
+    OpenPublishes& open;
+    NodeDeliveries& nodes;
+    const QueueCalls& queues;
+    Publishes& publishes;
+    const HeldPublishes& held;
+    Ingress& ingress;
+  };
+
+  ClientPublishes(LoopState& loop, const Parts& parts) : loop_(loop), parts_(parts) {}
+
+  /// Dispatches and acknowledges the publication that the connection's session has just received.
+  void receive(Connection& from, mqtt::PublicationView& publication);
+  /// The same for a sink, whose publishes carry its dead letters (mqtt/sink/message.h).
+  void receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier);
+
+ private:
+  bool passes_checks(Connection& from, mqtt::PublicationView& publication);
+  bool admits_delay(Connection& from, mqtt::PublicationView& publication);
+  bool dispatch_at_once(Connection& from, mqtt::PublicationView& publication);
+  Publish begin(Connection& from, const mqtt::PublicationView& publication);
+  bool refuse(Connection& from, const mqtt::PublicationView& publication,
+              const PublishOutcome& outcome);
+  bool refuse(Connection& from, const mqtt::PublicationView& publication, codec::ReasonCode reason,
+              const char* why);
+
+  LoopState& loop_;
+  const Parts parts_;
+  std::string properties_;  // buffer for the current publish, if the broker adds properties
+};
+
+}  // namespace skald::broker
