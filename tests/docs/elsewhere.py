@@ -33,9 +33,9 @@ TESTED_BY = [
     (r"\./dev deb", DEB_TEST, "def build("),
     (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
     (r"\./dev image", "tests/tools/deploy/container.py", "write_native_archive(program"),
-    (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=2",
+    (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=3",
      PODS_TEST, "def next_release("),
-    (r"skald ctl level 2", "tests/upgrade/pinned_test.py", '"level", "2"'),  # needs level 1
+    (r"skald ctl level 3", "tests/upgrade/pinned_test.py", '"level", "3"'),  # needs a lower one
 ]
 
 # Another test reads the first block of this language from the page, and runs it. For

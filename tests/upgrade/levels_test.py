@@ -15,6 +15,8 @@ from tools.testbed import Cluster, Node, WireError, check, equal, free_ports, un
 from tools.testbed.packets import PUBACK, publish
 
 OWN = brokers(None)
+LEVEL = 3  # kLevelNow
+NEXT = LEVEL + 1
 AT_LEVEL_1 = {"node.founding_level": 1}
 
 
@@ -37,7 +39,7 @@ def answers(data, words, *arguments, fails=False):
     """Repeats the command, because a busy node may count as silent for a moment."""
     def says():
         with contextlib.suppress(WireError):
-            return words in ctl(data, "level", *arguments, fails=fails)
+            return words in ctl(data, "level", *map(str, arguments), fails=fails)
         return False
     until(says, words, READY)
 
@@ -58,28 +60,29 @@ def test_a_single_node_and_its_backups():
             equal(node.subscriber("kept").next().payload, b"value", "the retained message")
             await_level(data, level)
 
-        with start(trial(), env={"node.founding_level": 2}) as node:
+        with start(trial(), env={"node.founding_level": LEVEL}) as node:
             equal(node.client().ask(publish("kept", "value", 1, 1, retain=True)).type, PUBACK)
-            until(lambda: "level     2; a raise to 3 waits" in ctl(data, "status"), "status")
+            until(lambda: f"level     {LEVEL}; a raise to {NEXT} waits" in ctl(data, "status"),
+                  "status")
             ctl(data, "backup", backup)
         for program, restores in ((None, False), (None, True), (trial(), True), (None, False)):
             with start(program, restores) as node:
-                has_data(node, 2)
-                answers(data, "supports only level", "4" if program else "3", fails=True)
+                has_data(node, LEVEL)
+                answers(data, "supports only level", NEXT + 1 if program else NEXT, fails=True)
 
         node = start(trial())
-        check("the level is 3 now" in ctl(data, "level", "3"), "the answer")
+        check(f"the level is {NEXT} now" in ctl(data, "level", str(NEXT)), "the answer")
         node.kill()  # the raise is only in the log, and most ranges have not followed
         expect_refusal(start(wait=False))
         with start(trial()) as node:
-            has_data(node, 3)
-            answers(data, "already", "3")
-            answers(data, "cannot be lowered", "2", fails=True)
+            has_data(node, NEXT)
+            answers(data, "already", NEXT)
+            answers(data, "cannot be lowered", LEVEL, fails=True)
             ctl(data, "backup", backup)
         expect_refusal(start(wait=False))
         expect_refusal(start(restores=True, wait=False))
         with start(trial(), restores=True) as node:
-            has_data(node, 3)
+            has_data(node, NEXT)
 
 
 def stop(cluster, index):
@@ -101,7 +104,7 @@ def test_joining_keeps_the_level_of_the_cluster():
     """The third node has run alone at the newest level, and gives up its empty ranges."""
     with Cluster(loops=1, admin=True, start=False) as cluster:
         with Node(arguments=("--port", "0", "--data", cluster.data(2))):
-            await_level(cluster.data(2), 2)
+            await_level(cluster.data(2), LEVEL)
         for index, env in enumerate((AT_LEVEL_1, None, None)):
             cluster.configure(index, cluster.seeds[:1])
             cluster.start(index, env=env)
@@ -109,10 +112,10 @@ def test_joining_keeps_the_level_of_the_cluster():
             ctl(cluster.data(0), "ban", "client", f"client-{index}")  # the cluster holds data
         until(lambda: cluster.has_voters(3), "three voters", READY)
         for index in range(3):
-            answers(cluster.data(index), "the level is 1; all nodes support level 2")
-        answers(cluster.data(1), "the level is 2", "2")
+            answers(cluster.data(index), f"the level is 1; all nodes support level {LEVEL}")
+        answers(cluster.data(1), f"the level is {LEVEL}", LEVEL)
         for index in range(3):
-            await_level(cluster.data(index), 2)
+            await_level(cluster.data(index), LEVEL)
 
 
 def upgrade(cluster, load):
@@ -121,17 +124,18 @@ def upgrade(cluster, load):
         roll(cluster, program)
         load.verify()
     roll(cluster, trial(), (0, 1))
-    answers(first, "node3 supports only level 2", "3", fails=True)
+    answers(first, f"node3 supports only level {LEVEL}", NEXT, fails=True)
     stop(cluster, 2)
-    answers(first, "node3 does not answer", "3", fails=True)
+    answers(first, "node3 does not answer", NEXT, fails=True)
     roll(cluster, trial(), (2,))
-    answers(first, "the level is 2; all nodes support level 3")
+    answers(first, f"the level is {LEVEL}; all nodes support level {NEXT}")
     load.verify()
 
-    answers(first, "the level is 3", "3")
+    answers(first, f"the level is {NEXT}", NEXT)
     for index in range(3):
-        await_level(cluster.data(index), 3)
-        until(lambda index=index: ("skald_level", "3") in metrics(cluster, index), "the metric")
+        await_level(cluster.data(index), NEXT)
+        until(lambda index=index: ("skald_level", str(NEXT)) in metrics(cluster, index),
+              "the metric")
     load.verify()
 
     stop(cluster, 2)

@@ -1,8 +1,8 @@
 """A cluster of the last release rolls to this build and back under load. Nothing is lost, and the
-replicas of both builds hold equal data. After a raise of the level, the new features work.
+replicas of both builds hold equal data. What it has stored outlasts a raise of the level.
 
 SKALD_BASE names the program of that release; `./dev upgrade` sets it. Without it, this build plays
-both parts at level 1, with less load."""
+both parts at that release's level, with less load."""
 import contextlib
 import os
 import random
@@ -13,7 +13,7 @@ import sys
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, stored
-from tests.upgrade.levels_test import AT_LEVEL_1, answers, await_level, expect_refusal, roll, stop
+from tests.upgrade.levels_test import LEVEL, answers, await_level, expect_refusal, roll, stop
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
@@ -23,6 +23,8 @@ from tools.testbed import Cluster, Node, check, equal, free_ports, until
 
 OWN = brokers(None)
 BASE = os.environ.get("SKALD_BASE")
+BASE_LEVEL = 2
+AT_BASE_LEVEL = {"node.founding_level": BASE_LEVEL}
 STEPS = 20 if BASE else 3  # of each kind of load, after each restart
 COMPARED = {"inbox route", "queue route", "route tombstone", "user", "session", "subscription",
             "message", "payload", "queue header", "member", "block", "retained",
@@ -55,7 +57,7 @@ def old_cluster():
     with Http() as target, Cluster(loops=1, admin=True, start=False) as cluster:
         for config, port in zip(cluster.configs, free_ports(3)):
             config.write(port=port, preamble=user("load") + mixed_load.configuration(target))
-        cluster.start_all(program=BASE, env=None if BASE else AT_LEVEL_1)
+        cluster.start_all(program=BASE, env=None if BASE else AT_BASE_LEVEL)
         cluster.wait_until_ready(READY)
         until(lambda: cluster.has_voters(3), "three voters", READY)
         yield cluster, target
@@ -88,6 +90,7 @@ def roll_slowly(cluster, mixed, program, indexes=(0, 1, 2)):
 def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
     with old_cluster() as (cluster, target):
         with under_load(cluster, target) as (load, mixed):
+            level_2.store(cluster.data(0), cluster.nodes[1], "load")
             roll_slowly(cluster, mixed, None)
             roll_slowly(cluster, mixed, BASE, (1, 2))  # so both builds apply the last commands
             ranges = ask(cluster.data(0), "ranges")
@@ -99,14 +102,13 @@ def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
         equal(COMPARED - stored.kinds_of(nodes[0]), set(), "kinds that were not compared")
         print(f"   equal on 3 nodes: {sum(one.part == 'record' for one in nodes[0])} records of "
               f"{len(stored.applied_of(nodes[0]))} ranges")
-        await_level(cluster.data(0), 1)
+        await_level(cluster.data(0), BASE_LEVEL)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
 
 
-def new_features_work(cluster):
+def features_work(cluster):
     data, backup = cluster.data(0), f"{cluster.folder.name}/backup"
-    level_2.store(data, cluster.nodes[1], "load")
     level_2.find(data, cluster.nodes[2], "load")
     check(ask(data, "client", "lamp")["story"], "a story")
     until(lambda: "device-" in ctl(data, "busiest"), "the busiest clients")
@@ -128,15 +130,16 @@ def new_features_work(cluster):
 
 @OWN
 @memory(400)
-def test_a_cluster_rolls_in_and_is_raised_and_the_new_features_work():
+def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
     with old_cluster() as (cluster, target):
         with under_load(cluster, target) as (load, mixed):
+            level_2.store(cluster.data(0), cluster.nodes[1], "load")
             for program in (None, BASE, None) if BASE else ():
                 roll_slowly(cluster, mixed, program)
-            answers(cluster.data(0), "the level is 2", "2")
+            answers(cluster.data(0), f"the level is {LEVEL}", LEVEL)
             for index in range(3):
-                await_level(cluster.data(index), 2)
-            new_features_work(cluster)
+                await_level(cluster.data(index), LEVEL)
+            features_work(cluster)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
 
@@ -162,17 +165,17 @@ def test_the_comparison_finds_another_value_and_another_key():
 
 
 @OWN
-def test_only_data_of_level_1_goes_back_to_the_last_release():
-    for level, env in ((1, AT_LEVEL_1), (2, None)):
+def test_only_data_of_its_level_goes_back_to_the_last_release():
+    for level, env in ((BASE_LEVEL, AT_BASE_LEVEL), (LEVEL, None)):
         with folder() as place:
             with Node(arguments=("--port", "0", "--data", f"{place}/data"), env=env) as node:
                 acked(node.client(), "kept", "value", retain=True)
                 ctl(f"{place}/data", "backup", f"{place}/backup")
             for words in ((f"{place}/data",), (f"{place}/new", "--restore", f"{place}/backup")):
                 arguments = ("--port", "0", "--data", *words)
-                if BASE and level == 2:
+                if BASE and level == LEVEL:
                     expect_refusal(Node(arguments=arguments, program=BASE, wait=False))
-                with Node(arguments=arguments, program=BASE if level == 1 else None) as node:
+                with Node(arguments=arguments, program=BASE if level < LEVEL else None) as node:
                     check(node.subscriber("kept").next().payload == b"value", "the message")
                     await_level(words[0], level)
 

@@ -1,7 +1,8 @@
 # A real node over sockets. Loopback and free ports only; every case counts.
 wire_tests = {
   'protocol': ['protocol_test', 'connect_test', 'connect_variants_test', 'qos_flows_test',
-               'subscribing_test', 'pipelining_test', 'before_disconnect_test'],
+               'subscribing_test', 'pipelining_test', 'before_disconnect_test', 'admission_test',
+               'turns_test'],
   'sessions': ['transient_session_test', 'resumption_test', 'persistent_session_test',
                'reconnect_test', 'takeover_test', 'offline_queue_test', 'burst_test',
                'stalled_client_test', 'fleet_test', 'presence_test', 'expired_messages_test'],

@@ -9,6 +9,9 @@ test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.c
     'lease_barrier_test.cc', 'retained_order_test.cc',
     'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
+test('matrix', executable('matrix_test',
+  files('matrix_test.cc', 'matrix_world.cc', 'room_test.cc', 'turns_test.cc'),
+  include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('restored-sessions', executable('restored_sessions_test',
   files('restored_sessions_test.cc'),
   include_directories: root, implicit_include_directories: false,

@@ -200,9 +200,9 @@ class Story:
         image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
                       f"{self.folder}/trial")
         self.kubelet.registry.push(image, image.tag)
-        self.release.upgrade(f"image.tag={image.tag},level=3")  # the Job has to await the rollout
+        self.release.upgrade(f"image.tag={image.tag},level=4")  # the Job has to await the rollout
         self.release.wait(3)
-        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {3}, "levels")
+        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {4}, "levels")
 
     def scale(self, count):
         staying = self.release.pods()[:count]

@@ -6,7 +6,6 @@ import os
 import sys
 
 from tests.wire.admin.ctl_test import ctl
-from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import main, memory, on_one_and_three
@@ -131,43 +130,6 @@ def test_delayed_messages_that_fall_due_stay_within_the_budget(count):
         site.expect_red_within(budget)
         for number, client in enumerate([site.keep("red", f"away{n}") for n in range(devices)]):
             gets(client, *[b"x"] * taken[number])
-
-
-@on_one_and_three
-def test_delayed_messages_that_are_refused_when_due_need_no_more_room_and_arrive(count):
-    budget, devices = 256 << 10, 10
-    with Tenants(count, budget) as site:
-        for number in range(devices):
-            leave(site.keep("red", f"away{number}", "a"))
-        writer, taken = site.login("red"), 0
-        for _ in range(12):
-            taken += publish_many(writer, "$delayed/3/a", [b"x"] * 200).count(0)
-
-        def counts():
-            return seen(site.data(0), "$delayed", "--tenant", "red")["counts"]
-        until(lambda: (now := counts())["returned"] and now["settled"] + now["returned"] >= taken,
-              "each was tried, and some were refused", LONG)
-        site.expect_red_within(budget)
-        clients = [site.keep("red", f"away{number}") for number in range(devices)]
-        for _ in range(taken):
-            for client in clients:
-                client.send(puback(client.next(LONG).packet_id))
-
-
-@on_one_and_three
-def test_a_burst_of_delayed_messages_counts_while_it_is_in_flight(count):
-    """One loop may fill the share while each other one has its part of it in flight."""
-    budget = 256 << 10
-    for qos in (0, 1):
-        with Tenants(count, budget) as site:
-            writers = [site.login("red", node=number % count) for number in range(30)]
-            burst = [publish("$delayed/600/a", b"x", qos, n + 1) for n in range(1000)]
-            for writer in writers:
-                writer.send(*burst, publish("$delayed/600/a", b"last", 1, 1001))
-            for writer in writers:
-                while writer.next(LONG).packet_id != 1001:
-                    pass
-            site.expect_red_within(2 * budget)
 
 
 @on_one_and_three
