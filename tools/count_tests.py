@@ -1,5 +1,5 @@
 """Prints where the time of the tests went, and then `N passed, N failed`, the last line of
-./dev test. It reads meson's testlog.json, and writes all times into times.txt beside it.
+./dev test. It reads Meson's log in JSON, and writes all times into times.txt beside it.
 
 A Boost.Test executable counts its cases (it reports them under BOOST_TEST_REPORT_LEVEL=short), a
 script its own `N passed, N failed` line, anything else counts as one by its exit code. A test that

@@ -119,7 +119,7 @@ struct Edits {
   }
   Answer operator()(const DeleteUser& q) {
     return done(
-        editor.delete_user(q.name, q.forget), q.name,
+        editor.delete_user(q.name, q.forget, now_ms), q.name,
         words_for(q) +
             "; its sessions stay, and their groups keep messages for them, until `end --user`");
   }

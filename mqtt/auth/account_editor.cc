@@ -171,6 +171,8 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   }
   const std::string digest = edit.secret ? digest_of(*edit.secret) : "";
   StoredUser user = before.value_or(StoredUser{});
+  if (const auto record = find_user(table_, who->tenant, who->user))
+    user.deleted_ms = record->deleted_ms;
   if (edit.hash || edit.secret) {
     user.hash = hash;
     user.digest = digest;
@@ -209,7 +211,7 @@ Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
   return {};
 }
 
-Status AccountEditor::delete_user(const std::string& login, bool forgets) {
+Status AccountEditor::delete_user(const std::string& login, bool forgets, std::uint64_t now_ms) {
   const Result<Identity> who = identity_of(login);
   if (!who) return who.error();
   const std::string key = stored_user_key(who->tenant, who->user);
@@ -217,7 +219,7 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets) {
   // A user that has left the files is refused without a record so far.
   const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
   if (!was_of_files && !users_.stored_user(who->tenant, who->user)) return no_such_user(login);
-  changes_.push_back({key, StoredUser::deleted().encode(level_)});
+  changes_.push_back({key, StoredUser::deleted(now_ms).encode(level_)});
   return {};
 }
 

@@ -60,8 +60,9 @@ class AccountEditor {
   Result<std::string> login_of(std::string login) const;
 
   Status set_user(const UserEdit& edit, Exists exists);
-  /// Leaves a record that refuses the name (P11). `forgets` leaves none, or erases that record.
-  Status delete_user(const std::string& login, bool forgets = false);
+  /// Leaves a record that refuses the name (P11). `forgets` leaves none, or erases that record. For
+  /// `now_ms`, see StoredUser::deleted_ms.
+  Status delete_user(const std::string& login, bool forgets = false, std::uint64_t now_ms = 0);
   Status set_role(const std::string& name, const std::string& rules);
   /// Deletes the role. Fails while any user has it, or it is a default role.
   Status delete_role(const std::string& name);

@@ -21,17 +21,25 @@ struct StoredUser {
   std::string_view digest{};     ///< SHA-256 of the user's generated secret; empty: no secret
   std::string_view roles{};      ///< comma-separated names
   std::string_view client_id{};  ///< the only client id that the user may use; empty: any
+  /// Node time at which a user of this name was last deleted; 0: never. Delayed messages from
+  /// before it are not this user's.
+  std::uint64_t deleted_ms = 0;
 
   /// The record that a deleted user leaves (P11). To 1.0.0 it is a disabled user without a password
   /// and with a role that cannot exist, so it needs no new level.
-  static StoredUser deleted() { return {.disabled = true, .roles = "-"}; }
+  static StoredUser deleted(std::uint64_t now_ms = 0) {
+    return {.disabled = true, .roles = "-", .deleted_ms = now_ms};
+  }
   bool is_deleted() const { return roles == deleted().roles; }
   /// A record that cannot be read gives a user that is disabled.
   static StoredUser decode(std::string_view value);
   std::string encode(std::uint32_t level) const;
   /// True if `secret` is the user's generated secret. The digests are compared in constant time.
   bool has_secret(std::string_view secret) const;
-  void fields(auto& f) { f(disabled, hash, digest, roles, client_id); }
+  void fields(auto& f) {
+    f(disabled, hash, digest, roles, client_id);
+    if (f.since(3)) f(deleted_ms);
+  }
 };
 
 std::string stored_user_key(std::string_view tenant, std::string_view user);

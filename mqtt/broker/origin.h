@@ -64,7 +64,8 @@ constexpr OriginRules rules_of(Origin origin) {
 }
 
 /// For the copies of a QoS 0 message whose origin waits: nobody waits for those.
-inline constexpr OriginRules kQos0Rules{false, OriginRules::Allowance::passes,
-                                        OriginRules::Pace::messages, false, false};
+constexpr OriginRules at_qos_0(OriginRules rules) {
+  return {false, OriginRules::Allowance::passes, rules.pace, rules.moves, false};
+}
 
 }  // namespace skald::broker

@@ -91,7 +91,8 @@ void Session::recount_output() {
 }
 
 inline void Session::give_back(const Queued& queued) {
-  queue_->account.remove(sizeof(Queued) + workspace_->payloads.remove(*queued.publication));
+  queue_->account.remove(sizeof(Queued) + std::span(queued.subscription_ids).size_bytes() +
+                         workspace_->payloads.remove(*queued.publication));
 }
 
 bool Session::behind() const {
@@ -252,7 +253,8 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   SKALD_ASSERT(!persistent_ || qos == QoS::at_most_once);
   tenant::Budget::Account& account = own_queue().account;
   const bool limited = !delivery.owed && slow_;
-  const std::size_t bytes = publication.size_bytes() + sizeof(Queued);
+  const std::size_t bytes =
+      publication.size_bytes() + sizeof(Queued) + delivery.subscription_ids.size_bytes();
   if ((limited && queued() - queue_->retained >= limits.max_queued_messages) ||
       queue_->bytes + bytes > limits.max_queued_bytes) {
     lose(kQueueFull, publication);
@@ -266,7 +268,8 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
     queue_->retained_bytes += bytes;
   }
   queue_->bytes += bytes;
-  account.add(sizeof(Queued) + workspace_->payloads.add(*shared));
+  account.add(sizeof(Queued) + delivery.subscription_ids.size_bytes() +
+              workspace_->payloads.add(*shared));
   queue_->is_tight = account.may_be_tight(waiting_bytes());
   queue_->messages.push_back(
       {.publication = shared,
@@ -290,7 +293,8 @@ void Session::pump(mqtt::TimeMs now_ms) {
   if (state_ != State::connected) return;
   while (!queue_->messages.empty() && output_.size() <= limits_->output_max_bytes) {
     Queued& next = queue_->messages.front();
-    const std::size_t bytes = next.publication->size_bytes() + sizeof(Queued);
+    const std::size_t bytes = next.publication->size_bytes() + sizeof(Queued) +
+                              std::span(next.subscription_ids).size_bytes();
     const mqtt::PublicationInfo& info = next.publication->info();
     if (info.expiry_ms != 0 && info.expiry_ms <= now_ms) {
       lose(kExpired, *next.publication);  // [MQTT-3.3.2-5]

@@ -49,6 +49,7 @@ void Republisher::begin(Rows rows, std::uint64_t now_ms) {
   now_ms_ = now_ms;
   rows_ = std::move(rows);
   sent_ = open_ = pinged_ = 0;
+  is_hopeless_.assign(rows_.size(), false);
   outcome_ = {.taken = std::vector<bool>(rows_.size())};
   send_more();
 }
@@ -81,6 +82,7 @@ void Republisher::on_event(const client::Event& event) {
       return client_.send(codec::PacketType::pubrel, event.id);
     --open_;
     outcome_.taken[event.id - 1] = !is_refused;
+    is_hopeless_[event.id - 1] = event.is_final;
     if (is_refused) note_refusal(event.reason, event.remote_text, event.is_final);
   } else if (event.is_end()) {
     if (outcome_.kind == Outcome::Kind::taken) {
@@ -163,10 +165,15 @@ Outcome Republisher::finish(std::string why_unfinished) {
     outcome_.why = std::move(why_unfinished);
   }
   // A row that has overtaken another of its topic goes again, so that the last one is the newest.
-  std::set<std::string_view> behind;
+  // One that was refused for good can pass in a retry only if a limit changes meanwhile. So it
+  // holds back only the retained rows that it could then replace.
+  std::set<std::string_view> behind, behind_retained;
   for (std::size_t i = 0; i < rows_.size() && outcome_.kind != Outcome::Kind::taken; ++i) {
-    if (!outcome_.taken[i]) behind.insert(rows_[i]->topic);
-    if (behind.contains(rows_[i]->topic)) outcome_.taken[i] = false;
+    const Row& row = *rows_[i];
+    if (!outcome_.taken[i] && !is_hopeless_[i]) behind.insert(row.topic);
+    if (!outcome_.taken[i] && row.retain) behind_retained.insert(row.topic);
+    if (behind.contains(row.topic) || (row.retain && behind_retained.contains(row.topic)))
+      outcome_.taken[i] = false;
   }
   // After a refusal for lack of room, the node takes no further row from this connection.
   if (outcome_.kind == Outcome::Kind::failed) is_connected_ = false;

@@ -49,8 +49,9 @@ class Republisher {
   Rows rows_;
   std::uint64_t now_ms_ = 0;
   std::size_t sent_ = 0;
-  std::size_t open_ = 0;    // acks and pings that are awaited
-  std::size_t pinged_ = 0;  // the rows before the last ping
+  std::size_t open_ = 0;           // acks and pings that are awaited
+  std::size_t pinged_ = 0;         // the rows before the last ping
+  std::vector<bool> is_hopeless_;  // for each row: the node has refused it for good
   Outcome outcome_;
 };
 

@@ -238,7 +238,7 @@ def test_a_node_opens_and_stays_at_level_1_until_it_is_raised():
         data = cluster.data(0)
         cluster.start_all()
         await_level(data, 1)
-        check("level     1; a raise to 2 waits" in ctl(data, "status"), "status")
+        check("level     1; a raise to 3 waits" in ctl(data, "status"), "status")
         ctl(data, "level", "3")
         await_level(data, 3)
         check("a raise" not in ctl(data, "status"), "status after the raise")

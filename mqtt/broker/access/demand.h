@@ -20,11 +20,13 @@ struct Demand {
   std::size_t sessions = 0;
   std::size_t queues = 0;         ///< also streams
   std::uint64_t queue_bytes = 0;  ///< of the copies in all queues, with their envelopes
-  tenant::Amount more{};          ///< long names of receivers; a receipt
+  tenant::Amount more{};          ///< long names and subscription ids of receivers; a receipt
   bool is_fleet = false;          ///< `sessions` is only the least number
   bool is_delayed = false;        ///< its queue is that of delayed messages
   /// An earlier connection was granted this, so only the end of the allowance stops it.
   bool is_resent = false;
+
+  bool clears() const { return retains && publication.payload.empty(); }
 };
 
 struct Verdict {
@@ -32,7 +34,7 @@ struct Verdict {
   enum class Step : std::uint8_t { admit, refuse, wait, ask_queues, ask_all };
 
   Step step = Step::admit;
-  RefusalRef refusal{};  ///< for Step::refuse
+  RefusalRef refusal{};  ///< for Step::refuse; for Step::ask_all, if a session says no
 
   static Verdict refuse(RefusalRef why) { return {Step::refuse, std::move(why)}; }
   bool admits() const { return step == Step::admit; }

@@ -215,7 +215,7 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
   StorageAccount& account = of(demand.publication.tenant);
   const Cost cost(demand, node_.all_loops());
   // A clear goes through the log, though nothing stays.
-  const bool clears = demand.retains && demand.publication.payload.empty();
+  const bool clears = demand.clears();
   if (((clears && rules.waits) || rules.pace == OriginRules::Pace::requests) &&
       !paces_request(account.tenant, cost.bytes, clears ? Place::everywhere : Place::inboxes))
     return {Verdict::Step::wait};
@@ -231,18 +231,32 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
   const bool is_paced = rules.pace == OriginRules::Pace::messages;
   if (is_paced && account.messages.is_exceeded(room, now_ms_)) return {Verdict::Step::wait};
   if (!demand.is_resent) {
-    if (account.max_space_bytes != 0 || account.max_queue_bytes != 0) {
-      // A tenant that has reached a total can still clear its retained messages.
-      RefusalRef over = reserve_totals(account, demand, cost, grant);
-      if (over && rules.waits && !clears) return Verdict::refuse(std::move(over));
-    }
-    if (Verdict theirs = receivers(grant); !theirs.admits()) return theirs;
+    if (Verdict theirs = judge_limits(account, demand, cost, grant, receivers); !theirs.admits())
+      return theirs;
   }
   if (rules.waits) grant.kind = Grant::Kind::admitted;
   if (is_paced)
     account.messages.count((cost.retained + cost.copies).disk, room, cost.loops, now_ms_);
   grant.reservation.add(account, {cost.added});
   return {};
+}
+
+/// Judges the configured limits: the tenant's totals, and those of the receivers.
+inline Verdict StorageAccounts::judge_limits(StorageAccount& account, const Demand& demand,
+                                             const Cost& cost, Grant& grant, Receivers receivers) {
+  if (account.max_space_bytes == 0 && account.max_queue_bytes == 0) return receivers(grant);
+  RefusalRef over = reserve_totals(account, demand, cost, grant);
+  // A tenant that has reached a total can still clear its retained messages.
+  if (!over || demand.clears()) return receivers(grant);
+  if (!demand.rules.moves || over->kind == Refusal::Kind::final)
+    return demand.rules.waits ? Verdict::refuse(std::move(over)) : receivers(grant);
+  // Its own queue may be what has filled the total. So its further copies pass through.
+  grant.kind = Grant::Kind::passes;
+  grant.sessions_fit = grant.queues_fit = true;
+  Verdict verdict = receivers(grant);
+  if (verdict.refusal && verdict.refusal->kind != Refusal::Kind::final)
+    verdict.refusal = std::move(over);
+  return verdict;
 }
 
 /// Where the loop is unsure, such a message waits until measurements have caught up.
@@ -260,7 +274,7 @@ inline Verdict StorageAccounts::judge_waiting(StorageAccount& account, const Dem
     // still reserves the whole cost, because several pending publishes may replace the same
     // message, whose space is freed only once.
     const Amount freed = replaced_by(demand.publication);
-    const bool clears = demand.publication.payload.empty();
+    const bool clears = demand.clears();
     if (!clears && freed == Amount{}) return used_up(account);
     needed = on_all(cost.added - freed, cost.loops);
     only_passes = !clears || freed == Amount{};

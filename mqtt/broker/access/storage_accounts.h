@@ -99,6 +99,8 @@ class StorageAccounts {
                         Grant& grant);
   Verdict retain_at_once(StorageAccount& account, const Demand& demand, const Cost& cost,
                          Grant& grant);
+  Verdict judge_limits(StorageAccount& account, const Demand& demand, const Cost& cost,
+                       Grant& grant, Receivers receivers);
   RefusalRef reserve_totals(StorageAccount& account, const Demand& demand, const Cost& cost,
                             Grant& grant);
   RefusalRef reserve_total(StorageAccount& account, std::uint64_t bytes, bool of_queues,

@@ -67,7 +67,8 @@ RefusalRef StoredLimits::retain_refusal(const mqtt::PublicationView& message) co
 }
 
 std::size_t StoredLimits::spend_on_sessions(const mqtt::Publication& publication,
-                                            std::size_t targets, std::size_t earlier) {
+                                            std::size_t targets, std::size_t earlier,
+                                            RefusalRef& over) {
   const std::string_view tenant = publication.tenant();
   const auto found = tenants_.find(tenant);
   if (found == tenants_.end()) return targets;
@@ -75,10 +76,16 @@ std::size_t StoredLimits::spend_on_sessions(const mqtt::Publication& publication
   const std::uint64_t bytes = inbox::message_bytes(publication);
   const std::uint64_t most = std::min(limits.fan_out, limits.fan_out_bytes / bytes);
   const std::uint64_t room = most > earlier ? std::min<std::uint64_t>(targets, most - earlier) : 0;
-  if (room == 0) return 0;
+  if (room == 0) {
+    over = refusal_by(most == limits.fan_out ? TenantKey::max_persistent_fanout
+                                             : TenantKey::max_persistent_fanout_bytes,
+                      tenant, true);
+    return 0;
+  }
   constexpr TenantKey kRate = TenantKey::total_persistent_fan_out_bytes_per_seconds;
   if (limits.fan_out_rate != 0 &&
       !loop_.node.usage.spend(tenant, kRate, room * bytes, loop_.now_ms)) {
+    over = refusal_by(kRate, tenant);
     return 0;
   }
   return static_cast<std::size_t>(room);

@@ -36,9 +36,10 @@ class StoredLimits {
   RefusalRef retain_refusal(const mqtt::PublicationView& message) const;
 
   /// How many of `targets` persistent sessions the limits of fan-out allow. The others lose the
-  /// message. `earlier` is the number of sessions that earlier inserts of it have addressed.
+  /// message. `earlier` is the number of sessions that earlier inserts of it have addressed. If
+  /// that is none, it sets `over`.
   std::size_t spend_on_sessions(const mqtt::Publication& publication, std::size_t targets,
-                                std::size_t earlier);
+                                std::size_t earlier, RefusalRef& over);
   /// Null if the limits of fan-out allow a copy for one more queue. `earlier` is the number of
   /// queues that already get this message.
   RefusalRef spend_on_queue(std::string_view tenant, std::uint64_t bytes, std::size_t earlier);

@@ -35,7 +35,7 @@ std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name
       return "the queue of " + client + " is full, or it has too many receipts";
     case ReceiptAnswer::Result::no_room:
       return "the tenant has no room for the message" + (refused ? " (" + refused->why + ")" : "") +
-             "; see `usage`";
+             "; see `usage` and `limits`";
     case ReceiptAnswer::Result::too_late:
       return answer.receipts.at(0).is_final()
                  ? "the message has left its queue; `receipt` tells how"

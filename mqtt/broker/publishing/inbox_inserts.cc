@@ -103,16 +103,20 @@ void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
 /// The number of the insert's targets that the tenant's limits allow.
 std::size_t InboxInserts::within_limits(const Message& message, std::size_t earlier,
                                         InsertWait& wait) {
-  if (!message.options.has_room) return 0;
   const mqtt::Publication& publication = *message.delivery.publication;
-  const std::size_t allowed =
-      parts_.stored_limits.empty()
-          ? wait.targets
-          : parts_.stored_limits.spend_on_sessions(publication, wait.targets, earlier);
-  const bool fits =
-      !message.is_slice || loop_.accounts.reserve_slice(
-                               publication.tenant(), allowed * publication.size_bytes(), wait.room);
-  return fits ? allowed : 0;
+  if (message.options.has_room) {
+    const std::size_t allowed =
+        parts_.stored_limits.empty()
+            ? wait.targets
+            : parts_.stored_limits.spend_on_sessions(publication, wait.targets, earlier, wait.over);
+    if (!message.is_slice ||
+        loop_.accounts.reserve_slice(publication.tenant(), allowed * publication.size_bytes(),
+                                     wait.room))
+      return allowed;
+  }
+  wait.over =
+      refusal_by(config::TenantKey::total_persistent_session_space_bytes, publication.tenant());
+  return 0;
 }
 
 /// Submits the message to its inboxes, and returns the token that identifies the answer. If the
@@ -169,7 +173,7 @@ void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& co
   const std::string holder = session_holder(completion.failures.front().target.name.client_id);
   parts_.open.answered(
       wait.publish,
-      {kDropped, refusal_by("limit of queued messages, or one of its tenant", holder)});
+      {kDropped, wait.over ? wait.over : refusal_by("limit or share of queued messages", holder)});
 }
 
 /// Refuses publishes whose inbox has not answered in time, so that no publisher waits for ever. The

@@ -21,7 +21,7 @@ bool Ingress::submit(Publish&& publish, Session* publisher) {
                                          loop_.dispatch.back_pressure().pause(
                                              *publisher, dispatch::PauseReason::room),
                                          loop_.now_ms + ReceiverKind::kTimeoutMs});
-    wait(last_id_, verdict.step);
+    wait(last_id_, verdict);
   }
   return verdict.step != Verdict::Step::refuse;
 }
@@ -57,11 +57,11 @@ void Ingress::refuse(Publish& publish, Session* publisher, const RefusalRef& why
 
 // -- publishes that wait
 
-void Ingress::wait(std::uint64_t id, Verdict::Step step) {
+void Ingress::wait(std::uint64_t id, const Verdict& verdict) {
   Waiting& waiting = waiting_.at(id);
   waiting.publish.grant = {};
-  waiting.step = step;
-  waiting.answers = parts_.admission.ask(waiting.publish, step, [this, id](bool passes) {
+  waiting.verdict = verdict;
+  waiting.answers = parts_.admission.ask(waiting.publish, verdict.step, [this, id](bool passes) {
     const auto found = waiting_.find(id);
     if (found == waiting_.end()) return;
     found->second.passes &= passes;
@@ -80,7 +80,7 @@ void Ingress::judge_again(std::uint64_t id) {
   }
   Verdict verdict;
   if (loop_.now_ms >= waiting.until_ms) {
-    verdict = Verdict::refuse(parts_.admission.why_overdue(publish, waiting.step));
+    verdict = Verdict::refuse(parts_.admission.why_overdue(publish, waiting.verdict.step));
     if (!publish.is_refusable()) {  // it has waited only to be retained
       parts_.held.do_not_retain(publish, *verdict.refusal);
       verdict = parts_.admission.judge(publish);
@@ -89,11 +89,11 @@ void Ingress::judge_again(std::uint64_t id) {
              (rules_of(publish.origin).comes_again && !loop_.node.shared.leases().may_act())) {
     return;  // without the serve lease, another node may be publishing it by now
   } else if (waiting.passes) {
-    verdict = parts_.admission.judge(publish, waiting.step);
+    verdict = parts_.admission.judge(publish, waiting.verdict.step);
   } else {
-    verdict = Verdict::refuse(refusal_by_share(tenant_holder(publish.publication.tenant)));
+    verdict = Verdict::refuse(waiting.verdict.refusal);
   }
-  if (verdict.step > Verdict::Step::refuse) return wait(id, verdict.step);
+  if (verdict.step > Verdict::Step::refuse) return wait(id, verdict);
   const auto done = waiting_.extract(id);
   if (!verdict.admits()) return refuse(done.mapped().publish, publisher, verdict.refusal);
   accept(std::move(done.mapped().publish), publisher);

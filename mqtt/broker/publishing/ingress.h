@@ -38,15 +38,15 @@ class Ingress {
     Publish publish;
     dispatch::PausePtr pause;
     mqtt::TimeMs until_ms = 0;
-    Verdict::Step step = Verdict::Step::wait;  // the last verdict
-    std::size_t answers = 0;                   // still awaited
-    bool passes = true;  // no session has answered that it is absent or behind
+    Verdict verdict{};        // the last one
+    std::size_t answers = 0;  // still awaited
+    bool passes = true;       // no session has answered that it is absent or behind
   };
 
   void accept(Publish&& publish, session::Session* publisher);
   void copy_birth(const Publish& birth, session::Session& publisher);
   void refuse(Publish& publish, session::Session* publisher, const RefusalRef& why);
-  void wait(std::uint64_t id, Verdict::Step step);
+  void wait(std::uint64_t id, const Verdict& verdict);
   void judge_again(std::uint64_t id);
 
   LoopState& loop_;

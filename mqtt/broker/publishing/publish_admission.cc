@@ -47,7 +47,7 @@ Demand PublishAdmission::find_receivers(const Publish& publish) {
   for (const auto& one : inboxes_->inboxes) {
     if (one.qos == codec::QoS::at_most_once) continue;
     ++demand.sessions;
-    demand.more.disk += tenant::key_bytes(one.inbox);
+    demand.more.disk += tenant::key_bytes(one.inbox) + inboxes_->ids_of(one).size_bytes();
   }
   return demand;
 }
@@ -80,7 +80,7 @@ Verdict PublishAdmission::judge_parts(Publish& publish, Demand& copies) {
     if (!verdict.admits()) parts_.held.do_not_retain(publish, *verdict.refusal);
   }
   if (copies.sessions + copies.queues > 0) {
-    if (copies.rules.waits) copies.rules = kQos0Rules;
+    if (copies.rules.waits) copies.rules = at_qos_0(copies.rules);
     const Verdict::Step step = loop_.accounts.admit(copies, publish.grant).step;
     if (step != Verdict::Step::admit) {
       publish.grant.kind = step == Verdict::Step::wait || loop_.cannot_commit
@@ -123,6 +123,7 @@ Verdict PublishAdmission::judge_receivers(const Publish& publish, Verdict::Step 
     if (verdict.step == Verdict::Step::refuse) return verdict;
     step = std::max(step, verdict.step);
   }
+  if (step == Verdict::Step::ask_all) return {step, refusal_by_share(tenant_holder(tenant))};
   if (step != Verdict::Step::admit) return {step};
   return parts_.appends.spend_fan_out(publish, queues_);
 }

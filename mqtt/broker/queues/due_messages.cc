@@ -46,8 +46,8 @@ void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::ui
                   .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
                   .done_below = lowest};
   publish.keep();
-  publisher.due.push_back(
-      {std::move(publish), loop_.now_ms + ReceiverKind::kTimeoutMs, std::move(told)});
+  publisher.due.push_back({std::move(publish), info.stamp_ms,
+                           loop_.now_ms + ReceiverKind::kTimeoutMs, std::move(told)});
 }
 
 void DueMessages::go_on() {
@@ -67,49 +67,57 @@ void DueMessages::go_on(Publisher& publisher) {
   if (loop_.dispatch.has_batches()) loop_.send_batches(&publisher.session);
 }
 
-/// Returns the outcome of a message that must not be published now.
-std::optional<queue::Outcome> DueMessages::judge_author(const Publish& publish) {
+/// Null if the message may be published now.
+RefusalRef DueMessages::judge_author(const Due& due) {
   const auth::Directory& users = loop_.authority.directory();
-  const std::string_view tenant = publish.publication.tenant;
-  const Author& author = publish.author;
-  // In a cluster, a user that this node's files lack may be in those of another.
+  const std::string_view tenant = due.publish.publication.tenant;
+  const Author& author = due.publish.author;
+  const auto its_user = [&author](const char* is) {
+    return "its user " + config::quoted(author.user) + is;
+  };
+  const std::optional<auth::StoredUser> stored = users.stored_user(tenant, author.user);
   const bool is_unknown = !author.user.empty() && author.user != auth::kUnrestrictedUser &&
                           !users.knows(tenant, author.user);
-  if (users.is_deleted(tenant, author.user) || (is_unknown && loop_.node.is_alone())) {
-    const std::string why = "its author, the user " + config::quoted(author.user) + ", is deleted";
-    loop_.tell_tracer(trace::What::dropped, tenant, publish.publication, author.client_id, why);
-    warn_of_drop(tenant, why);
-    return queue::Outcome::discarded;
-  }
-  if (!is_unknown && !users.is_disabled(tenant, author.user) &&
-      !auth::is_client_banned(*users.records(), tenant, author.user, author.client_id,
-                              loop_.now_ms))
-    return std::nullopt;
-  loop_.tell_tracer(trace::What::held, tenant, publish.publication, author.client_id,
-                    "its author is banned, disabled or unknown to this node");
-  return queue::Outcome::rejected;
+  if (users.is_deleted(tenant, author.user) || (stored && stored->deleted_ms > due.arrived_ms) ||
+      (is_unknown && loop_.node.is_alone()))
+    return refusal(its_user(" is deleted"), Refusal::Kind::final);
+  // In a cluster, it may be in the files of another node.
+  if (is_unknown) return refusal(its_user(" is not in the files of this node"));
+  if (users.is_disabled(tenant, author.user))
+    return refusal(its_user(" or its tenant is disabled"));
+  if (auth::is_client_banned(*users.records(), tenant, author.user, author.client_id, loop_.now_ms))
+    return refusal(its_user(" or its client id is banned"));
+  return nullptr;
 }
 
-void DueMessages::warn_of_drop(std::string_view tenant, std::string_view why) {
+/// Logs the refusal, and returns what the queue must do with the message.
+queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal& why) {
   constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
-  if (loop_.now_ms < warn_ms_) return;
-  warn_ms_ = loop_.now_ms + kWarnEveryMs;
-  loop_.ready.notices.push_back(
-      {Notice::Level::warning,
-       "a delayed message of " + tenant_holder(tenant) + " is dropped: " + std::string(why)});
+  const bool drops = why.kind == Refusal::Kind::final;
+  if (mqtt::TimeMs& warn_ms = drops ? warn_of_drop_ms_ : warn_of_wait_ms_;
+      loop_.now_ms >= warn_ms) {
+    warn_ms = loop_.now_ms + kWarnEveryMs;
+    loop_.ready.notices.push_back(
+        {Notice::Level::warning, "a delayed message of " + tenant_holder(tenant) +
+                                     (drops ? " is dropped: " : " is held for another try: ") +
+                                     why.why});
+  }
+  return drops ? queue::Outcome::discarded : queue::Outcome::rejected;
 }
 
 void DueMessages::publish(Publisher& publisher, Due due) {
   publisher.used_ms = loop_.now_ms;
-  if (const auto barred = judge_author(due.publish)) return due.told(barred);
-  due.publish.completion = [this, tenant = std::string(due.publish.publication.tenant),
+  const mqtt::PublicationView& publication = due.publish.publication;
+  if (const RefusalRef barred = judge_author(due)) {
+    loop_.tell_tracer(trace::What::refused, publication.tenant, publication,
+                      due.publish.author.client_id, barred->why);
+    return due.told(not_published(publication.tenant, *barred));
+  }
+  due.publish.completion = [this, tenant = std::string(publication.tenant),
                             stand_in = publisher.session.number,
                             told = std::move(due.told)](const PublishOutcome& outcome) {
     if (session::Session* session = loop_.dispatch.find(stand_in)) loop_.settle_pressed(*session);
-    if (!outcome.refusal) return told(queue::Outcome::done);
-    if (outcome.refusal->kind != Refusal::Kind::final) return told(queue::Outcome::rejected);
-    warn_of_drop(tenant, outcome.refusal->why);
-    told(queue::Outcome::discarded);
+    told(outcome.refusal ? not_published(tenant, *outcome.refusal) : queue::Outcome::done);
   };
   ingress_.submit(std::move(due.publish), &publisher.session);
   loop_.settle_pressed(publisher.session);

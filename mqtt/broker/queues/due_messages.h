@@ -40,6 +40,7 @@ class DueMessages {
  private:
   struct Due {
     Publish publish;
+    mqtt::TimeMs arrived_ms = 0;
     mqtt::TimeMs until_ms = 0;
     Told told;
   };
@@ -53,13 +54,15 @@ class DueMessages {
 
   void go_on(Publisher& publisher);
   void publish(Publisher& publisher, Due due);
-  std::optional<queue::Outcome> judge_author(const Publish& publish);
-  void warn_of_drop(std::string_view tenant, std::string_view why);
+  RefusalRef judge_author(const Due& due);
+  queue::Outcome not_published(std::string_view tenant, const Refusal& why);
 
   LoopState& loop_;
   Ingress& ingress_;
   std::map<std::string, Publisher> publishers_;  // by tenant
-  mqtt::TimeMs warn_ms_ = 0;                     // earliest time of the next warning about a drop
+  // The earliest times of the next warnings about a message that waits, and one that is dropped.
+  mqtt::TimeMs warn_of_wait_ms_ = 0;
+  mqtt::TimeMs warn_of_drop_ms_ = 0;
   std::uint64_t last_number_ = 0;
 };
 

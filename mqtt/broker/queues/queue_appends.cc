@@ -38,6 +38,12 @@ queue::Append::Room room_in(const QueueAppends::Pipeline& queue, const Grant& gr
   return grant.drops() || queue.kind == queue::Kind::delayed ? Room::none : Room::passing;
 }
 
+mqtt::PublicationView head_of(const mqtt::PublicationView& publication) {
+  mqtt::PublicationView head;
+  head.info.qos = publication.info.qos;
+  return head;
+}
+
 RefusalRef refusal_by_limit(const QueueAppends::Pipeline& queue, std::size_t bytes) {
   return refusal_by(queue.is_declared ? "max_bytes" : "max_group_bytes", queue_holder(queue.id),
                     queue.fill && bytes > queue.fill->max_bytes);
@@ -111,7 +117,7 @@ Verdict QueueAppends::judge(Pipeline& pipeline, const Publish& publish, bool has
     if (!has_asked && (!is_fresh || pipeline.takes(bytes, 0, grant)))
       return {Verdict::Step::ask_queues};
     ++pipeline.refused;
-    warn_of_refusals(pipeline);
+    if (bytes <= pipeline.fill->max_bytes) warn_of_refusals(pipeline);
     if (pipeline.fill->bytes + pipeline.on_way + bytes > pipeline.fill->max_bytes)
       return Verdict::refuse(refusal_by_limit(pipeline, bytes));
   }
@@ -121,14 +127,12 @@ Verdict QueueAppends::judge(Pipeline& pipeline, const Publish& publish, bool has
 
 Verdict QueueAppends::spend_fan_out(const Publish& publish, std::span<Pipeline* const> pipelines) {
   if (limits_.empty() || (publish.retains && publish.publication.payload.empty())) return {};
-  std::size_t earlier = 0;
-  for (const Pipeline* one : pipelines) {
-    if (!one->refuses) continue;
-    if (RefusalRef over =
-            limits_.spend_on_queue(one->tenant, publish.bytes_in(one->kind), earlier++))
-      return Verdict::refuse(std::move(over));
-  }
-  return {};
+  // All copies are spent at once. Otherwise the first could use up the rate on each try.
+  std::uint64_t bytes = 0;
+  for (const Pipeline* one : pipelines) bytes += one->refuses ? publish.bytes_in(one->kind) : 0;
+  RefusalRef over =
+      bytes == 0 ? nullptr : limits_.spend_on_queue(publish.publication.tenant, bytes, 0);
+  return over ? Verdict::refuse(std::move(over)) : Verdict{};
 }
 
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
@@ -218,9 +222,13 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   // Admission has spent the fan-out of a queue that refuses. A dead letter has none.
   const bool spends =
       !limits_.empty() && !(is_admitted && pipeline.refuses) && publish.only_queue == nullptr;
-  if ((!is_admitted && !publish.grant.queues_fit) ||
-      (spends && limits_.spend_on_queue(pipeline.tenant, publish.bytes_in(pipeline.kind), earlier)))
-    room = Room::none;
+  RefusalRef over;
+  if (!is_admitted && !publish.grant.queues_fit) {
+    over = refusal_by("total of queued bytes", tenant_holder(pipeline.tenant));
+  } else if (spends) {
+    over = limits_.spend_on_queue(pipeline.tenant, publish.bytes_in(pipeline.kind), earlier);
+  }
+  if (over) room = Room::none;
   if (!pipeline.messages.empty() && pipeline.append.room != room) submit(pipeline);
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
@@ -237,9 +245,13 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
     pipeline.append.once.push_back({static_cast<std::uint32_t>(pipeline.messages.size()), publisher,
                                     info.sequence, publish.done_below});
   }
-  add_copy(pipeline, publish);
+  // The queue only counts or recognises a message without room, so its content stays out of the
+  // log.
+  over ? queue::add_message(pipeline.append, head_of(publish.publication))
+       : add_copy(pipeline, publish);
   Message& message = pipeline.messages.emplace_back();
   message.bytes = pipeline.append.heads.back().bytes;
+  message.over = std::move(over);
   message.is_told = is_admitted || publish.origin == Origin::dead_letter;
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.id);
   if (loop_.is_traced()) [[unlikely]] {
@@ -400,7 +412,8 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
       tell_tracer(pipeline, message, trace::What::dropped, ", which has ended");
     } else if (is_invalid || std::ranges::binary_search(answer.left_out, i)) {
       const bool refuses = message.is_told && (answer.refuses || is_invalid);
-      outcome.refusal = is_invalid
+      outcome.refusal = message.over ? message.over
+                        : is_invalid
                             ? refusal_by("the largest command", queue_holder(pipeline.id), true)
                             : refusal_by_limit(pipeline, message.bytes);
       if (refuses) {

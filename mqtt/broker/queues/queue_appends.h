@@ -34,6 +34,7 @@ class QueueAppends final : public ReceiverKind {
     bool is_told = false;       // a refusal reaches a publisher that can repeat the message
     std::uint32_t bytes = 0;
     mqtt::PublicationRef traced{};
+    RefusalRef over{};  // the limit of its tenant for which it is sent without room
   };
   struct Held {
     dispatch::PausePtr pause;

@@ -58,6 +58,7 @@ struct InsertWait {
   std::uint64_t publish = 0;  // key in OpenPublishes; 0: the publish no longer waits
   std::size_t targets = 0;
   Reservation room{};  // of a slice
+  RefusalRef over{};   // the limit of the tenant for which all targets lack room
 };
 /// Waits for the result of an operation on a queue or stream, or of another one with a callback.
 struct QueueWait {

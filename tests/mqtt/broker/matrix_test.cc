@@ -12,16 +12,17 @@ namespace {
 
 /// A group of six letters for each Receiver, and in it one letter for each State: healthy, slow,
 /// full, tenant full, forbidden, deleted meanwhile. For the letters, see Fate; `-` cannot happen.
+/// A persistent session without the right is not matched at all, so nothing is counted for it.
 const char* row_of(Origin origin) {
   // clang-format off
   switch (origin) {  //               clean  inbox  group  queue  sink   stream retain delay
-    case Origin::client:      return "DLCDCG DLCRCG DLCRCG DLRRLG DLRR-G DLDRLG D-RRL- D--R-G";
-    case Origin::bridge:      return "DLCDCG DLCRCG DLCRCG DLRRLG DLRR-G DLDRLG D-RRL- D--R-G";
-    case Origin::rule:        return "DLCDCG DLCLCG DLCLCG DLRLLG DLRL-G DLDLLG D-FDL- ------";
-    case Origin::delayed:     return "DLCDCG DLCLCG DLCLCG DLWLLG DLWL-G DLDLLG D-WWL- ------";
-    case Origin::will:        return "DLCDCG DLCLCG DLCLCG DLCLLG DLCL-G DLDLLG D-CDL- ------";
-    case Origin::presence:    return "DLCDCG DLCLCG DLCLCG DLCLLG DLCL-G DLDLLG D-DDL- ------";
-    case Origin::birth_copy:  return "DLCDCG DLCLCG DLCLCG DLCLLG DLCL-G DLDLLG D-CDL- ------";
+    case Origin::client:      return "DLCDCG DLCRGG DLCRCG DLRRLG DLRR-G DLLRLG D-RRL- D--R-C";
+    case Origin::bridge:      return "DLCDCG DLCRGG DLCRCG DLRRLG DLRR-G DLLRLG D-RRL- D--R-C";
+    case Origin::rule:        return "DLCDCG DLCLGG DLCLCG DLRLLG DLRL-G DLLLLG D-FDL- ------";
+    case Origin::delayed:     return "DLCDCG DLCLGG DLCLCG DLWLLG DLWL-G DLLLLG D-WWL- ------";
+    case Origin::will:        return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-CDL- ------";
+    case Origin::presence:    return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-DDL- ------";
+    case Origin::birth_copy:  return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-CDL- ------";
     case Origin::dead_letter: return "------ ------ ------ DLRLLG ------ ------ ------ ------";
     case Origin::direct:      return "DLLRRR DLRRRR ------ ------ ------ ------ ------ ------";
     case Origin::retained:    return "DLLDGG DLLDGG ------ ------ ------ ------ ------ ------";
@@ -29,7 +30,7 @@ const char* row_of(Origin origin) {
   return nullptr;
 }
 /// A client's publish of QoS 0.
-constexpr const char* kAtQos0 =      "DDDDCG DDDGCG DDDCCG DDDCLG DLCC-G DDDCLG D-CCL- D--C-G";
+constexpr const char* kAtQos0 =      "DDCDCG DDDGGG DDDCCC DLCCLG DLCC-G DDLCLG D-CCL- D--C-C";
 // clang-format on
 
 Receiver column_of(queue::Kind kind) {

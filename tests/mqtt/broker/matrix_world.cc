@@ -286,7 +286,8 @@ Fate MatrixWorld::play() {
   end_state();
   pass(6 * kSecond);
   const std::size_t at_last = received();
-  pass(kSecond);
+  // A loop remembers for a minute that an inbox was behind.
+  for (int i = 0; i < 70 && !node.unrest().empty(); ++i) pass(kSecond);
 
   if (at_last > 1 || sender_->acks.size() != acks_owed_ || !node.unrest().empty())
     return Fate::wrong;

@@ -113,6 +113,8 @@ BOOST_AUTO_TEST_CASE(a_persistent_session_shares_its_window_too) {
   BOOST_CHECK(client.deliver(3) == Stored::no_room);
   client.peer.send_ack(PacketType::puback, std::get<Message>(sent[1]).packet_id);
   BOOST_TEST(acks.text == "+2");
+  BOOST_CHECK(client.deliver(3) == Stored::no_room);  // the slot is kept for the third claim
+  client.peer.session.end_wait(Source::groups);
   BOOST_CHECK(client.deliver(3, kQoS2) == Stored::sent);
   BOOST_TEST(!client.peer.session.has_received(3));
   client.peer.send_ack(PacketType::pubrec, StoredFlow::packet_id(3));

@@ -82,7 +82,8 @@ def traced(data, *subject):
 
 def sends(client, topic, payload=b"x", reason=None, **options):
     """A publish with QoS 1, and its ack."""
-    client.exchange(publish(topic, payload, 1, 9, client.version, **options), puback(9, reason))
+    ack = client.ask(publish(topic, payload, 1, 9, client.version, **options))
+    equal((ack.type, ack.packet_id, ack.reason), (PUBACK, 9, reason or 0), "the ack")
 
 
 # -- the ten causes
@@ -243,7 +244,7 @@ def test_quota():
                 traced(broker.path("data"), "topic", "#") as others:
             for number in range(5):
                 bob.send(publish("t", b"x" * 900, 1, number + 1))
-            trace.tells("refused", "rate limit of the tenant", client="bob")
+            trace.tells("refused", "has reached its TotalInboundBytesPerSecond", client="bob")
             equal(others.lines, [], "another tenant hears nothing")
 
 

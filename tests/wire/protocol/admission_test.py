@@ -105,18 +105,20 @@ def test_a_delayed_message_shares_the_fate_of_its_author():
     with Site(1, "") as site:
         clients = {name: site.node.client(f"{name}-id", user_name=name,
                                           password=add(site.data(0), name))
-                   for name in ("deleted", "banned", "disabled")}
+                   for name in ("deleted", "banned", "disabled", "renewed")}
         reader = site.node.subscriber("a", user_name="reader", password=add(site.data(0), "reader"))
         for (name, client), command in zip(clients.items(),
-                                           ("user delete", "ban user", "user disable")):
+                                           ("user delete", "ban user", "user disable",
+                                            "user delete")):
             equal(publish_many(client, "$delayed/5/a", [name]), [0])
             site.ctl(*command.split(), name)
+        add(site.data(0), "renewed")
         equal(publish_many(reader, "$delayed/6/a", [b"last"]), [0])
         equal(reader.next().payload, b"last", "the only message whose author is in good standing")
         until(lambda: "from the client banned-id of the user banned"
               in site.ctl("peek", "$delayed"), "peek shows the author")
-        equal(seen(site.data(0), "$delayed")["dropped"]["rejected"], 1, "counted drops")
-        site.node.wait_for_log('delayed message .* is dropped: .*"deleted", is deleted')
+        equal(seen(site.data(0), "$delayed")["dropped"]["rejected"], 2, "counted drops")
+        site.node.wait_for_log('delayed message .* is dropped: .*"deleted" is deleted')
         site.ctl("unban", "user", "banned")
         site.ctl("user", "enable", "disabled")
         equal({reader.next(60).payload, reader.next(60).payload}, {b"banned", b"disabled"})
@@ -128,6 +130,35 @@ def test_a_delayed_message_that_can_never_pass_is_dropped_and_counted():
         equal(publish_many(site.node.client(), "$delayed/1/small/a", [bytes(3000)]), [0])
         until(lambda: seen(site.data(0), "$delayed")["dropped"]["rejected"] == 1, "the drop")
         site.node.wait_for_log("is dropped: .*max_bytes of the queue small")
+
+
+def two_queues(limit):
+    return f"[tenant.default]\n{limit}\n" + "".join(
+        f'[[queue]]\nname = "{name}"\nfilter = "new/#"\n' for name in "ab")
+
+
+@OWN
+def test_delayed_messages_drain_the_total_that_they_have_filled():
+    for qos in (0, 1):
+        with Site(1, two_queues("TotalQueueBytes = 100000")) as site:
+            workers = [site.node.subscriber((f"$queue/{name}", 1)) for name in "ab"]
+            site.node.client().send(*(publish("$delayed/1/new/a", bytes(9000), qos, n + 1)
+                                      for n in range(10)))
+            for worker in workers * 10:
+                equal(worker.next().topic, "new/a")
+
+
+@OWN
+def test_limits_of_fan_out_are_named_and_a_rate_lets_all_copies_pass():
+    with Site(1, two_queues("TotalPersistentFanOutBytesPerSeconds = 10000\n"
+                            "MaxPersistentFanoutBytes = 30000")) as site:
+        writer = site.node.client()
+        equal(publish_many(writer, "new/a", [bytes(12_000)]), [0])
+        site.node.subscriber(("$share/g/group", 1), ("session", 1), name="kept", version=4,
+                             clean=False)
+        for topic in ("new/a", "group", "session"):
+            words = why(writer.ask(publish(topic, bytes(40_000), 1, 1)))
+            check("not fit within MaxPersistentFanoutBytes" in words, f"{topic}: {words}")
 
 
 @OWN

@@ -6,6 +6,7 @@ import os
 import sys
 
 from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import main, memory, on_one_and_three
