@@ -23,9 +23,11 @@ void put_info(std::string& out, const PublicationInfo& info) {
   char* at = head;
   *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U) |
                             unsigned{info.marks} << kMarksShift);
+#pragma GCC unroll 8
   for (int shift = 56; shift >= 0; shift -= 8) {
     *at++ = static_cast<char>((info.publisher.epoch.node.value >> shift) & 0xff);
   }
+#pragma GCC unroll 6
   for (const std::uint64_t v : {info.publisher.epoch.number.value, info.publisher.session,
                                 info.sequence, info.retain_number, info.stamp_ms, info.expiry_ms}) {
     at = write_varint(at, v);
@@ -51,7 +53,10 @@ void put_publication(std::string& out, const PublicationView& publication) {
   }
 }
 
-bool read_publication(Reader& reader, PublicationView& publication) {
+/// A message of a queue is read several times on its way. The copy of the reader stays in
+/// registers.
+[[gnu::flatten]] bool read_publication(Reader& from, PublicationView& publication) {
+  Reader reader = from;
   const unsigned flags = reader.u8();
   PublicationInfo& info = publication.info;
   info.retain = (flags & kRetain) != 0;
@@ -73,6 +78,7 @@ bool read_publication(Reader& reader, PublicationView& publication) {
                           publication.properties.size() > kMaxBytes ||
                           publication.payload.size() > kMaxBytes;
   if (impossible) reader.fail();
+  from = reader;
   return reader.ok();
 }
 

@@ -424,10 +424,6 @@ void Broker::session_over(Connection& connection) {
 // -- publications
 
 void Broker::publish(Connection& from, mqtt::PublicationView& publication) {
-  if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
-    return client_publishes_.receive_dead_letter(from, publication);
-  ++connections_.counts(from.position).received;
-  traffic_.published(publication.tenant, from.session().client_id(), publication);
   client_publishes_.receive(from, publication);
 }
 

@@ -256,8 +256,9 @@ class Broker final : public ConnectionHost {
   HeldPublishes held_;
   PublishAdmission admission_{loop_, {inbox_, inserts_, appends_, held_}};
   Ingress ingress_{loop_, {admission_, open_, held_, publishes_}};
-  ClientPublishes client_publishes_{
-      loop_, {tenant_limits_, direct_, open_, nodes_, queues_, publishes_, held_, ingress_}};
+  ClientPublishes client_publishes_{loop_,
+                                    {connections_, traffic_, tenant_limits_, direct_, open_, nodes_,
+                                     queues_, publishes_, held_, ingress_}};
   Wills wills_{loop_, tenant_limits_, ingress_};
   DueMessages due_{loop_, ingress_};
   QueueIntents intents_{loop_, queues_, appends_, due_};

@@ -170,7 +170,6 @@ class Dispatch {
   /// InboxMatches::of). The deliveries appear in inserts() and take_unlogged().
   void deliver_slice(const mqtt::PublicationRef& publication,
                      std::vector<const dist::InboxRoute*> routes);
-  bool reaches_fleet(std::string_view tenant, std::string_view topic);
   /// Delivers a publication from another loop.
   void receive(const LoopItem& item, mqtt::TimeMs now_ms);
 

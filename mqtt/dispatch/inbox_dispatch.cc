@@ -7,11 +7,6 @@ namespace skald::dispatch {
 
 using codec::QoS;
 
-bool Dispatch::reaches_fleet(std::string_view tenant, std::string_view topic) {
-  const MatchEntry& entry = match(tenant, topic);
-  return entry.routes.inboxes != nullptr && entry.routes.inboxes->is_fleet();
-}
-
 /// Adds the deliveries for the matching inboxes to inserts_ and unlogged_. If there are any, counts
 /// the publication once.
 void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,

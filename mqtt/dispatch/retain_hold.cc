@@ -37,7 +37,10 @@ RetainHold::Held& RetainHold::find(std::uint64_t session, std::uint64_t number) 
   const auto queue = queues_.find(session);
   SKALD_ASSERT(queue != queues_.end());
   std::deque<Held>& all = queue->second.held;
-  const auto held = std::ranges::lower_bound(all, number, {}, &Held::number);
+  // Answers mostly come in order.
+  const auto held = all.front().number == number
+                        ? all.begin()
+                        : std::ranges::lower_bound(all, number, {}, &Held::number);
   SKALD_ASSERT(held != all.end() && held->number == number && held->awaits > 0);
   return *held;
 }

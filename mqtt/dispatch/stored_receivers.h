@@ -31,7 +31,6 @@ inline const dist::InboxMatches* storing_inboxes(const MatchEntry& entry, codec:
 }
 
 inline bool is_stored(const MatchEntry& entry, codec::QoS qos) {
-  if (!entry.has_inboxes_or_groups()) return false;
   const auto stores = [qos](const SharedTarget& one) { return storing_queue(one, qos) != nullptr; };
   return std::ranges::any_of(entry.groups, stores) || storing_inboxes(entry, qos) != nullptr;
 }

@@ -150,7 +150,8 @@ void StorageAccounts::stop() {
 }
 
 /// Asks the budgets at most once a millisecond, and again after each reservation that has ended.
-inline const tenant::Room& StorageAccounts::room_of(StorageAccount& account, Place place) {
+[[gnu::always_inline]] inline const tenant::Room& StorageAccounts::room_of(StorageAccount& account,
+                                                                           Place place) {
   const auto at = static_cast<std::size_t>(place);
   if (std::exchange(account.asked_ms[at], now_ms_) != now_ms_)
     account.rooms[at] = node_.budgets.room(account.tenant, place);
@@ -242,8 +243,10 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
 }
 
 /// Judges the configured limits: the tenant's totals, and those of the receivers.
-inline Verdict StorageAccounts::judge_limits(StorageAccount& account, const Demand& demand,
-                                             const Cost& cost, Grant& grant, Receivers receivers) {
+[[gnu::always_inline]] inline Verdict StorageAccounts::judge_limits(StorageAccount& account,
+                                                                    const Demand& demand,
+                                                                    const Cost& cost, Grant& grant,
+                                                                    Receivers receivers) {
   if (account.max_space_bytes == 0 && account.max_queue_bytes == 0) return receivers(grant);
   RefusalRef over = reserve_totals(account, demand, cost, grant);
   // A tenant that has reached a total can still clear its retained messages.

@@ -93,7 +93,8 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
 
 /// A resent QoS 2 publish is checked like a new one, because only its packet id says that it is the
 /// same message.
-inline bool ClientPublishes::passes_checks(Connection& from, mqtt::PublicationView& publication) {
+[[gnu::always_inline]] inline bool ClientPublishes::passes_checks(
+    Connection& from, mqtt::PublicationView& publication) {
   Session& session = from.session();
   if (is_recorded(session, publication) && session.accepted_before()) [[unlikely]] {
     if (const ReasonCode fault = session.validate_resent(); codec::is_error(fault))
@@ -127,16 +128,17 @@ inline bool ClientPublishes::passes_checks(Connection& from, mqtt::PublicationVi
   return !why || refuse(from, publication, PublishOutcome::refused(why));
 }
 
-/// Returns false, and does nothing, if the message needs room or a commit.
-inline bool ClientPublishes::dispatch_at_once(Connection& from,
-                                              mqtt::PublicationView& publication) {
+/// Returns false if the publish is refused at once.
+[[gnu::always_inline]] inline bool ClientPublishes::pass_on(Connection& from,
+                                                            mqtt::PublicationView& publication) {
   Session& session = from.session();
   if (publication.info.retain || is_recorded(session, publication) || from.peer().queue ||
       parts_.held.holds(session.number) ||
       (session.limits().sparkplug && is_birth(publication.topic)))
-    return false;
+    return submit(from, publication, nullptr);
   const dispatch::MatchEntry& entry = loop_.dispatch.match(publication.tenant, publication.topic);
-  if (dispatch::is_stored(entry, publication.info.qos)) return false;
+  if (entry.has_inboxes_or_groups() && dispatch::is_stored(entry, publication.info.qos))
+    return submit(from, publication, &entry);
   const dispatch::PublishResult result =
       loop_.dispatch.publish(entry, publication, &session, loop_.now_ms);
   if (!result.pending && !result.awaits_nodes) {
@@ -149,16 +151,25 @@ inline bool ClientPublishes::dispatch_at_once(Connection& from,
   return true;
 }
 
+bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publication,
+                             const dispatch::MatchEntry* match) {
+  Publish publish = begin(from, publication);
+  publish.match = match;
+  return parts_.ingress.submit(std::move(publish), &from.session());
+}
+
 void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publication) {
-  if (!passes_checks(from, publication)) return;
+  if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
+    return receive_dead_letter(from, publication);
   Session& session = from.session();
+  ++parts_.connections.counts(from.position).received;
+  parts_.traffic.published(publication.tenant, session.client_id(), publication);
+  if (!passes_checks(from, publication)) return;
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);
   }
-  if (!dispatch_at_once(from, publication) &&
-      !parts_.ingress.submit(begin(from, publication), &session))
-    return;
+  if (!pass_on(from, publication)) return;
   if (from.sources != 0 && parts_.direct.serves(from)) [[unlikely]]
     parts_.direct.published(from, publication);
   loop_.settle_pressed(session);
@@ -168,6 +179,7 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
   parts_.nodes.burst_done(from);
 }
 
+/// The publishes of a sink carry its dead letters (mqtt/sink/message.h).
 void ClientPublishes::receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier) {
   const dist::QueueReceiver* queue = loop_.dispatch.declared(carrier.tenant, carrier.topic);
   Reader reader(carrier.payload);

@@ -8,7 +8,9 @@
 #include <string>
 
 #include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/direct/direct_messages.h"
+#include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/broker/publishing/ingress.h"
 
 namespace skald::broker {
@@ -17,6 +19,8 @@ class ClientPublishes {
  public:
   /// The parts that this class uses; they must outlive it.
   struct Parts {
+    Connections& connections;
+    Traffic& traffic;
     TenantLimits& limits;
     DirectMessages& direct;
     OpenPublishes& open;
@@ -31,13 +35,14 @@ class ClientPublishes {
 
   /// Dispatches and acknowledges the publication that the connection's session has just received.
   void receive(Connection& from, mqtt::PublicationView& publication);
-  /// The same for a sink, whose publishes carry its dead letters (mqtt/sink/message.h).
-  void receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier);
 
  private:
   bool passes_checks(Connection& from, mqtt::PublicationView& publication);
   bool admits_delay(Connection& from, mqtt::PublicationView& publication);
-  bool dispatch_at_once(Connection& from, mqtt::PublicationView& publication);
+  bool pass_on(Connection& from, mqtt::PublicationView& publication);
+  bool submit(Connection& from, const mqtt::PublicationView& publication,
+              const dispatch::MatchEntry* match);
+  void receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier);
   Publish begin(Connection& from, const mqtt::PublicationView& publication);
   bool refuse(Connection& from, const mqtt::PublicationView& publication,
               const PublishOutcome& outcome);

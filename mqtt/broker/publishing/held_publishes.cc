@@ -46,14 +46,15 @@ void HeldPublishes::hold(Publish&& publish, Session* publisher) {
                                  : kWithoutSession | publish.publication.info.publisher.session;
   const std::uint64_t number =
       hold_.hold(line, publish.publication.share(), {publish.retains, accepts});
-  Entry& entry = entries_.emplace(number, Entry{std::move(publish)}).first->second;
+  Entry& entry = entries_.try_emplace(number, std::move(publish)).first->second;
   if (publisher == nullptr) return;
   const mqtt::PublicationView& publication = entry.publish.publication;
-  parts_.appends.expect(number, entry.publish, *publisher);
+  const dispatch::MatchEntry& match = loop_.dispatch.match(publication.tenant, publication.topic);
+  if (!match.groups.empty()) parts_.appends.expect(number, entry.publish, match, *publisher);
   // If the topic has very many persistent subscribers (a fleet), pause the publisher. Such messages
   // are slow to deliver. A client that had queued many of them could not reconnect until they were
   // all done.
-  if (loop_.dispatch.reaches_fleet(publication.tenant, publication.topic))
+  if (match.routes.inboxes && match.routes.inboxes->is_fleet())
     entry.pause =
         loop_.dispatch.back_pressure().pause(*publisher, dispatch::PauseReason::many_sessions);
   if (entry.publish.packet_id == 0) return;

@@ -74,6 +74,8 @@ class HeldPublishes {
 
  private:
   struct Entry {
+    explicit Entry(Publish&& held) : publish(std::move(held)) {}
+
     Publish publish;
     inbox::Incarnation incarnation = 0;  // of the publisher's connection, for Publish::packet_id
     dispatch::PausePtr pause{};

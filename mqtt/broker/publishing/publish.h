@@ -14,7 +14,7 @@
 
 #include "mqtt/broker/access/demand.h"
 #include "mqtt/codec/types.h"
-#include "mqtt/dist/route_snapshot.h"
+#include "mqtt/dispatch/match_cache.h"
 #include "mqtt/queue/envelope.h"
 
 namespace skald::broker {
@@ -82,6 +82,8 @@ struct Publish {
   // never kept, because the pointer lasts only until the next match.
   std::shared_ptr<const dist::InboxMatches> only_inbox{};
   const dist::QueueReceiver* only_queue = nullptr;
+  /// The receivers of its topic, if they were matched just now. keep() forgets them.
+  const dispatch::MatchEntry* match = nullptr;
   Grant grant{};                         ///< set by PublishAdmission
   std::unique_ptr<std::string> names{};  ///< holds the author's names after keep()
 
@@ -97,6 +99,7 @@ struct Publish {
   }
   /// Copies all that it points to, so that it can wait.
   void keep() {
+    match = nullptr;
     if (names) return;
     publication = mqtt::PublicationView::of(publication.share());
     names = std::make_unique<std::string>(author.client_id);

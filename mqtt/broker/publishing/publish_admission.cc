@@ -28,7 +28,9 @@ Demand PublishAdmission::find_receivers(const Publish& publish) {
   if (publish.only_queue != nullptr) {
     queues_.push_back(&parts_.appends.pipeline_of(publication, *publish.only_queue));
   } else if (!publish.only_inbox) {
-    const dispatch::MatchEntry& entry = loop_.dispatch.match(publication.tenant, publication.topic);
+    const dispatch::MatchEntry& entry =
+        publish.match != nullptr ? *publish.match
+                                 : loop_.dispatch.match(publication.tenant, publication.topic);
     inboxes_ = dispatch::storing_inboxes(entry, qos);
     parts_.appends.find_pipelines(publish, entry, queues_);
   }

@@ -10,7 +10,9 @@ void Publishes::hand_out(Publish& publish, Session* publisher) {
   const dispatch::PublishResult result =
       publish.only_queue != nullptr ? dispatch.put_into(*publish.only_queue)
       : publish.only_inbox          ? dispatch.put_into(publish.only_inbox, publish.publication)
-                           : dispatch.publish(publish.publication, publisher, loop_.now_ms);
+      : publish.match != nullptr
+          ? dispatch.publish(*publish.match, publish.publication, publisher, loop_.now_ms)
+          : dispatch.publish(publish.publication, publisher, loop_.now_ms);
   if (result.pending || result.awaits_nodes) {
     send(publish, publisher, result);
   } else {

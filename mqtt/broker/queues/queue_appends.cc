@@ -344,11 +344,10 @@ void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
 }
 
 void QueueAppends::expect(std::uint64_t number, const Publish& publish,
-                          session::Session& publisher) {
+                          const dispatch::MatchEntry& match, session::Session& publisher) {
   const mqtt::PublicationView& publication = publish.publication;
   Expected expected{DeferredAck::credit_for(publication.size_bytes() + publish.author_bytes()), {}};
-  find_pipelines(publish, loop_.dispatch.match(publication.tenant, publication.topic),
-                 expected.pipelines);
+  find_pipelines(publish, match, expected.pipelines);
   for (Pipeline* pipeline : expected.pipelines) count_on_way(*pipeline, expected.bytes, &publisher);
   if (!expected.pipelines.empty()) expected_.emplace(number, std::move(expected));
 }

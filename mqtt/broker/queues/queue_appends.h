@@ -80,7 +80,8 @@ class QueueAppends final : public ReceiverKind {
   /// Announces a publish that will reach its queues only after another commit (held_publishes.h).
   /// It counts against the queues' room from now until forget_expected(). This lets a queue that is
   /// behind pause the publisher early.
-  void expect(std::uint64_t number, const Publish& publish, session::Session& publisher);
+  void expect(std::uint64_t number, const Publish& publish, const dispatch::MatchEntry& match,
+              session::Session& publisher);
   void forget_expected(std::uint64_t number);
   /// The marks (queue/dead_letter.h) with which a message enters the queue `id`.
   std::uint8_t marks_for(std::string_view tenant, std::string_view id, std::uint8_t marks) const {
