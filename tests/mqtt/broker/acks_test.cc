@@ -1,7 +1,7 @@
 // Tests when acknowledgements are sent.
 #include <boost/test/unit_test.hpp>
 
-#include "tests/mqtt/broker/world.h"
+#include "tests/mqtt/broker/plain_client.h"
 
 namespace skald::broker::acks_test {
 namespace {
@@ -45,6 +45,23 @@ BOOST_AUTO_TEST_CASE(none_leaves_after_the_end_of_the_epoch) {
   world.pass(3 * kSecond);
   BOOST_TEST(world.count("puback") == 0U);
   BOOST_TEST(writer.is_closed());
+}
+
+/// The node dies before the inbox has heard that the first publish is done. So the second one
+/// counts as its resend.
+BOOST_AUTO_TEST_CASE(a_publish_with_an_accepted_packet_id_is_validated) {
+  World world;
+  PlainClient first(world.node, {"device", kHour});
+  first.publish("t", "x", QoS::exactly_once);
+  for (int i = 0; i < 1000 && first.acks.empty(); ++i) world.pass(kMillisecond);
+  world.node.crash();
+  world.node.start();
+  world.pass(3 * kSecond);
+  PlainClient second(world.node, {"device", kHour});
+  second.publish("$share/reserved", "x", QoS::exactly_once);
+  world.pass(kSecond);
+  BOOST_REQUIRE(first.acks.size() == 1 && second.acks.size() == 1);
+  BOOST_CHECK(second.acks[0].reason == codec::ReasonCode::not_authorized);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -39,6 +39,7 @@ def expect_cause(site, client_id, words):
     until(lambda: words in json.dumps(ask(site.data(0), "client", client_id)["story"]), "the story")
 
 
+@slow
 @OWN
 @memory(100)
 def test_a_long_client_id_is_admitted_with_each_message():
@@ -124,12 +125,42 @@ def test_a_delayed_message_shares_the_fate_of_its_author():
         equal({reader.next(60).payload, reader.next(60).payload}, {b"banned", b"disabled"})
 
 
+@slow
 @OWN
 def test_a_delayed_message_that_can_never_pass_is_dropped_and_counted():
     with Site(1, SMALL_QUEUE) as site:
         equal(publish_many(site.node.client(), "$delayed/1/small/a", [bytes(3000)]), [0])
         until(lambda: seen(site.data(0), "$delayed")["dropped"]["rejected"] == 1, "the drop")
         site.node.wait_for_log("is dropped: .*max_bytes of the queue small")
+
+
+@OWN
+def test_a_bridge_drops_what_can_never_pass_at_either_end():
+    with Site(1, SMALL_QUEUE) as far, Site(1, SMALL_QUEUE + f"""[[bridge]]
+name = "far"
+addresses = ["127.0.0.1:{far.node.port}"]
+topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
+""") as near:
+        for sender, receiver, prefix in ((near, far, "up"), (far, near, "down")):
+            reader, writer = receiver.node.subscriber("small/good"), sender.node.client()
+            until(lambda: publish_many(writer, f"{prefix}/large", [bytes(3000)]) == [0], "a route")
+            publish_many(writer, f"{prefix}/good", [b"x"])
+            equal(reader.next().payload, b"x", "the next message")
+
+
+@OWN
+def test_a_dead_letter_that_can_never_fit_does_not_stop_its_sink():
+    larger_queue, small_sink = SMALL_QUEUE.replace("2000", "15000"), MOVED + "max_bytes = 4096\n"
+    with Site(1, larger_queue + MOVED) as site:
+        reader, writer = site.node.subscriber("new"), site.node.client("w")
+        for topic in ("small/a", "old/small/a"):  # the row waits for the full queue
+            equal(publish_many(writer, topic, [bytes(10_000)]), [0])
+        site.reload(larger_queue + small_sink)
+        until(lambda: seen(site.data(0), "dead:moved")["max_bytes"] < 10_000, "the new limit")
+        site.reload(SMALL_QUEUE + small_sink)
+        until(lambda: publish_many(writer, "old/new", [b"x"]) == [0], "the queue has room again")
+        equal(reader.next().payload, b"x", "the next row")
+        check(seen(site.data(0), "dead:moved")["counts"]["refused"] > 0, "it is not counted")
 
 
 def two_queues(limit):
