@@ -13,7 +13,7 @@ boost_test_optimised = declare_dependency(dependencies: test_main, compile_args:
 
 # For tests that need the machine for themselves. They come last, because Meson lets all other tests
 # end before each of them.
-alone = {'is_parallel': false, 'priority': -1}
+alone = {'is_parallel': false, 'priority': -1, 'suite': 'slow'}
 
 # A folder comes after those whose test libraries it uses.
 subdir('tools/house')

@@ -77,7 +77,8 @@ def main(path):
             print(f"{test.get('stdout') or ''}FAIL, but with exit code 0: {test['name']}")
     passed, failed, skipped = (sum(column) for column in zip((0, 0, 0), *map(count, tests)))
     if skipped:
-        print(f"{skipped} skipped: what they need is not here")
+        print(f"{skipped} skipped: what they need is not here" +
+              (", or they are slow" if os.environ.get("SKALD_QUICK") else ""))
     print(f"{passed} passed, {failed} failed")
     return 1 if failed or not passed else 0
 

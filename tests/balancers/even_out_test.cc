@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(a_leader_with_stale_settings_changes_no_count) {
   BOOST_TEST(replica_cnt(view).empty());
 }
 
-BOOST_AUTO_TEST_CASE(random_sizes_and_zones_come_to_rest) {
+BOOST_AUTO_TEST_CASE(random_sizes_and_zones_come_to_rest, *boost::unit_test::label("slow")) {
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
     Random random(seed);
     Scene scene = grown(random.between(4, 12), random.between(8, 24));

@@ -147,7 +147,8 @@ bool could_survive_a_zone(const Scene& scene, std::size_t voters) {
   return seats >= voters;
 }
 
-BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided) {
+BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided,
+                     *boost::unit_test::label("slow")) {
   std::size_t judged = 0;
   for (std::uint64_t seed = 1; seed <= seeds() / 5; ++seed) {
     const std::vector<Balancer> balancers = balancers_of(StoreKind::inbox, {});

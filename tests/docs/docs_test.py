@@ -17,7 +17,7 @@ import sys
 from tests.docs import elsewhere
 from tests.docs.page import blocks, guides, prose, read
 from tests.docs.reader import file_name
-from tests.wire.harness import Skip, brokers, folder, have, main, split_help
+from tests.wire.harness import Skip, brokers, folder, have, main, slow, split_help
 from tools.testbed import ROOT, Node, check
 
 OWN = brokers(None)
@@ -67,6 +67,7 @@ def cases_of_pages():
     return {f"test_follow_{name}": case_for(pages) for name, pages in paths.items()}
 
 
+@slow
 @OWN
 def test_a_wrong_page_fails():
     for text, complaint in (
@@ -106,6 +107,7 @@ def help_of(*words):
     return subprocess.check_output([Node.program, *words, "--help"], text=True)
 
 
+@slow
 @OWN
 def test_commands_in_running_text_exist():
     for page in guides():

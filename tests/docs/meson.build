@@ -1,2 +1,2 @@
 test('docs', python, env: python_env, args: [files('docs_test.py'), skald_program],
-  suite: 'wire', timeout: 900, priority: 1)
+  suite: ['wire', 'slow'], timeout: 900, priority: 1)

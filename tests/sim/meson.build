@@ -44,32 +44,36 @@ sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery
   include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 
+# The world, its first seed, and the number of seeds.
 sim_runs = {
-  'ranges': '--seeds 300',
-  'mqtt': '--world mqtt --seeds 60',
-  'skewed clocks': '--world mqtt --nodes 3 --first 1000001 --seeds 30',
-  'splits': '--world splits --nodes 3 --seeds 30',
-  'kills': '--world kills --nodes 3 --seeds 20',
-  'members': '--world members --seeds 30',
-  'scaling': '--world members --first 17000001 --seeds 4',
-  'gathered leaders': '--world members --first 18000001 --seeds 20',
-  'groups': '--world mqtt --nodes 3 --first 20000001 --seeds 20',
-  'presence': '--world splits --nodes 3 --first 60000001 --seeds 20',
-  'upgrades': '--world members --first 19000001 --seeds 6',
-  'room': '--world room --seeds 10',
-  'room of three': '--world room --nodes 3 --seeds 6',
-  'workers': '--world workers --seeds 30',
-  'workers of three': '--world workers --nodes 3 --seeds 30',
-  'streams': '--world streams --seeds 20',
-  'streams of four': '--world streams --nodes 4 --seeds 20',
-  'receipts': '--world receipts --seeds 20',
-  'receipts of three': '--world receipts --nodes 3 --seeds 20',
-  'regressions': '--regressions regression_seeds.txt',
-  'deaths': '--deaths 200',
+  'ranges': ['', 1, 300],
+  'mqtt': ['--world mqtt', 1, 60],
+  'skewed clocks': ['--world mqtt --nodes 3', 1000001, 30],
+  'splits': ['--world splits --nodes 3', 1, 30],
+  'kills': ['--world kills --nodes 3', 1, 20],
+  'members': ['--world members', 1, 30],
+  'scaling': ['--world members', 17000001, 4],
+  'gathered leaders': ['--world members', 18000001, 20],
+  'groups': ['--world mqtt --nodes 3', 20000001, 20],
+  'presence': ['--world splits --nodes 3', 60000001, 20],
+  'upgrades': ['--world members', 19000001, 6],
+  'room': ['--world room', 1, 10],
+  'room of three': ['--world room --nodes 3', 1, 6],
+  'workers': ['--world workers', 1, 30],
+  'workers of three': ['--world workers --nodes 3', 1, 30],
+  'streams': ['--world streams', 1, 20],
+  'streams of four': ['--world streams --nodes 4', 1, 20],
+  'receipts': ['--world receipts', 1, 20],
+  'receipts of three': ['--world receipts --nodes 3', 1, 20],
 }
 # Simulated time can wait, so these runs yield the CPU to tests with real nodes.
 nice = find_program('nice')
-foreach name, arguments : sim_runs
-  test('sim ' + name, nice, args: [sim, arguments.split()], workdir: meson.current_source_dir(),
-    timeout: 300)
+foreach name, run : sim_runs
+  test('sim ' + name, nice, timeout: 300,
+    args: [sim, '@0@ --first @1@ --seeds 2'.format(run[0], run[1]).split()])
+  test('sim more ' + name, nice, timeout: 300, suite: 'slow',
+    args: [sim, '@0@ --first @1@ --seeds @2@'.format(run[0], run[1] + 2, run[2] - 2).split()])
 endforeach
+test('sim regressions', nice, args: [sim, '--regressions', files('regression_seeds.txt')],
+  timeout: 300)
+test('sim deaths', nice, args: [sim, '--deaths', '200'], timeout: 300, suite: 'slow')

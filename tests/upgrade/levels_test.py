@@ -10,7 +10,7 @@ from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.weather_test import metrics
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Cluster, Node, WireError, check, equal, free_ports, until
 from tools.testbed.packets import PUBACK, publish
 
@@ -44,6 +44,7 @@ def answers(data, words, *arguments, fails=False):
     until(says, words, READY)
 
 
+@slow
 @OWN
 def test_a_single_node_and_its_backups():
     with folder() as place:
@@ -98,6 +99,7 @@ def roll(cluster, program, indexes=(0, 1, 2)):
         cluster.wait_until_ready(READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_joining_keeps_the_level_of_the_cluster():
@@ -148,6 +150,7 @@ def upgrade(cluster, load):
     load.verify_away(load.acknowledged)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_release_rolls_in_back_and_in_and_is_raised_under_load():

@@ -13,7 +13,7 @@ from tests.upgrade import level_2, pin, stored
 from tests.upgrade.levels_test import await_level
 from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.cluster.cluster_test import READY
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
@@ -224,6 +224,7 @@ def unpacked(name, count=1):
         yield cluster
 
 
+@slow
 @OWN
 def test_the_archives_have_every_kind_of_record():
     for release in ("1.0.0", "1.1.0"):
@@ -245,6 +246,7 @@ def test_a_node_opens_and_stays_at_level_1_until_it_is_raised():
         all_is_there(cluster)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster_opens():
@@ -257,6 +259,7 @@ def test_a_cluster_opens():
         await_level(cluster.data(0), 1)
 
 
+@slow
 @OWN
 def test_a_backup_is_restored():
     with unpacked("1.0.0-cluster") as cluster:
@@ -266,6 +269,7 @@ def test_a_backup_is_restored():
         await_level(cluster.data(0), 1)
 
 
+@slow
 @OWN
 def test_a_restored_directory_opens_and_its_pending_work_is_done():
     with unpacked("1.0.0-cluster") as cluster:
@@ -282,6 +286,7 @@ def test_a_restored_directory_opens_and_its_pending_work_is_done():
         until(is_done, "no intent is left")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_grows_to_three():
@@ -294,6 +299,7 @@ def test_a_node_grows_to_three():
         await_level(cluster.data(1), 1)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_a_cluster_and_a_backup_of_level_2_open():

@@ -18,7 +18,7 @@ from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Cluster, Node, check, equal, free_ports, until
 
 OWN = brokers(None)
@@ -85,6 +85,7 @@ def roll_slowly(cluster, mixed, program, indexes=(0, 1, 2)):
         mixed.proceed(STEPS)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
@@ -128,6 +129,7 @@ def features_work(cluster):
           "Session Present after an end in bulk")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
@@ -164,6 +166,7 @@ def test_the_comparison_finds_another_value_and_another_key():
                    if stored.kind_of(one) == "retained"}, {("a", "left"), (topic, payload)})
 
 
+@slow
 @OWN
 def test_only_data_of_its_level_goes_back_to_the_last_release():
     for level, env in ((BASE_LEVEL, AT_BASE_LEVEL), (LEVEL, None)):

@@ -46,7 +46,7 @@ foreach subject, names : wire_tests
       args: [files(subject / name + '.py'), skald_program], suite: 'wire')
   endforeach
 endforeach
-test('wire-huge_message', python, env: python_env, timeout: 120, suite: 'wire', kwargs: alone,
+test('wire-huge_message', python, env: python_env, timeout: 120, kwargs: alone,
   args: [files('storage/huge_message_test.py'), skald_program])
 
 slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',

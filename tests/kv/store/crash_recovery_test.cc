@@ -326,7 +326,7 @@ void World::crash_or_restart() {
   }
 }
 
-BOOST_AUTO_TEST_CASE(both_stores_crashed_at_every_call) {
+BOOST_AUTO_TEST_CASE(both_stores_crashed_at_every_call, *boost::unit_test::label("slow")) {
   std::uint64_t runs = 0;
   for (const std::uint64_t seed : {1, 2}) {
     World clean({.seed = seed, .steps = 25});
@@ -341,7 +341,7 @@ BOOST_AUTO_TEST_CASE(both_stores_crashed_at_every_call) {
   BOOST_TEST(runs > 500);
 }
 
-BOOST_AUTO_TEST_CASE(random_faults) {
+BOOST_AUTO_TEST_CASE(random_faults, *boost::unit_test::label("slow")) {
   std::uint64_t acked = 0;
   std::uint64_t restarts = 0;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {

@@ -82,7 +82,8 @@ BOOST_AUTO_TEST_CASE(everything_comes_once_without_accidents) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(qos_2_comes_exactly_once_wherever_one_cut_is) {
+BOOST_AUTO_TEST_CASE(qos_2_comes_exactly_once_wherever_one_cut_is,
+                     *boost::unit_test::label("slow")) {
   for (const codec::Version version : {codec::Version::v5, codec::Version::v311}) {
     for (const Accident accident : kAccidents) {
       for (std::size_t at = 1; at < 140; at += version == codec::Version::v5 ? 1 : 3) {
@@ -151,7 +152,8 @@ void check_that_a_new_message_arrives(World& world, Side loser) {
   BOOST_REQUIRE((payloads(world.brokers[other(loser)]) == std::vector<std::string>{"old", "new"}));
 }
 
-BOOST_AUTO_TEST_CASE(a_second_accident_does_not_hide_the_loss_of_a_session) {
+BOOST_AUTO_TEST_CASE(a_second_accident_does_not_hide_the_loss_of_a_session,
+                     *boost::unit_test::label("slow")) {
   for (const Side loser : {Side::local, Side::remote}) {
     for (const Accident accident : kAccidents) {
       for (std::size_t at = 0; at < 8; ++at) {

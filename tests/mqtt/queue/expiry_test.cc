@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(one_command_sweeps_a_bounded_part) {
   BOOST_TEST(records.size() == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(a_rebuilt_replica_sweeps_alike) {
+BOOST_AUTO_TEST_CASE(a_rebuilt_replica_sweeps_alike, *boost::unit_test::label("slow")) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Twins twins(seed);
     for (int i = 0; i < 1000; ++i) twins.step();

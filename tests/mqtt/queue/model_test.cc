@@ -172,7 +172,8 @@ class Script {
   bool is_busy_ = false;
 };
 
-BOOST_AUTO_TEST_CASE(random_scripts_against_the_model_and_a_rebuilt_replica) {
+BOOST_AUTO_TEST_CASE(random_scripts_against_the_model_and_a_rebuilt_replica,
+                     *boost::unit_test::label("slow")) {
   Counters sum;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     BOOST_TEST_CONTEXT("seed " << seed) {

@@ -4,7 +4,7 @@ import pathlib
 import subprocess
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.deb import manual
 from tools.testbed import ROOT, Node, check, equal
 
@@ -36,6 +36,7 @@ def check_completion(script):
         equal(got.split(), wanted, line)
 
 
+@slow
 @brokers(None)
 def test_page_and_completion_follow_the_help():
     commands = list(manual.walk(Node.program))

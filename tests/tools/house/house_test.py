@@ -206,6 +206,7 @@ def check_rules():
 
 
 def check_counting():
+    timed = {"starttime": 5, "duration": 9, "stderr": "program CPU: 1.5 s user, 0.5 s system"}
     for entry, expected in COUNTED:
         yield f"{entry} counts {expected}", count_tests.count(entry) == expected
     with tempfile.TemporaryDirectory() as folder:
@@ -213,11 +214,13 @@ def check_counting():
         with contextlib.redirect_stdout(io.StringIO()) as out:
             codes = [count_tests.main(log)]
             with open(log, "w", encoding="utf-8") as file:
-                file.write(json.dumps({"name": "a", "result": "OK"}) + "\n")
+                file.write(json.dumps({"name": "a", "result": "OK", **timed}) + "\n")
             codes.append(count_tests.main(log))
+        yield "the times are told", "took 9 s, and 2 s of CPU" in out.getvalue()
         yield "no log is a failure", codes == [1, 0] and "0 passed, 1 failed\n" in out.getvalue()
         with open(log, "w", encoding="utf-8") as file:
-            json.dump({"name": "mute", "result": "OK", "stdout": "1 passed, 1 failed\n"}, file)
+            json.dump({"name": "mute", "result": "OK", "stdout": "1 passed, 1 failed\n", **timed},
+                      file)
         with contextlib.redirect_stdout(io.StringIO()) as out:
             code = count_tests.main(log)
         yield "a failure with exit code 0 is named", code == 1 and "mute" in out.getvalue()

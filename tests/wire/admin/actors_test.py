@@ -5,7 +5,7 @@ import sys
 
 from tests.wire.admin.ctl_commands_test import ask, away, node
 from tests.wire.admin.ctl_test import READY
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.sessions.resumption_test import send
 from tools.testbed import Cluster, elapse, equal, until
 
@@ -61,6 +61,7 @@ def test_sessions_are_counted_and_listed_one_by_one():
         equal(page("--after", "default/b"), (["default/c"], False))
 
 
+@slow
 @OWN
 @memory(400)
 def test_replicas_and_balancers_of_a_cluster_under_load():

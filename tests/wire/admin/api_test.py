@@ -11,7 +11,7 @@ import subprocess
 import urllib.parse
 
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
-from tests.wire.harness import MB, Bystander, brokers, folder, main, memory
+from tests.wire.harness import MB, Bystander, brokers, folder, main, memory, slow
 from tools.testbed import Node, check, equal, free_ports, until
 from tools.testbed.packets import puback, publish
 
@@ -345,6 +345,7 @@ def test_requests_that_are_none():
         bystander.well("a client beside broken requests")
 
 
+@slow
 @OWN
 @memory(64)
 def test_a_flood_of_strangers_keeps_no_operator_out():

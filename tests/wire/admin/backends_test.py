@@ -7,7 +7,7 @@ import socket
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served, send
 from tests.wire.admin.https_test import Secure
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, publish, user
 
@@ -52,6 +52,7 @@ def test_the_body_of_a_stranger_is_not_awaited():
             equal(got[9:12], status)
 
 
+@slow
 @OWN
 def test_many_requests_wait_and_none_fails():
     with Served(descriptors=4096) as broker:

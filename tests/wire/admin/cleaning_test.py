@@ -7,7 +7,7 @@ import sys
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.ctl_test import ctl
-from tests.wire.harness import brokers, main, memory, on_one_and_three
+from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import leave, subscribe_all
 from tools.testbed import PATIENCE, Node, check, elapse, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, puback, publish
@@ -94,6 +94,7 @@ FULL = {"sessions": 3, "retained": ["a"], "queues": [1, 1], "states": 3, "routed
 EMPTY = {"sessions": 0, "retained": [], "queues": [], "states": 0, "routed": False, "bans": 0}
 
 
+@slow
 @on_one_and_three
 def test_a_new_tenant_inherits_nothing(count):
     with Site(count) as site:
@@ -108,6 +109,7 @@ def test_a_new_tenant_inherits_nothing(count):
         equal(site.ask("tenants", deleted="true")["tenants"], [])
 
 
+@slow
 @OWN
 def test_at_level_1_a_deleted_tenant_waits_for_its_purge():
     with Site(1, env={"node.founding_level": 1}) as site:
@@ -127,6 +129,7 @@ def test_at_level_1_a_deleted_tenant_waits_for_its_purge():
         equal(holdings(site, "shop"), EMPTY)
 
 
+@slow
 @on_one_and_three
 def test_a_purged_tenant_keeps_its_settings(count):
     with Site(count) as site:
@@ -142,6 +145,7 @@ def test_a_purged_tenant_keeps_its_settings(count):
         equal(holdings(site, "shop2"), FULL)
 
 
+@slow
 @on_one_and_three
 def test_sessions_end_by_their_conditions(count):
     with Site(count) as site:
@@ -179,6 +183,7 @@ def test_the_deletion_of_a_tenant_asks_at_a_terminal():
             equal(done.returncode, code)
 
 
+@slow
 @on_one_and_three
 def test_an_operator_stores_nothing_in_a_deleted_tenant(count):
     with Site(count) as site:
@@ -190,6 +195,7 @@ def test_an_operator_stores_nothing_in_a_deleted_tenant(count):
         equal(at_terminal(site, "tenant delete gone --forget", b"yes\n").returncode, 0)
 
 
+@slow
 @on_one_and_three
 def test_end_of_an_unknown_id_says_so(count):
     with Site(count) as site:
@@ -200,6 +206,7 @@ def test_end_of_an_unknown_id_says_so(count):
             check('no tenant "defualt"' in site.ctl(*words.split(), "--yes", fails=True), words)
 
 
+@slow
 @memory(64)
 @on_one_and_three
 def test_retained_messages_are_cleared_by_filter_and_age(count):
@@ -216,6 +223,7 @@ def test_retained_messages_are_cleared_by_filter_and_age(count):
         equal(topics(site), ["app/1/name"])
 
 
+@slow
 @on_one_and_three
 def test_a_lowered_expiry_limit_reaches_absent_sessions(count):
     with Site(count, "[tenant.shop]\n") as site:
@@ -237,6 +245,7 @@ def test_a_raised_expiry_limit_holds_during_a_start():
         equal(sessions(site), ["away"])
 
 
+@slow
 @on_one_and_three
 def test_the_queue_of_a_removed_sink_takes_nothing_new(count):
     sink = f'[[sink]]\nname = "out"\ntype = "http"\nfilter = "a"\n' \

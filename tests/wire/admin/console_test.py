@@ -13,7 +13,7 @@ from tests.wire import harness
 from tests.wire.admin.ctl_commands_test import OWN, node
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
-from tests.wire.harness import Bystander, folder, main
+from tests.wire.harness import Bystander, folder, main, slow
 from tests.wire.process.node_test import run
 from tools.testbed import PATIENCE, Node, check, equal, until
 
@@ -115,6 +115,7 @@ def test_a_node_ends_although_a_console_stands_still():
         session.process.wait()
 
 
+@slow
 @OWN
 def test_strangers_on_the_port():
     with node() as (broker, data):

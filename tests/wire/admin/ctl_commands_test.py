@@ -9,7 +9,7 @@ import time
 from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Cluster, Node, check, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
 
@@ -61,6 +61,7 @@ def test_clients_are_searched_by_state_and_sorted_by_queue():
         check("connected or away" in ctl(data, "clients", "--state", "up", fails=True), "the error")
 
 
+@slow
 @OWN
 def test_sessions_of_any_node_are_subscribed_and_unsubscribed():
     with Cluster(spread=True) as cluster:
@@ -254,6 +255,7 @@ def test_a_wait_counts_from_its_start_and_not_from_the_last_packet():
         check(waits()[0] <= (time.monotonic() - began + 1) * 1000, "no longer than it has waited")
 
 
+@slow
 @OWN
 def test_waits_names_the_kind_of_receiver_that_pauses_a_publisher():
     """An inbox lets a probe through every 100 ms, which must not hide the wait."""
@@ -285,6 +287,7 @@ def set_size(broker, data, size):
           "the loops have the limits")
 
 
+@slow
 @OWN
 def test_a_changed_queue_limit_holds_for_a_connected_session():
     with node({"mqtt.slow_receiver_timeout_ms": 100}) as (broker, data):
@@ -342,6 +345,7 @@ def test_listeners():
                   [f"127.0.0.1:{admin}", "http", "no", "-", "no"], "in words")
 
 
+@slow
 @OWN
 @memory(400)
 def test_every_node_answers_for_the_cluster():

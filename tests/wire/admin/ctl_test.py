@@ -6,7 +6,7 @@ import stat
 import sys
 from concurrent import futures
 
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import PATIENCE, Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
@@ -104,6 +104,7 @@ def test_a_question_of_another_release_is_refused_by_its_name():
             check(b'does not know "future"' in answer, f"the answer: {answer}")
 
 
+@slow
 @OWN
 def test_a_node_stops_in_order_while_it_is_asked():
     with folder() as place:
@@ -131,6 +132,7 @@ def test_a_node_stops_in_order_while_it_is_asked():
                 answers.clear()
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster():
@@ -174,6 +176,7 @@ def goes_on(nodes):
         return False
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_dead_node_is_removed():
@@ -205,6 +208,7 @@ def test_a_dead_node_is_removed():
         cluster.kill(2)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_living_node_is_removed():
@@ -221,6 +225,7 @@ def test_a_living_node_is_removed():
         cluster.kill(0)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_leader_is_transferred():
@@ -237,6 +242,7 @@ def test_a_leader_is_transferred():
         until(lambda: goes_on(cluster.nodes), "service goes on", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_range_that_is_too_narrow_is_not_split():
@@ -249,6 +255,7 @@ def test_a_range_that_is_too_narrow_is_not_split():
         until(is_refused_as_narrow, "a refusal", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_ranges_are_split_under_load():
@@ -314,6 +321,7 @@ def work_until_a_range_is_split(cluster):
     check(len(ask(cluster.data(0), "ranges")) > 10, "there are more ranges")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_busy_range_is_split_by_its_balancer():
@@ -325,6 +333,7 @@ def test_a_busy_range_is_split_by_its_balancer():
         work_until_a_range_is_split(cluster)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_large_range_is_split_by_its_balancer():
@@ -339,6 +348,7 @@ def test_a_large_range_is_split_by_its_balancer():
         until(lambda: len(ask(cluster.data(0), "ranges")) > 10, "a range is split", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_balancer_is_tuned_on_all_nodes():
@@ -365,6 +375,7 @@ def test_a_balancer_is_tuned_on_all_nodes():
         all_have("max_commands_per_second = 10000 (as configured)")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_balancer_is_switched_off_on_all_nodes():
@@ -393,6 +404,7 @@ def test_a_balancer_is_switched_off_on_all_nodes():
         equal(ask(cluster.data(1), "status")["balancers_off"], [], "off")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_that_stops_leaves_no_range_without_a_leader():
@@ -411,6 +423,7 @@ def test_a_node_that_stops_leaves_no_range_without_a_leader():
             cluster.wait()
 
 
+@slow
 @OWN
 @memory(400)
 def test_ranges_that_lost_their_quorum_are_recovered():
@@ -434,6 +447,7 @@ def test_ranges_that_lost_their_quorum_are_recovered():
         until(lambda: len(ask(cluster.data(0), "nodes")) == 1, "one node is left", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_two_nodes_that_are_left_go_on_as_one_cluster():

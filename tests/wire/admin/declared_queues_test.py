@@ -10,7 +10,7 @@ from tests.wire.admin.ctl_commands_test import ask, away, node
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import Skip, brokers, have, main, memory
+from tests.wire.harness import Skip, brokers, have, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
 from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe, unsubscribe
@@ -120,6 +120,7 @@ def test_old_messages_are_dropped():
         equal(seen(data)["waiting"], 0)
 
 
+@slow
 @OWN
 def test_a_rejected_message_comes_again_becomes_a_dead_letter_and_is_moved_back():
     with node() as (broker, data):
@@ -160,6 +161,7 @@ def test_subscriptions_that_are_refused():
             broker.wait_for_log(words)
 
 
+@slow
 @OWN
 def test_commands():
     with node() as (broker, data):
@@ -258,6 +260,7 @@ def test_a_tenant_has_a_limited_number_of_queues():
         subscribe_all(broker.client(), "$oshare/g/x", codes=[QUOTA])
 
 
+@slow
 @OWN
 def test_queues_count_for_the_limits_of_a_tenant_on_bytes():
     spaces = ("TotalQueueBytes", "TotalPersistentSessionSpaceBytes")
@@ -292,6 +295,7 @@ def test_groups_of_clients_do_not_push_a_declared_queue_out():
         equal(seen(broker.path("data"))["waiting"], 1)
 
 
+@slow
 @OWN
 @memory(400)
 def test_in_a_cluster():
@@ -344,6 +348,7 @@ def test_the_example_for_paho():
     run_example("python", "/usr/bin/python3", "-c")
 
 
+@slow
 @OWN
 def test_the_example_for_node():
     if not os.path.exists("/usr/share/nodejs/mqtt"):

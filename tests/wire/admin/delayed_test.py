@@ -6,7 +6,7 @@ from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.declared_queues_test import (BAD_FILTER, NOT_AUTHORIZED, OWN, seen, table,
                                                    work)
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import main, memory
+from tests.wire.harness import main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, publish_many, subscribe_all
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, publish
@@ -14,6 +14,7 @@ from tools.testbed.packets import prop, publish
 BAD_TOPIC = 0x90
 
 
+@slow
 @OWN
 def test_messages_come_at_their_time_with_their_properties_and_only_then_are_retained():
     with Lasting("") as broker:
@@ -67,6 +68,7 @@ def publish_all(broker, topic, count, size):
         equal([writer.next().reason for _ in range(50)], [0] * 50)
 
 
+@slow
 @OWN
 @memory(384)
 def test_a_burst_that_falls_due_waits_for_its_receivers():
@@ -79,6 +81,7 @@ def test_a_burst_that_falls_due_waits_for_its_receivers():
             equal(len(work(reader, 6000)), 6000)
 
 
+@slow
 @OWN
 def test_they_move_into_a_session_though_they_fill_their_tenant():
     with Lasting("[tenant.default]\nTotalPersistentSessionSpaceBytes = 50_000\n") as broker:
@@ -89,6 +92,7 @@ def test_they_move_into_a_session_though_they_fill_their_tenant():
         equal(len(work(broker.client("reader", clean=False), taken)), taken)
 
 
+@slow
 @OWN
 @memory(384)
 def test_retained_ones_stay_on_disk_when_their_tenant_has_no_memory():

@@ -9,7 +9,7 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
 from tests.wire.admin.page_test import log_in, stays_at_home
 from tests.wire.certificates import Authority
-from tests.wire.harness import Bystander, Skip, brokers, folder, main, memory
+from tests.wire.harness import Bystander, Skip, brokers, folder, main, memory, slow
 from tools.testbed import WireError, check, elapse, equal, until
 from tools.testbed.packets import publish
 
@@ -54,6 +54,7 @@ class Secure(Served):
             link.close()
 
 
+@slow
 @OWN
 def test_everything_works_over_tls():
     with Secure() as broker:
@@ -98,6 +99,7 @@ def test_a_response_ends_with_a_goodbye():
         check(got.startswith(b"HTTP/1.1 200"), "an answer")
 
 
+@slow
 @OWN
 def test_plain_http_is_for_this_machine():
     far = far_address()
@@ -136,6 +138,7 @@ def test_certificates_are_read_anew():
         equal(broker.raw("GET", "/livez")[0], 200, "the old certificate serves")
 
 
+@slow
 @OWN
 def test_configurations_that_cannot_serve():
     with folder() as place:
@@ -160,6 +163,7 @@ def test_configurations_that_cannot_serve():
                 raise AssertionError(f"starts: {what}")
 
 
+@slow
 @OWN
 def test_handshakes_that_stop():
     """Each keeps its place for ten seconds at most."""
@@ -179,6 +183,7 @@ def test_handshakes_that_stop():
         check("skald_http_timeouts_total 3" in broker.plain(path="/metrics")[1], "they are counted")
 
 
+@slow
 @OWN
 @memory(64)
 def test_a_flood_of_strangers_keeps_no_operator_out():

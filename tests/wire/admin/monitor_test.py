@@ -9,7 +9,7 @@ import sys
 import time
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import Bystander, brokers, folder, main, memory
+from tests.wire.harness import Bystander, brokers, folder, main, memory, slow
 from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unsuback, unsubscribe)
@@ -182,6 +182,7 @@ def test_http_health_and_what_it_refuses():
         equal(broker.http("/livez")[0], 200)
 
 
+@slow
 @OWN
 def test_http_clients_that_are_slow_or_many():
     """They are closed after 10 s however they trickle, and never keep out who asks at once; clients
@@ -359,6 +360,7 @@ def test_metrics_are_well_formed_and_their_counters_grow():
         equal(buckets[-1], before["skald_log_sync_seconds_count", ""], "of all bounds")
 
 
+@slow
 @OWN
 @memory(96)  # of it $SYS has two thirds
 def test_metrics_of_very_many_tenants_are_bounded():
@@ -383,6 +385,7 @@ def test_http_is_off_unless_asked_for():
 
 # -- $SYS
 
+@slow
 @OWN
 def test_sys_values_for_a_new_subscriber_and_their_updates():
     names = ("version", "uptime", "clients/total", "clients/connected", "clients/disconnected",
@@ -448,6 +451,7 @@ def test_sys_ends_with_unsubscribe_and_heeds_retain_handling():
         never.exchange(PINGREQ, PINGRESP)
 
 
+@slow
 @OWN
 def test_sys_reaches_persistent_sessions_also_after_they_return():
     with Seen(data=True) as broker:
@@ -585,6 +589,7 @@ def test_events_are_counted_and_written_as_json():
             until(lambda: broker.metric(name) >= 1, f"{name}")
 
 
+@slow
 @OWN
 def test_events_of_limits_and_drops():
     # One loop: a publisher on another one would be held by bytes, not by the message.

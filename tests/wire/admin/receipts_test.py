@@ -7,7 +7,7 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import ask, node
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tests.wire.tenants.helpers import Lasting, leave, subscribe_all
 from tools.testbed import Cluster, Node, check, equal, until
@@ -37,6 +37,7 @@ def state(data, name, *more, client="door"):
     return ask(data, "receipt", client, name, *more)["receipts"][0]["state"]
 
 
+@slow
 @OWN
 def test_it_waits_for_an_offline_client_and_an_id_sends_once():
     with Lasting("") as broker:
@@ -76,6 +77,7 @@ def test_what_was_sent_without_an_ack_neither_expires_nor_ends_as_unsent():
         equal([state(data, name) for name in ("sent", "unsent")], ["unknown", "session_ended"])
 
 
+@slow
 @OWN
 def test_each_kind_of_session_tells_its_ack():
     with node() as (broker, data):
@@ -110,6 +112,7 @@ def test_rights_and_sizes_refuse():
                 check("refused" in printed and words in printed, printed)
 
 
+@slow
 @OWN
 def test_errors_say_why_and_leave_the_id_free():
     with node({"mqtt.max_queued_messages": 2}) as (broker, data):
@@ -180,6 +183,7 @@ def test_receipts_are_in_a_backup_and_end_with_their_tenant():
         equal(ask(data, "receipt", "door")["receipts"], [])
 
 
+@slow
 @OWN
 @memory(400)
 def test_any_node_reaches_any_client():

@@ -5,7 +5,7 @@ import time
 from tests.wire.admin.ctl_commands_test import ask, node
 from tests.wire.admin.ctl_test import EXPIRY, ctl
 from tests.wire.admin.declared_queues_test import BAD_FILTER, OWN, names, seen, table, work
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tools.testbed import check, equal, free_ports, until
 from tools.testbed.packets import disconnect, prop, puback, publish, user
@@ -111,6 +111,7 @@ def test_a_negative_ack_under_share_makes_a_dead_letter_at_once():
               "a group counts it")
 
 
+@slow
 @OWN
 def test_a_withheld_ack_ends_the_connection_and_charges_only_that_job():
     with Lasting(queues("ack_timeout_s = 4", deliveries=1)) as broker:
@@ -122,6 +123,7 @@ def test_a_withheld_ack_ends_the_connection_and_charges_only_that_job():
         await_counts(broker, settled=2, dead_letters=1)
 
 
+@slow
 @OWN
 def test_prefetch_shares_slow_jobs_and_is_advised():
     with Lasting("") as broker:
@@ -160,6 +162,7 @@ def test_an_unanswered_qos_2_message_does_not_block_a_second_group():
             equal(member.next().topic, topic)
 
 
+@slow
 @OWN
 def test_jobs_that_are_too_large_block_nobody():
     for tables, left in ((table(), 4500), (queues(), 0)):
@@ -213,6 +216,7 @@ def test_a_group_that_nearly_matches_is_warned_of_and_the_overview_counts():
         until(lambda: [one["in_queues"] for one in ask(data, "stats")["nodes"]] == [3], "counted")
 
 
+@slow
 @OWN
 def test_single_messages_are_seen_dropped_rejected_and_moved_back():
     with node() as (broker, data):
@@ -242,6 +246,7 @@ def test_single_messages_are_seen_dropped_rejected_and_moved_back():
               "the other one stays")
 
 
+@slow
 @OWN
 def test_a_message_that_a_sink_holds_is_rejected_moved_back_and_dropped():
     def payloads(name):

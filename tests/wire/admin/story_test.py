@@ -7,7 +7,7 @@ import time
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.client import Client
 from tools.testbed.packets import connect, disconnect, prop, publish
@@ -28,6 +28,7 @@ def wait_for_events(site, count, **name):
     return until(story, f"{count} events")
 
 
+@slow
 @OWN
 def test_a_clean_session_has_a_story_from_all_nodes():
     with Site(3, "[tenant.shop]\n") as site:
@@ -64,6 +65,7 @@ def test_a_clean_session_has_a_story_from_all_nodes():
         equal(site.ask("client", tenant="ghost", id="meter-17")["story"], [], "an unknown tenant")
 
 
+@slow
 @OWN
 def test_a_story_outlasts_a_pause_of_its_node_but_not_its_tenant():
     with Site(3) as site:
@@ -86,6 +88,7 @@ def test_a_story_outlasts_a_pause_of_its_node_but_not_its_tenant():
         equal(site.ask("topics", tenant="shop")["topics"], [])
 
 
+@slow
 @OWN
 def test_a_search_finds_parts_of_ids_page_by_page():
     with Site(3) as site:

@@ -5,7 +5,7 @@ import subprocess
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Stream, make_token, operations
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 
@@ -140,6 +140,7 @@ def follow(site, token, clients):
     stream.close()
 
 
+@slow
 @OWN
 def test_every_operation_stays_within_the_tenant():
     for count in (1, 3):
@@ -162,6 +163,7 @@ def expect_everywhere(site, token, status):
           f"status {status}")
 
 
+@slow
 @OWN
 def test_tokens_end_with_their_tenant():
     for count in (1, 3):
@@ -199,6 +201,7 @@ def test_tokens_end_with_their_tenant():
             expect_everywhere(site, stored, 401)
 
 
+@slow
 @OWN
 def test_taking_away_opens_nothing():
     with Site(1, "[tenant.shop]\n") as site:
@@ -242,6 +245,7 @@ def test_the_role_publish():
               == ["big sale/a", "orders/1", "other"], "the messages")
 
 
+@slow
 @OWN
 def test_no_restriction_is_dropped_in_silence():
     with Site(1, env={"node.founding_level": 1}) as site:

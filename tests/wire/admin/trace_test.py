@@ -10,12 +10,12 @@ import threading
 from tests.wire.admin.ctl_commands_test import ask, away
 from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
 from tests.wire.auth.auth_test import RULES, subscribes, user
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.process.node_test import run
 from tests.wire.tenants.helpers import Lasting, leave
 from tools.testbed import PATIENCE, Cluster, Node, WireError, check, elapse, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
-                                   subscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, connect, prop, puback, publish,
+                                   suback, subscribe)
 
 OWN = brokers(None)
 NO_LOCAL = 4
@@ -189,6 +189,7 @@ def test_dead_member():
             until(lambda: "while it is offline" in ctl(data, "route", "jobs"), "the member is away")
 
 
+@slow
 @OWN
 @memory(400)
 def test_minority():
@@ -235,6 +236,7 @@ def test_dropped_as_slow():
             until(has_dropped, "a message is dropped")
 
 
+@slow
 @OWN
 def test_quota():
     config = user("red/bob") + "[tenant.red]\nTotalInboundBytesPerSecond = 1000\n"
@@ -267,6 +269,7 @@ def test_the_trace_of_a_client_in_words():
         check("invalid topic filter" in ctl(data, "trace", "topic", "a/#/b", fails=True), "error")
 
 
+@slow
 @OWN
 def test_few_traces_and_what_they_cost_afterwards():
     with node() as (broker, data):

@@ -1,6 +1,6 @@
 """`busiest` and `topics`, over all nodes of a cluster."""
 from tests.wire.admin.api_site import Site
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import disconnect, publish
 
@@ -19,6 +19,7 @@ def names(rows):
     return [one["name"] for one in rows]
 
 
+@slow
 @OWN
 def test_the_numbers_of_all_nodes_add_up():
     with Site(3) as site:

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.ctl_test import ask
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, main, memory, on_one_and_three
+from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tools.testbed import check, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, publish, suback, subscribe
 
@@ -46,6 +46,7 @@ class Unequal(Site):
         return line in self.apis[0].raw("GET", "/metrics")[-1].decode().splitlines()
 
 
+@slow
 @on_one_and_three
 @memory(64)
 def test_a_tenant_grows_until_it_is_full(count):
@@ -84,6 +85,7 @@ def test_a_tenant_grows_until_it_is_full(count):
             until(lambda: site.has_metric("skald_limits_room 0"), "the metric of the drain")
 
 
+@slow
 @on_one_and_three
 def test_the_largest_holders_and_a_token_of_one_tenant(count):
     with Unequal(count) as site:
@@ -116,6 +118,7 @@ def test_a_holder_is_measured_by_its_own_limit_too():
               [("jobs", 50), ("a", 75)])
 
 
+@slow
 @brokers(None)
 def test_holders_are_found_across_the_steps_of_a_scan():
     with Unequal(1) as site:

@@ -8,7 +8,8 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import MB, Bystander, brokers, main, memory, sanitized, slack, time_factor
+from tests.wire.harness import (MB, Bystander, brokers, main, memory, sanitized, slack, slow,
+                                time_factor)
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (KINDS, PINGREQ, PINGRESP, block, connect, disconnect, frame,
                                    prop, puback, pubcomp, publish, pubrec, pubrel, string, suback,
@@ -396,6 +397,7 @@ def test_17_one_id_published_for_ever_without_release(broker):
     receiver.exchange(PINGREQ, PINGRESP)
 
 
+@slow
 @OWN
 def test_17_65535_open_flows():
     """3.x has no Receive Maximum: all ids may be open, at a bounded cost. v5: closed at the first
@@ -500,6 +502,7 @@ def test_21_names_that_mean_something_elsewhere(broker):
 
 # -- floods
 
+@slow
 @OWN
 def test_29_slow_connects():
     """Thousands of half-open connections do not keep others out, and end by themselves."""
@@ -538,6 +541,7 @@ def test_30_slow_reader_with_a_closed_window():
               f"{(broker.memory() - before) // MB} MB more")
 
 
+@slow
 @OWN
 def test_31_connection_and_takeover_flood():
     """Two thousand connects of one id and of many: the others are served meanwhile."""
@@ -600,6 +604,7 @@ def test_32_subscription_bomb():
         check(broker.memory() - before < slack(48 * MB), f"{broker.memory() - before} bytes more")
 
 
+@slow
 @OWN
 def test_32_fan_out_of_a_large_payload():
     """One publish of 1 MB to 200 subscribers that do not read shares its payload."""
@@ -623,6 +628,7 @@ def test_32_fan_out_of_a_large_payload():
 
 # -- resources of the process, configuration, leaks
 
+@slow
 @OWN
 def test_42_file_descriptors_run_out():
     """At the limit newcomers are turned away; who is in is served; there is room again later."""
@@ -690,6 +696,7 @@ def test_46_nothing_private_in_log_and_reasons(broker):
         check("canary" not in line, line)
 
 
+@slow
 def test_47_grammar_of_garbage(broker):
     """Seeded mutations of valid packets on a live connection; the fuzzers do this in earnest."""
     state = 12345

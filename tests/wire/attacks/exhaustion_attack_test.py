@@ -6,7 +6,7 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import MB, Bystander, brokers, main, memory, slack, time_factor
+from tests.wire.harness import MB, Bystander, brokers, main, memory, slack, slow, time_factor
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
                                    puback, publish, pubrec, suback, subscribe, unhex, unsubscribe,
@@ -77,6 +77,7 @@ def test_27_authentication_abuse(broker):
 
 # -- floods
 
+@slow
 @OWN
 def test_30_answers_that_are_not_read():
     """A client that asks and does not read: pings, subscriptions, unknown acks, QoS 2 repeated.
@@ -107,6 +108,7 @@ def test_30_answers_that_are_not_read():
             client.reset()
 
 
+@slow
 @OWN
 def test_31_flapping_clients():
     """Clients that connect, subscribe with a will and die, all the time: nothing stays."""
@@ -200,6 +202,7 @@ def test_33_retained_under_one_wildcard():
 
 # -- resources of the process
 
+@slow
 @OWN
 def test_28_sighup_without_descriptors():
     """SIGHUP while no file can be opened: what was in force stays, who is in is served."""
@@ -269,6 +272,7 @@ def test_a_storm_leaves_unread_only_clients_that_hung_up_after_a_lone_connect():
         check(wills < 100, f"{wills} of 200 clients that had given up were let in")
 
 
+@slow
 @OWN
 def test_43_everything_with_one_client_id():
     """Takeover, subscribe, unsubscribe, publish and shared groups on a few ids from many threads at

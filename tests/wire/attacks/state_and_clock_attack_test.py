@@ -10,7 +10,7 @@ import time
 from tests.wire.admin.monitor_test import Seen
 from tests.wire.auth.auth_test import Guarded
 from tests.wire.harness import (Bystander, brokers, folder, have, main, memory, preloaded,
-                                sanitized, slack, time_factor)
+                                sanitized, slack, slow, time_factor)
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish,
@@ -45,6 +45,7 @@ def leave_sessions(broker, names, expiry):
         broker.clients.remove(client)
 
 
+@slow
 @OWN
 @memory(48)
 def test_34_masses_of_sessions_that_stay():
@@ -86,6 +87,7 @@ def test_34_masses_of_sessions_that_stay():
         bystander.well()
 
 
+@slow
 @OWN
 def test_34_sessions_last_as_long_as_is_allowed():
     """Whatever a client asks for; what it is granted is told, and of 3.x too nothing is left."""
@@ -150,6 +152,7 @@ HTTP = [b"", b"G", b"GET /metrics HTTP/1.1\r\n", b"GET /livez HTTP/1.1\r\nX: " +
 WITH_BODY = b"GET /livez HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nffffffffffffffff\r\nx"
 
 
+@slow
 @OWN
 def test_38_requests_to_the_endpoint_of_the_operator():
     """Cut, endless, huge and false ones from hundreds of connections: memory is bounded, all are

@@ -6,7 +6,7 @@ import sys
 import time
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, have, main, memory
+from tests.wire.harness import brokers, folder, have, main, memory, slow
 from tests.wire.listeners.listener_test import (TLS, WS, Listening, TlsClient, WebClient, frame,
                                                 serves, tls_listener)
 from tools.testbed import WireError, check, equal, until
@@ -31,6 +31,7 @@ def crowd_is_sent_away(broker, port, start, new_client):
         link.close()
 
 
+@slow
 @OWN
 @memory(48)
 def test_35_handshakes_that_stop():
@@ -86,6 +87,7 @@ def test_35_client_certificate_that_has_expired():
             equal(TlsClient(broker.ports[TLS], authority).login("none"), 0, "without a certificate")
 
 
+@slow
 @OWN
 @memory(48)
 def test_36_requests_that_stop():
@@ -123,6 +125,7 @@ def test_36_frames_that_promise_much_and_pings():
         serves(other)
 
 
+@slow
 @OWN
 @memory(48)
 def test_37_proxy_headers_that_stop():

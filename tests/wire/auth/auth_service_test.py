@@ -6,7 +6,7 @@ import time
 
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends,
                                        subscribes, user)
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe)
@@ -127,6 +127,7 @@ def test_answers_are_remembered():
         equal(len(service.asked("/login")), 4, "questions without a memory")
 
 
+@slow
 @OWN
 def test_a_service_that_hangs_lets_nobody_in_and_disturbs_nobody():
     limits = "http_timeout_ms = 500\nhttp_requests = 4\n"
@@ -145,6 +146,7 @@ def test_a_service_that_hangs_lets_nobody_in_and_disturbs_nobody():
         quiet(inside)
 
 
+@slow
 @OWN
 def test_a_service_that_is_not_there():
     with Service(by_name) as service:
@@ -213,6 +215,7 @@ def allow(_):
     return {"result": "allow"}
 
 
+@slow
 @OWN
 def test_no_ack_without_an_answer_about_rights():
     with Service(allow, topics) as service, Guarded(service.config()) as broker:
@@ -283,6 +286,7 @@ def test_a_subscribe_with_many_filters():
         gets(bob, "f/0/x")
 
 
+@slow
 @OWN
 def test_strangers_are_limited_and_delay_no_question_of_rights():
     def login(question):

@@ -112,6 +112,10 @@ def sends(client, topic, reason, payload=b"x", retain=False, properties=b""):
     client.send(publish(topic, payload, 1, 7, client.version, retain=retain, properties=properties))
     while (packet := client.next()).type == 3:  # its own message may come first
         client.early.append(packet)
+    if reason == 0x97 and client.version == 5:  # it has a Reason String
+        equal((packet.type, packet.packet_id, packet.reason, 0x1F in packet.properties),
+              (4, 7, reason, True), f"PUBACK for {topic}")
+        return
     wanted = puback(7, reason or None) if client.version == 5 else puback(7)
     equal(packet.data, wanted, f"PUBACK for {topic}")
 

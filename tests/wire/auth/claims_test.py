@@ -6,7 +6,7 @@ from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import NOT_AUTHORIZED, sends
 from tests.wire.auth.stored_users_test import reason
 from tests.wire.auth.token_test import SECRET, token
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Cluster, equal
 
 OWN = brokers(None)
@@ -56,6 +56,7 @@ def test_on_one_node():
     invalid_claims(1)
 
 
+@slow
 @OWN
 def test_on_three_nodes():
     invalid_claims(3)

@@ -8,7 +8,7 @@ from tests.wire.auth.stored_users_test import ask, reason
 from tests.wire.auth.token_test import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.cluster.groups_test import KEPT
-from tests.wire.harness import main, on_one_and_three
+from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
 from tests.wire.tenants.helpers import leave
 from tools.testbed import Cluster, check, equal, until
@@ -64,6 +64,7 @@ def may_publish(client, *topics):
     return [client.ask(publish(one, "x", 1, 1)).data != puback(1, NOT_AUTHORIZED) for one in topics]
 
 
+@slow
 @on_one_and_three
 def test_a_deleted_user_stays_out(count):
     with Fleet(count) as fleet:
@@ -93,6 +94,7 @@ def test_a_deleted_user_stays_out(count):
         equal(fleet.reason("bob"), 0)
 
 
+@slow
 @on_one_and_three
 def test_a_user_that_leaves_the_files_stays_out(count):
     with Fleet(count, user("bob", rules='publish = ["own/#"]') + user("ann")) as fleet:
@@ -105,6 +107,7 @@ def test_a_user_that_leaves_the_files_stays_out(count):
         check("bob" in fleet.ctl("users --deleted"), "the record")
 
 
+@slow
 @on_one_and_three
 def test_the_last_role_leaves_no_rights(count):
     with Fleet(count) as fleet:
@@ -118,6 +121,7 @@ def test_the_last_role_leaves_no_rights(count):
         check("built in" in fleet.ctl("role set none", "allow all #", fails=True), "none")
 
 
+@slow
 @on_one_and_three
 def test_a_deleted_tenant_stays_out(count):
     with Fleet(count) as fleet:
@@ -133,6 +137,7 @@ def test_a_deleted_tenant_stays_out(count):
         bob.expect_end(NOT_AUTHORIZED)
 
 
+@slow
 @on_one_and_three
 def test_default_roles_and_client_ids(count):
     with Fleet(count, listener='default_role = "device"') as fleet:
@@ -155,6 +160,7 @@ def test_default_roles_and_client_ids(count):
         check("default role" not in fleet.ctl("status"), "no warning")
 
 
+@slow
 @on_one_and_three
 def test_rules_name_the_consumers_of_a_queue(count):
     with Fleet(count) as fleet:
@@ -186,6 +192,7 @@ def test_rules_name_the_consumers_of_a_queue(count):
         equal(clients[0].next().topic, "jobs/b")
 
 
+@slow
 @on_one_and_three
 def test_placeholders(count):
     with Fleet(count) as fleet:
@@ -198,6 +205,7 @@ def test_placeholders(count):
             check("warning" in fleet.ctl("role set bob", *rules), rules)
 
 
+@slow
 @on_one_and_three
 def test_denials_show(count):
     with Fleet(count) as fleet:
@@ -223,6 +231,7 @@ def test_denials_show(count):
             equal((answer["decision"], answer["rule"]), (decision, rule))
 
 
+@slow
 @on_one_and_three
 def test_level_1_refuses_new_rules_and_keeps_deletions(count):
     with Fleet(count, env={"node.founding_level": 1}) as fleet:

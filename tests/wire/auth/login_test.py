@@ -4,7 +4,7 @@ import time
 
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd,
                                        quiet, user)
-from tests.wire.harness import main, memory, time_factor
+from tests.wire.harness import main, memory, slow, time_factor
 from tools.testbed import check, equal, until
 from tools.testbed.packets import connect, publish
 
@@ -80,6 +80,7 @@ def test_one_tenants_storm_does_not_hold_up_another():
         check(ahead < 150, f"blue waited for {ahead} of red's 200")
 
 
+@slow
 @OWN
 def test_a_tenant_over_its_connect_rate_waits_without_comparisons():
     """Its clients get in at its rate for as long as they wait; 6 s of work are not done."""
@@ -95,6 +96,7 @@ def test_a_tenant_over_its_connect_rate_waits_without_comparisons():
         check(outcomes.count(0) <= took + 2, f"{outcomes.count(0)} in {took:.1f} s")
 
 
+@slow
 @OWN
 @memory(128)
 def test_a_stranger_takes_as_long_as_a_friend():
@@ -113,6 +115,7 @@ def test_a_stranger_takes_as_long_as_a_friend():
                   f"{known} s for a known name, {unknown} s for another")
 
 
+@slow
 @OWN
 @memory(384)
 def test_hashing_holds_up_nobody_and_its_queue_is_bounded():
@@ -161,6 +164,7 @@ def test_an_old_password_keeps_out_nobody_behind_the_same_address():
         quiet(broker.user("good", password="right"))
 
 
+@slow
 @OWN
 def test_who_knows_a_name_does_not_keep_out_its_owner():
     with Guarded("[auth]\n" + user("bob") + user("red/eve")) as broker:

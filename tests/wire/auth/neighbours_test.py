@@ -8,7 +8,7 @@ import urllib.request
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.auth_test import NOT_AUTHORIZED, quiet, user
 from tests.wire.cluster.groups_test import KEPT, numbers, work
-from tests.wire.harness import main, on_one_and_three
+from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.tenants.helpers import leave, subscribe_all
 from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import connect, publish
@@ -101,18 +101,21 @@ def clean_starts_are_refused(site):
     equal(site.worker().connack.present, 0)
 
 
+@slow
 @on_one_and_three
 def test_a_clean_start_does_not_end_the_session_of_another_user(count):
     with Site(count) as site:
         clean_starts_are_refused(site)
 
 
+@slow
 @on_one_and_three
 def test_nor_does_it_at_level_1(count):
     with Site(count, {"node.founding_level": 1}) as site:
         clean_starts_are_refused(site)
 
 
+@slow
 @on_one_and_three
 def test_replace_counts_and_logs_the_messages_that_it_drops(count):
     with Site(count, {"auth.foreign_session": "replace"}) as site:
@@ -129,6 +132,7 @@ def test_replace_counts_and_logs_the_messages_that_it_drops(count):
             until(lambda: any(node.logged(line) for node in site.nodes), "the log line")
 
 
+@slow
 @on_one_and_three
 def test_messages_that_a_device_may_not_read_wait_for_the_worker(count):
     """They are more than a queue keeps as returned messages, and have every hash of topics."""
@@ -148,6 +152,7 @@ def test_messages_that_a_device_may_not_read_wait_for_the_worker(count):
             until(lambda: not site.queue(), "the group ends")
 
 
+@slow
 @on_one_and_three
 def test_passed_messages_follow_rights_and_members(count):
     with Site(count) as site:

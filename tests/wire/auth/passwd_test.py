@@ -6,7 +6,7 @@ import subprocess
 import termios
 
 from tests.wire.auth.auth_test import BAD_PASSWORD, OWN, SEVEN, Guarded, passwd, quiet
-from tests.wire.harness import folder, main
+from tests.wire.harness import folder, main, slow
 from tools.testbed import Node, check, equal, until
 
 FAST = ("--memory", "64", "--passes", "1")
@@ -23,6 +23,7 @@ def reads_stdin(pid):
         return file.read().startswith(("0 0x0 ", "63 0x0 "))
 
 
+@slow
 @OWN
 def test_the_passwd_command_keeps_a_file():
     with folder() as place:
@@ -88,6 +89,7 @@ def test_calls_at_the_same_time_lose_nothing():
         equal(os.listdir(place), ["passwords"], "nothing left beside it")
 
 
+@slow
 @OWN
 def test_names_that_cannot_be_read_back_are_refused():
     with folder() as place:

@@ -6,7 +6,7 @@ import time
 
 from tests.wire.auth.auth_test import BAD_PASSWORD, OWN, QUOTA, Guarded, passwd, user
 from tests.wire.clients.stock_test import Subscriber
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import connect, prop
 from tools.testbed.packets import user as user_property
@@ -27,6 +27,7 @@ def test_mosquitto_sub_comes_in_beside_a_neighbour_who_guesses():
                 equal(one.subscribed().grants, ["0"])
 
 
+@slow
 @OWN
 def test_many_with_passwords_of_their_own_and_a_short_timeout():
     """60 comparisons take 2 s and more: whoever waits for them is let in, or closed and let in when
@@ -47,6 +48,7 @@ def test_many_with_passwords_of_their_own_and_a_short_timeout():
             check(rounds < 10, f"{len(names)} are still out")
 
 
+@slow
 @OWN
 def test_a_client_waits_for_a_place_and_is_closed_without_a_word():
     """TotalConnections, for all versions: 5 s, which all stock clients wait."""
@@ -62,6 +64,7 @@ def test_a_client_waits_for_a_place_and_is_closed_without_a_word():
         broker.wait_for_log("Client v5 .* disconnected: quota exceeded. .too many connections")
 
 
+@slow
 @OWN
 def test_clients_that_wait_while_the_node_stops_are_not_told():
     """A code would end mosquitto_sub and MQTT.js; the next node would not see them again."""

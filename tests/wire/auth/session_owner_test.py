@@ -3,7 +3,7 @@ gone still does for what is queued, retained, taken or left as a will; also afte
 import sys
 
 from tests.wire.auth.auth_test import NOT_AUTHORIZED, OWN, gets, quiet, sends, subscribes, user
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.retained.helpers import silent
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tools.testbed import check, elapse, equal
@@ -104,6 +104,7 @@ def test_a_device_that_changes_its_account():
             quiet(broker.resumes("bob", client, 0, version))
 
 
+@slow
 @OWN
 def test_a_session_is_dropped_for_a_new_owner():
     """foreign_session = replace: the old one is told and gone, with its queue, subscriptions and
@@ -164,6 +165,7 @@ def test_the_setting_is_reloaded():
 
 # -- rights that have gone
 
+@slow
 @OWN
 def test_queues_of_who_lost_the_right():
     """What waits in a persistent session is judged when it is delivered: by SIGHUP, and by another
@@ -223,6 +225,7 @@ def test_retained_messages_by_way_of_a_queue():
             silent(bob)
 
 
+@slow
 @OWN
 def test_wills_of_who_lost_the_right():
     """Judged again when they are published, however long after the connection and in whichever

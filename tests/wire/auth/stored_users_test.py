@@ -8,7 +8,7 @@ import subprocess
 from tests.wire.admin.api_test import Served, Stream
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Cluster, Node, check, equal, until
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
@@ -46,6 +46,7 @@ def call(cluster, index, token, operation, **body):
         return answer.status, json.load(answer)
 
 
+@slow
 @OWN
 @memory(200)
 def test_a_user_from_its_creation_to_its_deletion():
@@ -93,6 +94,7 @@ def test_roles_hold_for_connected_clients_and_through_a_reload():
         check("still has" in ctl(data, "role", "delete", "own", fails=True), "a role in use")
 
 
+@slow
 @OWN
 def test_tenants_and_the_names_of_files():
     with Served(more=user("home/ann")) as broker:
@@ -119,6 +121,7 @@ def test_tenants_and_the_names_of_files():
         equal(ask(data, "limits")["limits"], [])
 
 
+@slow
 @OWN
 def test_bans():
     with Served() as broker:
@@ -144,6 +147,7 @@ def test_bans():
         equal([one["name"] for one in first["bans"] + second["bans"]], ["b", "c"])
 
 
+@slow
 @OWN
 @memory(200)
 def test_tokens_and_the_audit_line():
@@ -175,6 +179,7 @@ def test_tokens_and_the_audit_line():
             check(hidden not in shown + "".join(broker.log), "a secret is shown")
 
 
+@slow
 @OWN
 @memory(200)
 def test_an_import_in_pieces():
@@ -197,6 +202,7 @@ def test_an_import_in_pieces():
         equal(broker.ask("users", prefix="a")["users"], [])
 
 
+@slow
 @OWN
 @memory(600)
 def test_a_cluster_its_stop_and_its_backup():

@@ -10,7 +10,7 @@ import time
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends,
                                        subscribes, user)
-from tests.wire.harness import brokers, folder, have, main
+from tests.wire.harness import brokers, folder, have, main, slow
 from tools.testbed import check, equal, until
 
 OWN = brokers(None)
@@ -128,6 +128,7 @@ class RsaKey:
         return text + "." + encode(self.openssl("dgst", "-sha256", "-sign", self.file, text=text))
 
 
+@slow
 @OWN
 def test_public_keys_in_pem():
     with folder() as place:
@@ -138,6 +139,7 @@ def test_public_keys_in_pem():
             broker.refused(NOT_AUTHORIZED, "", token(one.pem + two.pem, sub="bob"), 5, "confused")
 
 
+@slow
 @OWN
 def test_keys_from_the_address_of_the_issuer():
     with folder() as place, Service(None) as issuer:

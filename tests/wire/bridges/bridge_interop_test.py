@@ -10,7 +10,7 @@ import threading
 
 from tests.wire.bridges.bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import (PATIENCE, Client, Cluster, Node, WireError, check, equal, free_ports,
                            until)
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, frame, puback, publish,
@@ -76,6 +76,7 @@ def retained(port, topic):
         return reader.next().payload.decode() if reader.data or reader.readable(0.2) else None
 
 
+@slow
 @OWN
 def test_a_message_that_is_refused_by_closing_is_set_aside():
     with folder() as place, Scripted(answers=lambda got: " " in got.topic and CLOSE) as far:
@@ -89,6 +90,7 @@ def test_a_message_that_is_refused_by_closing_is_set_aside():
             until(lambda: sum(near.metric("skald_bridge_set_aside_total")) == 1, "the metric")
 
 
+@slow
 @OWN
 def test_a_message_without_progress_is_reported():
     """Takes the 30 s of the rule."""
@@ -116,6 +118,7 @@ def test_acks_that_the_standard_does_not_have():
             near.wait_for_log('refuses the message on "large": packet_too_large')
 
 
+@slow
 @OWN
 def test_dialects():
     closes = [CLOSE]
@@ -173,6 +176,7 @@ def retained_messages_agree_again(place, protocol, port, start_far):
             agree(near, "new")
 
 
+@slow
 @OWN
 def test_retained_messages_with_another_node():
     with folder() as place:
@@ -234,6 +238,7 @@ def test_a_folder_of_authorities_and_a_state_topic():
                 near.wait_for_log("down: .*ca_dir .*/none: No such file")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_bridge_that_the_leading_node_lacks_is_reported():

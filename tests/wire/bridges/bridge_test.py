@@ -6,7 +6,7 @@ import subprocess
 import urllib.request
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, have, main, memory
+from tests.wire.harness import brokers, folder, have, main, memory, slow
 from tools.testbed import (PATIENCE, Client, Cluster, Node, Server, WireError, check, elapse, equal,
                            free_ports, until)
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
@@ -323,6 +323,7 @@ def test_a_restart_ends_the_subscriptions_of_removed_lines():
                 check(has_subscriber(node, "kept/x"), "the other line")
 
 
+@slow
 @OWN
 def test_stale_packet_ids_are_released_although_the_node_restarts_before_the_link_returns():
     with folder() as place, Node() as far:

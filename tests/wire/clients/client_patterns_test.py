@@ -5,7 +5,7 @@ import struct
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
@@ -281,6 +281,7 @@ def test_cloned_client_ids():
 
 # -- cameras: large payloads beside small ones
 
+@slow
 @OWN
 def test_camera_frames():
     """Frames of 100 KB to nearly 1 MB, ten a second from several cameras; buttons stay quick."""

@@ -12,7 +12,7 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import Skip, brokers, have, import_from, main
+from tests.wire.harness import Skip, brokers, have, import_from, main, slow
 from tools.testbed import PATIENCE, ROOT, Node, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish
 
@@ -332,6 +332,7 @@ def stream_is_whole(name, version, got):
     equal([(m["size"], m["qos"]) for m in got if m["topic"] == f"{name}/more"], [(200_000, 1)])
 
 
+@slow
 def test_node_mqtt(broker):
     environment = {**os.environ, "NODE_PATH": "/usr/share/nodejs"}
     if subprocess.run([have("node"), "-e", "require('mqtt')"], env=environment, check=False,

@@ -13,7 +13,7 @@ import sys
 
 from tests.wire.admin.declared_queues_test import example, names, seen, table
 from tests.wire.clients.stock_test import BUILT
-from tests.wire.harness import Skip, brokers, have, main
+from tests.wire.harness import Skip, brokers, have, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, ROOT, Server, check, equal, until
 from tools.testbed.packets import puback, publish
@@ -191,11 +191,13 @@ def nothing_is_lost(worker, settings=""):
               f"{team.starts - 3} restarts; the 3 others are dead letters")
 
 
+@slow
 @OWN
 def test_paho_of_apt_loses_nothing():
     nothing_is_lost(paho_of_apt)
 
 
+@slow
 @OWN
 def test_mqtt_js_of_apt_loses_nothing():
     nothing_is_lost(mqtt_js_of_apt, "prefetch = 10")
@@ -235,6 +237,7 @@ def slow_jobs_run_once(*workers):
             equal(sorted(team.printed("began")), sorted(jobs), f"jobs of {worker.__name__}")
 
 
+@slow
 @OWN
 def test_workers_of_apt_survive_slow_jobs():
     slow_jobs_run_once(paho_of_apt, mqtt_js_of_apt)

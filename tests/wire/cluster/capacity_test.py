@@ -9,7 +9,7 @@ import time
 from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster.commands_under_faults_test import recover
 from tests.wire.cluster.rollout_test import check_no_wills
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Cluster, Node, WireError, check, elapse, equal, fleet, until
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
 from tools.testbed.ports import free_ports
@@ -137,12 +137,14 @@ def grow_and_shrink(count, clients, rest_s):
               f"no will; the longest wait was {writer.longest_s:.2f} s")
 
 
+@slow
 @OWN
 @memory(600)
 def test_a_cluster_grows_and_shrinks():
     grow_and_shrink(5, 200, 0)
 
 
+@slow
 @OWN
 @memory(600)
 def test_the_count_of_voters_changes_by_command():
@@ -195,12 +197,14 @@ def lose_edges(count):
         return writer.longest_s
 
 
+@slow
 @OWN
 @memory(600)
 def test_edge_nodes_die_together():
     lose_edges(2)
 
 
+@slow
 @OWN
 @memory(500)
 def test_level_1_names_the_command_that_raises_it():
@@ -223,6 +227,7 @@ def offline_clients(node):
     return count
 
 
+@slow
 @OWN
 @memory(600)
 def test_work_spreads_and_every_node_tells_the_truth():

@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 from tests.wire.admin.ctl_test import READY
-from tests.wire.harness import brokers, have, main, preloaded
+from tests.wire.harness import brokers, have, main, preloaded, slow
 from tests.wire.sessions.resumption_test import durable
 from tools.testbed import Cluster, elapse, equal, until
 from tools.testbed.links import Links
@@ -20,6 +20,7 @@ def wrong_clock(by):
             if name.startswith("FAKETIME") or name == "LD_PRELOAD"}
 
 
+@slow
 @OWN
 def test_a_clock_that_is_wrong_by_an_hour_ends_no_session():
     """Its node comes to lead ranges, and the leader says what time it is."""

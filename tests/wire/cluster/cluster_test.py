@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import Cluster, Node, elapse, equal, free_ports, until
 from tools.testbed.packets import prop
 
@@ -29,6 +29,7 @@ def cluster_id(node):
     return next(one.group(1) for one in reversed(found) if one)
 
 
+@slow
 @OWN
 def test_three_nodes_found_one_cluster_whatever_their_order():
     for seed in range(5):
@@ -61,6 +62,7 @@ def test_two_go_on_when_one_is_killed():
         cluster.stop()
 
 
+@slow
 @OWN
 def test_a_node_says_what_it_waits_for():
     with with_defaults() as cluster:
@@ -73,6 +75,7 @@ def test_a_node_says_what_it_waits_for():
         cluster.stop()
 
 
+@slow
 @OWN
 def test_a_seed_whose_disk_was_replaced_joins_its_old_cluster():
     with with_defaults() as cluster:
@@ -97,6 +100,7 @@ def alone(cluster, index):
     cluster.configs[index].write(seeds=cluster.seeds)
 
 
+@slow
 @OWN
 def test_a_node_with_data_keeps_it_and_others_join():
     with with_defaults() as cluster:
@@ -109,6 +113,7 @@ def test_a_node_with_data_keeps_it_and_others_join():
         cluster.stop()
 
 
+@slow
 @OWN
 def test_nodes_that_were_alone_and_hold_nothing_become_one_cluster():
     with with_defaults() as cluster:

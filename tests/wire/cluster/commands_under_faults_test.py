@@ -9,13 +9,14 @@ from concurrent import futures
 
 from tests.wire.admin.ctl_test import READY, ask, ctl, goes_on
 from tests.wire.cluster.members_test import id_of, inbox_ranges, wait_for_inbox_voters
-from tests.wire.harness import Skip, brokers, main, memory
+from tests.wire.harness import Skip, brokers, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import Cluster, check, elapse, equal, free_ports, until
 
 OWN = brokers(None)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_session_ends_while_a_node_stands_still():
@@ -31,6 +32,7 @@ def test_a_session_ends_while_a_node_stands_still():
             cluster.kill(2)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_is_removed_when_another_has_just_died():
@@ -49,6 +51,7 @@ def test_a_node_is_removed_when_another_has_just_died():
         until(lambda: goes_on(cluster.nodes[:1]), "service goes on", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_lost_nodes_have_their_names_after_a_restart():
@@ -69,6 +72,7 @@ def test_lost_nodes_have_their_names_after_a_restart():
         until(lambda: "node" not in members(cluster), "they are forgotten")
 
 
+@slow
 @OWN
 @memory(400)
 def test_removed_nodes_that_come_back_together_do_not_serve():
@@ -98,6 +102,7 @@ def expect_no_service(cluster, indexes):
         check(says(cluster, index, "operator has removed this node"), "its status")
 
 
+@slow
 @OWN
 @memory(400)
 def test_dead_voters_do_not_count_in_the_metric_of_ranges_at_risk():
@@ -118,6 +123,7 @@ def test_dead_voters_do_not_count_in_the_metric_of_ranges_at_risk():
         until(lambda: at_risk() == 10, "all ranges are at risk", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_replacement_serves_when_the_next_node_may_stop():
@@ -133,6 +139,7 @@ def test_a_replacement_serves_when_the_next_node_may_stop():
         until(lambda: goes_on([cluster.nodes[0], new]), "service goes on", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_replaced_node_loses_its_seats_also_after_restarts():
@@ -148,6 +155,7 @@ def test_a_replaced_node_loses_its_seats_also_after_restarts():
               "the old one is known by its name and address, and so is removed", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_says_that_nobody_has_some_ranges():
@@ -182,6 +190,7 @@ def members(cluster, index=0):
         return ""
 
 
+@slow
 @OWN
 @memory(400)
 def test_ranges_are_split_while_backups_begin():
@@ -200,6 +209,7 @@ def test_ranges_are_split_while_backups_begin():
         check(len(inbox_ranges(cluster.data(0))) > 8, "ranges were split")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_library_that_fails_is_shown_as_off():

@@ -3,7 +3,7 @@ import os
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, time_factor
+from tests.wire.harness import brokers, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, subscribe)
@@ -30,6 +30,7 @@ def finish(client, got):
         client.send(pubcomp(got.packet_id))
 
 
+@slow
 @OWN
 @memory(400)
 def test_nodes_talk_tls():
@@ -42,6 +43,7 @@ def test_nodes_talk_tls():
         check(reader.next().payload == large, "a large message")
 
 
+@slow
 @OWN
 @memory(400)
 def test_messages_cross_nodes():
@@ -60,6 +62,7 @@ def test_messages_cross_nodes():
                 finish(subscriber, got)
 
 
+@slow
 @OWN
 @memory(400)
 def test_no_publish_after_a_suback_is_missed():
@@ -76,6 +79,7 @@ def test_no_publish_after_a_suback_is_missed():
             finish(clients[to], got)
 
 
+@slow
 @OWN
 @memory(400)
 def test_order_over_nodes():
@@ -93,6 +97,7 @@ def test_order_over_nodes():
             finish(subscriber, got)
 
 
+@slow
 @OWN
 @memory(400)
 def test_retained_messages_are_on_all_nodes():
@@ -104,6 +109,7 @@ def test_retained_messages_are_on_all_nodes():
             equal((got.payload, got.retain), (str(number).encode(), 1), "retained")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_shared_group_has_members_on_all_nodes():
@@ -122,6 +128,7 @@ def test_a_shared_group_has_members_on_all_nodes():
         check(min(counts) >= 5, f"each member gets its share: {counts}")
 
 
+@slow
 @OWN
 @memory(400)
 def test_what_a_dead_node_had_for_a_group_goes_to_other_members():
@@ -195,6 +202,7 @@ def test_a_will_reaches_the_other_nodes():
         equal((got.topic, got.payload), ("will/dying", b"gone"), "will")
 
 
+@slow
 @OWN
 @memory(400)
 def test_any_node_may_die():
@@ -227,6 +235,7 @@ def sessions_of_dead_nodes_come_back(starts_at_once):
             cluster.wait()
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_session_of_a_dead_node_is_soon_back():
@@ -234,6 +243,7 @@ def test_a_session_of_a_dead_node_is_soon_back():
     sessions_of_dead_nodes_come_back(starts_at_once=False)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_session_of_a_node_that_starts_again_is_soon_back():

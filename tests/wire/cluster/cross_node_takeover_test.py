@@ -4,7 +4,7 @@ import random
 import signal
 import sys
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Cluster, WireError, check, equal, until
 from tools.testbed.packets import (PINGREQ, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
                                    subscribe)
@@ -25,6 +25,7 @@ def is_over(client):
     return True
 
 
+@slow
 @OWN
 @memory(400)
 def test_one_of_three_that_connect_at_once_stays():
@@ -93,6 +94,7 @@ class Mover:
             self.answer(client, last)
 
 
+@slow
 @OWN
 @memory(400)
 def test_qos_2_goes_on_at_another_node():

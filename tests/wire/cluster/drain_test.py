@@ -4,7 +4,7 @@ import sys
 import time
 
 from tests.wire.admin.ctl_test import READY, ctl
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.sessions.resumption_test import durable, send
 from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
@@ -181,6 +181,7 @@ def check_clients_leave_at_the_rate(cluster):
     ctl(cluster.data(1), "drain", "node2", "--off")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster():

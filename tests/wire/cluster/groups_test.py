@@ -5,7 +5,7 @@ import sys
 
 from tests.wire.auth.auth_test import subscribes
 from tests.wire.auth.token_test import Issued, token
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import PATIENCE, Cluster, Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, subscribe)
@@ -48,6 +48,7 @@ def numbers(done):
     return [number for _, number in done]
 
 
+@slow
 @OWN
 @memory(400)
 def test_jobs_of_a_dead_node_reach_the_living_worker():
@@ -147,6 +148,7 @@ def test_a_worker_that_hangs_holds_a_small_part_of_the_bytes():
         equal(numbers(work([member(broker, "working", "$share/w/large")], 16)), list(range(4, 20)))
 
 
+@slow
 @OWN
 @memory(100)
 def test_publishes_that_are_stored_first_wait_for_a_small_group():

@@ -4,7 +4,7 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, time_factor
+from tests.wire.harness import brokers, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
 from tools.testbed.links import Links
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe
@@ -49,6 +49,7 @@ def round_trip(source, to, topic, payload):
     return acked, time.monotonic() - began
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_broken_link_between_two_nodes():
@@ -74,6 +75,7 @@ def test_a_broken_link_between_two_nodes():
             client.exchange(PINGREQ, PINGRESP)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_without_the_others_sends_its_clients_away():
@@ -115,6 +117,7 @@ def test_a_node_without_the_others_sends_its_clients_away():
         until(serves, "it serves again", 3 * PATIENCE)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
@@ -146,6 +149,7 @@ def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
         equal(back_again[-1].next(3 * PATIENCE).topic, "gone", "the will")
 
 
+@slow
 @OWN
 @memory(400)
 def test_39_strangers_on_the_port_of_nodes():

@@ -6,7 +6,7 @@ import shutil
 import sys
 
 from tests.wire.admin.ctl_test import READY, ask, ctl, manage
-from tests.wire.harness import MB, brokers, folder, main, memory
+from tests.wire.harness import MB, brokers, folder, main, memory, slow
 from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import disconnect, puback, publish
@@ -75,6 +75,7 @@ def expect_refusal(cluster, proof):
     check(node.logged(f"data-3 is an outdated data directory: .*{proof}.*Choices"), node.log[-3:])
 
 
+@slow
 @OWN
 @memory(400)
 def test_an_outdated_directory_is_refused_and_an_empty_one_takes_its_seats():
@@ -88,6 +89,7 @@ def test_an_outdated_directory_is_refused_and_an_empty_one_takes_its_seats():
         expect_orders(cluster.nodes[2], b"after the copy")
 
 
+@slow
 @OWN
 @memory(400)
 def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
@@ -103,6 +105,7 @@ def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
         cluster.start_all()
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_copy_of_the_same_minute_is_found_by_its_log():
@@ -113,6 +116,7 @@ def test_a_copy_of_the_same_minute_is_found_by_its_log():
         expect_refusal(cluster, "lacks entry")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_without_inboxes_serves_persistent_sessions():
@@ -129,6 +133,7 @@ def test_a_node_without_inboxes_serves_persistent_sessions():
         expect_orders(cluster.nodes[0], b"one")
 
 
+@slow
 @OWN
 @memory(400)
 def test_one_of_three_nodes_cannot_do_without_inboxes():
@@ -140,6 +145,7 @@ def test_one_of_three_nodes_cannot_do_without_inboxes():
         wait_for_inbox_voters(cluster, (0, 1, 2))
 
 
+@slow
 @OWN
 @memory(400)
 def test_the_disk_of_one_node_is_full():
@@ -161,6 +167,7 @@ def test_the_disk_of_one_node_is_full():
         expect_orders(cluster.nodes[2], *payloads)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_that_starts_on_a_full_disk_waits_for_room():
@@ -182,6 +189,7 @@ def test_a_node_that_starts_on_a_full_disk_waits_for_room():
         expect_orders(cluster.nodes[0], b"kept")
 
 
+@slow
 @OWN
 @memory(400)
 def test_an_epoch_that_has_ended_reads_no_queue():
@@ -210,6 +218,7 @@ def test_an_epoch_that_has_ended_reads_no_queue():
                 check(new.next().dup, "a message comes a second time without DUP")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_finds_its_cluster_by_a_domain_name():
@@ -236,6 +245,7 @@ def split_every_range(data):
         until(lambda: len(inbox_ranges(data)) >= count, "its child", READY)
 
 
+@slow
 @OWN
 @memory(400)
 def test_all_nodes_are_killed_after_splits():
@@ -250,6 +260,7 @@ def test_all_nodes_are_killed_after_splits():
         expect_orders(cluster.nodes[1], b"before", b"after")
 
 
+@slow
 @OWN
 def test_a_node_alone_is_killed_after_splits():
     with folder() as data:

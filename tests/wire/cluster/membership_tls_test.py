@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from tests.docs.page import blocks
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Cluster, Node, check, equal, free_ports, until
 from tools.testbed.packets import publish
 
@@ -113,6 +113,7 @@ def test_a_node_with_another_name_says_what_it_expected():
         cluster.nodes[0] = None
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_revoked_node_is_cut_off_and_its_name_stays_free():
@@ -152,6 +153,7 @@ def test_a_revoked_node_is_cut_off_and_its_name_stays_free():
         cluster.passes_messages(2, 0)
 
 
+@slow
 @OWN
 @memory(400)
 def test_certificates_are_watched_and_renewed_by_a_reload():
@@ -174,6 +176,7 @@ def test_certificates_are_watched_and_renewed_by_a_reload():
         check(not losses(node, "node2"), "the connection stays")
 
 
+@slow
 @OWN
 @memory(400)
 def test_the_authority_changes_in_three_reloads():

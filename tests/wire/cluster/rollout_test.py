@@ -7,7 +7,7 @@ import time
 
 from tests.wire.admin.ctl_test import EXPIRY, READY, ask, ctl
 from tests.wire.cluster.weather_test import metrics
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import subscribe
 from tools.testbed.ports import free_ports
@@ -72,6 +72,7 @@ def check_files_are_compared(cluster):
     shows(2, "skald_reload_failed", "0")
 
 
+@slow
 @brokers(None)
 @memory(400)
 def test_a_stop_of_all_nodes():
@@ -115,6 +116,7 @@ def test_a_stop_finishes_the_subscribes_that_meet_the_hand_over():
         equal(json.loads(ctl(cluster.data(index - 1), "--json", "retained"))["messages"], [])
 
 
+@slow
 @brokers(None)
 @memory(400)
 def test_a_rolling_update():

@@ -4,7 +4,7 @@ import sys
 
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.cluster.cluster_test import cluster_id
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Cluster, Node, check, equal
 
 OWN = brokers(None)
@@ -15,6 +15,7 @@ def expect_one_cluster(cluster):
     equal(len({cluster_id(node) for node in cluster.nodes}), 1, "clusters")
 
 
+@slow
 @OWN
 def test_restore_in_the_arguments_of_all_nodes():
     with folder() as place, Cluster(start=False, admin=True) as cluster:
@@ -33,6 +34,7 @@ def test_restore_in_the_arguments_of_all_nodes():
         equal(cluster.nodes[2].client("away", 4, clean=False).connack.present, 1, "the session")
 
 
+@slow
 @OWN
 def test_seeds_are_names_and_host_is_an_address():
     with Cluster(start=False, admin=True, tls=False) as cluster:
@@ -42,6 +44,7 @@ def test_seeds_are_names_and_host_is_an_address():
         expect_one_cluster(cluster)
 
 
+@slow
 @OWN
 def test_a_domain_name_alone():
     cluster = Cluster(1, start=False, tls=False)
@@ -51,6 +54,7 @@ def test_a_domain_name_alone():
     check(node.logged("cluster.bootstrap.*cluster.seed_endpoints"), "".join(node.log))
 
 
+@slow
 @OWN
 def test_a_node_with_another_time_scale_is_refused_in_words():
     with Cluster(admin=True) as cluster:

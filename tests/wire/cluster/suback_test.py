@@ -6,7 +6,7 @@ import sys
 import threading
 
 from tests.wire.cluster.links_test import Nodes
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import PATIENCE, WireError, check, equal, until
 from tools.testbed.packets import PUBACK, PUBLISH, SUBACK, puback, publish, subscribe
 
@@ -94,6 +94,7 @@ def rounds(disturb):
             check(one.all_came() >= FILTERS, "the other node acked all")
 
 
+@slow
 @OWN
 @memory(400)
 def test_one_node_hears_late():
@@ -105,6 +106,7 @@ def test_one_node_hears_late():
     rounds(delayed)
 
 
+@slow
 @OWN
 @memory(400)
 def test_one_node_stands_still():

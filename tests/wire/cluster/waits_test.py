@@ -3,7 +3,7 @@ version."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, time_factor
+from tests.wire.harness import brokers, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, check, equal
 from tools.testbed.packets import (DISCONNECT, PUBACK, PUBREC, Packet, connect, prop, publish,
                                    pubrec, pubrel, subscribe, unsubscribe)
@@ -60,12 +60,14 @@ def every_wait_ends(settings, victims, may_succeed=()):
                   answer.reason >= 0x80, f"{what} is answered without a quorum: {got.hex()}")
 
 
+@slow
 @OWN
 @memory(400)
 def test_no_range_has_a_quorum():
     every_wait_ends({}, victims=(0, 1))
 
 
+@slow
 @OWN
 @memory(400)
 def test_only_the_inboxes_have_none():
@@ -74,6 +76,7 @@ def test_only_the_inboxes_have_none():
                      "store.inbox.balancer.replica_cnt.max_difference": 1000}, victims=(0,))
 
 
+@slow
 @OWN
 @memory(400)
 def test_only_the_retained_messages_have_none():
@@ -82,6 +85,7 @@ def test_only_the_retained_messages_have_none():
         "SUBSCRIBE", "UNSUBSCRIBE", "QoS 1", "QoS 2", "PUBREL", "PUBREC", "takeover", "CONNECT"))
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_node_without_a_quorum_stops():

@@ -6,7 +6,7 @@ import urllib.request
 
 from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster import scenes
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Client, Cluster, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
 
@@ -26,6 +26,7 @@ def metrics(cluster, index):
         return re.findall(r"^(skald_.*) (\S+)$", answer.read().decode(), re.M)
 
 
+@slow
 @OWN
 @memory(150)
 def test_a_reader_that_pauses_on_another_node_misses_nothing():
@@ -33,12 +34,14 @@ def test_a_reader_that_pauses_on_another_node_misses_nothing():
         equal(scenes.slow_reader(cluster.nodes[0], cluster.nodes[2]), 0, "messages lost")
 
 
+@slow
 @OWN
 def test_clients_that_ping_stay_while_there_is_no_majority():
     with ready_cluster() as cluster:
         equal(scenes.pings_without_a_majority(cluster), 0, "clients closed")
 
 
+@slow
 @OWN
 def test_a_disconnect_that_waits_for_a_suback_counts_though_a_reset_follows():
     with ready_cluster() as cluster:
@@ -52,6 +55,7 @@ def test_a_disconnect_that_waits_for_a_suback_counts_though_a_reset_follows():
         watcher.exchange(PINGREQ, PINGRESP)
 
 
+@slow
 @OWN
 @memory(80)
 def test_retained_values_go_up_one_by_one():
@@ -59,6 +63,7 @@ def test_retained_values_go_up_one_by_one():
         equal(scenes.subscribe_while_values_count_up(cluster, 60), [], "values")
 
 
+@slow
 @OWN
 def test_all_nodes_are_replaced_one_by_one_as_soon_as_they_are_ready():
     with ready_cluster() as cluster:
@@ -70,6 +75,7 @@ def test_all_nodes_are_replaced_one_by_one_as_soon_as_they_are_ready():
         equal(ledger.lost(), 0, "messages lost")
 
 
+@slow
 @OWN
 def test_five_nodes_less_two_tell_that_no_other_may_stop():
     with ready_cluster(5) as cluster:
@@ -83,6 +89,7 @@ def test_five_nodes_less_two_tell_that_no_other_may_stop():
         check(re.search(r"may fail\s+no node", ctl(cluster.data(0), "status")), "the status")
 
 
+@slow
 @OWN
 def test_a_node_that_lost_its_disk_leaves_no_name_or_metric_twice():
     def has_forgotten_it():

@@ -8,7 +8,7 @@ from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.claims_test import configured
 from tests.wire.auth.stored_users_test import ask
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
 from tools.testbed import WireError, check, equal, free_ports, until
 
@@ -84,6 +84,7 @@ def test_a_revocation_list_on_one_node():
     a_revocation_list_expires(1)
 
 
+@slow
 @OWN
 def test_a_revocation_list_on_three_nodes():
     a_revocation_list_expires(3)

@@ -11,7 +11,7 @@ import sys
 
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import Subscriber
-from tests.wire.harness import Skip, brokers, folder, have, main
+from tests.wire.harness import Skip, brokers, folder, have, main, slow
 from tools.testbed import Client, Node, WireError, check, equal, until
 from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
 
@@ -465,6 +465,7 @@ client.on('error', (error) => { console.log(String(error)); process.exit(1) })
 """
 
 
+@slow
 @OWN
 def test_mqttjs_over_each_transport():
     node = have("node")

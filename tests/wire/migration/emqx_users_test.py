@@ -8,7 +8,7 @@ from tests.wire.admin.ctl_test import ctl, run
 from tests.wire.auth.auth_test import BAD_PASSWORD, NOT_AUTHORIZED, sends
 from tests.wire.auth.claims_test import configured
 from tests.wire.auth.stored_users_test import ask, reason
-from tests.wire.harness import Skip, brokers, folder, main, memory
+from tests.wire.harness import Skip, brokers, folder, main, memory, slow
 from tools.testbed import Node, check, equal
 
 OWN = brokers(None)
@@ -70,6 +70,7 @@ def test_csv_on_one_node():
     hashes_of_hashlib(1, as_csv)
 
 
+@slow
 @OWN
 def test_json_on_three_nodes():
     hashes_of_hashlib(3, as_json)
@@ -95,6 +96,7 @@ def test_bcrypt():
         equal(reason(cluster.nodes[0], "b", PASSWORD + "\0more"), BAD_PASSWORD)
 
 
+@slow
 @OWN
 @memory(200)
 def test_clear_passwords_are_hashed():
@@ -133,6 +135,7 @@ def test_superusers_and_namespaces():
         sends(node.client(user_name="ann", password=PASSWORD), "down", NOT_AUTHORIZED)
 
 
+@slow
 @OWN
 def test_mistakes_and_level_1():
     good = as_csv({"ann": digest(SALT + PASSWORD)})

@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.monitor_test import hashed
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import connect
 
@@ -41,6 +41,7 @@ def shown_certificate(port):
         return link.getpeercert(True)
 
 
+@slow
 @OWN
 def test_swapped_files_are_reloaded():
     with folder() as place, folder() as papers:

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-from tests.wire.harness import MB, Bystander, brokers, folder, main, slack
+from tests.wire.harness import MB, Bystander, brokers, folder, main, slack, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unhex)
@@ -34,6 +34,7 @@ def run_config(text, *arguments):
 
 # -- configuration
 
+@slow
 @OWN
 def test_config_errors_name_file_line_key_value_and_what_is_allowed():
     cases = [("[mqtt]\nreceive_maximum = 0\n", 2, ["receive_maximum", "0", "1 to 65535"]),
@@ -214,6 +215,7 @@ def test_listens_on_loopback_only():
 
 # -- the end
 
+@slow
 @OWN
 def test_sigterm_tells_clients_and_ends_with_0():
     for loops in (1, 4):
@@ -277,6 +279,7 @@ def test_sighup_does_no_harm():
 
 # -- many connections
 
+@slow
 @OWN
 def test_connections_come_and_go():
     """3,000 at once, ten times 300 in turn: descriptors and memory come back."""

@@ -6,7 +6,7 @@ import subprocess
 
 from tests.wire.admin.ctl_commands_test import ask, ids, node
 from tests.wire.auth.auth_test import Guarded, user
-from tests.wire.harness import brokers, folder, main, split_help
+from tests.wire.harness import brokers, folder, main, slow, split_help
 from tools.testbed import PATIENCE, Node, check, equal, free_ports
 
 OWN = brokers(None)
@@ -100,6 +100,7 @@ def options_of(command=""):
         yield from options_of(f"{command} {name}".strip())
 
 
+@slow
 @OWN
 def test_every_option_is_in_a_table():
     """The author of a new option has to say here whether some use of the command ignores it."""
@@ -114,6 +115,7 @@ def test_every_option_is_in_a_table():
            if name not in known.get(command.split(" ")[0], ())], [])
 
 
+@slow
 @OWN
 def test_an_empty_value_is_refused():
     silent = []
@@ -128,6 +130,7 @@ def test_an_empty_value_is_refused():
     equal(silent, [])
 
 
+@slow
 @OWN
 def test_an_option_that_cannot_take_effect_is_refused():
     silent = []

@@ -4,7 +4,7 @@ import os
 import signal
 
 from tests.wire.admin.ctl_test import ctl
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.process.node_test import run, run_config
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish, subscribe
@@ -53,6 +53,7 @@ def test_a_reload_logs_no_secret():
             equal([line for line in broker.log if "hunter2" in line], [])
 
 
+@slow
 @OWN
 def test_text_of_clients_is_escaped():
     name, topic = "id" + CONTROLS, "a/" + CONTROLS

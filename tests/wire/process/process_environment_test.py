@@ -9,7 +9,7 @@ import sys
 import time
 
 from tests.wire.admin.monitor_test import Seen, hashed, of, two_tenants, user, values_of
-from tests.wire.harness import Skip, brokers, folder, main
+from tests.wire.harness import Skip, brokers, folder, main, slow
 from tests.wire.process.node_test import run, run_config
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import connect, publish, suback, subscribe
@@ -137,6 +137,7 @@ def test_log_levels_have_our_names():
         equal({json.loads(line)["node"] for line in broker.log}, {'a"b'}, "the node's name")
 
 
+@slow
 @OWN
 def test_new_connections_do_not_flood_the_log():
     with Node(1) as broker:

@@ -12,7 +12,7 @@ from tests.mqtt.sink.real.cases import Sinking, send
 from tests.mqtt.sink.real.targets import Http
 from tests.wire.admin.ctl_test import ctl, run
 from tests.wire.attacks.state_and_clock_attack_test import DAY, WallClock
-from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded
+from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.sessions.expired_messages_test import Site, gets
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, puback, publish
@@ -59,6 +59,7 @@ def has_things(site):
     is_about(site.ask("bans")["bans"][0]["until_ms"], DAY, "the end of the ban")
 
 
+@slow
 @on_one_and_three
 def test_restarts_expire_nothing(count):
     for seconds in (-2 * DAY, 2 * DAY):
@@ -97,6 +98,7 @@ def times_of_day(site):
     yield "start", float(start) * 1000, 0
 
 
+@slow
 @on_one_and_three
 def test_times_of_day_follow_the_clock(count):
     for seconds in (-2 * DAY, 2 * DAY):
@@ -125,6 +127,7 @@ def test_a_sink_tells_wall_time():
         is_about(int(got["id"].replace("-", "")[:12], 16), 0, "the time in the id")
 
 
+@slow
 @brokers(None)
 def test_a_node_that_was_down_meanwhile_expires_nothing_at_a_cold_start():
     with wrong_by(-2 * DAY, 3) as (site, clock):
@@ -139,6 +142,7 @@ def test_a_node_that_was_down_meanwhile_expires_nothing_at_a_cold_start():
         site.nodes[2].wait_for_log("clock of this node is 172.* ms ahead")
 
 
+@slow
 @on_one_and_three
 def test_a_restore_expires_nothing(count):
     with wrong_by(-2 * DAY, count) as (site, clock):

@@ -4,7 +4,7 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tests.wire.retained.helpers import retain, retained_now
 from tests.wire.sessions.resumption_test import clear, durable, keeps, leave, send
 from tests.wire.tenants.helpers import Lasting
@@ -60,6 +60,7 @@ def settle(broker, name, version=5):
     leave(durable(broker, name, version))
 
 
+@slow
 @BOTH
 def test_subscribe_and_disconnect(broker):
     """In one write, also behind CONNECT: the session has the subscription when it comes back, and
@@ -122,6 +123,7 @@ def test_unsubscribe_and_disconnect(broker):
     retain(broker.client(), "unpart/kept", "")
 
 
+@slow
 @BOTH
 def test_changes_of_one_filter_in_one_write(broker):
     """They are carried out in their order, whether the session is kept or not, and though the first

@@ -4,7 +4,7 @@ import random
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tests.wire.retained.helpers import retain, silent
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
@@ -227,6 +227,7 @@ def copies(reader, writer, topic, qos, shift, subscriptions=1):
     return count
 
 
+@slow
 @OWN
 def test_subscribing_while_it_is_retained(tries=600):
     """The message comes live or as retained, not both."""
@@ -242,6 +243,7 @@ def test_subscribing_while_it_is_retained(tries=600):
                 equal(seen.count(1), tries, f"kept {kept}, QoS {qos}")
 
 
+@slow
 @OWN
 def test_subscribing_while_a_group_gets_it(tries=200):
     """What a client gets as a member of a group is no copy for its own new subscription."""

@@ -4,7 +4,7 @@ import os
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, sanitized
+from tests.wire.harness import brokers, main, memory, sanitized, slow
 from tests.wire.retained.helpers import retain, retain_many, retained_now, silent
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal, until
@@ -164,6 +164,7 @@ def test_unsubscribe_behind_subscribe(broker):
     retain(publisher, "gone", "")
 
 
+@slow
 @OWN
 @memory(80)
 def test_a_large_feed_disturbs_nobody():
@@ -185,6 +186,7 @@ def test_a_large_feed_disturbs_nobody():
         check(worst < 0.25, f"round trips of {worst * 1000:.0f} ms during the feed")
 
 
+@slow
 @OWN
 @memory(96)
 def test_pings_of_a_client_that_is_fed():
@@ -306,6 +308,7 @@ def test_a_feed_beside_a_full_queue():
         silent(client)
 
 
+@slow
 @OWN
 def test_a_feed_that_was_cut_begins_again():
     """A session that stays is owed its retained messages until it has them: over a connection that
@@ -346,6 +349,7 @@ def test_many_new_subscriptions_do_not_make_retained_publishes_expensive():
     check(many < 5 * one + 0.5, "each publish costs a pass over the subscriptions")
 
 
+@slow
 @OWN
 @memory(64)
 def test_many_expire_at_once():

@@ -5,7 +5,7 @@ import threading
 import time
 
 from tests.wire.admin.monitor_test import Seen
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
                                    subscribe)
@@ -98,6 +98,7 @@ def burst(loops, publishers, qos, clean=True):
         equal(got, {i: list(range(each)) for i in range(publishers)}, "what came")
 
 
+@slow
 @OWN
 def test_burst_of_one_publisher():
     """Fifteen times the queue, QoS 1 [MQTT-4.6.0-6] and 2."""
@@ -105,6 +106,7 @@ def test_burst_of_one_publisher():
     burst(2, 1, 2)
 
 
+@slow
 @OWN
 def test_burst_of_many_publishers():
     """Of more publishers than would fit if each sent a message."""
@@ -112,12 +114,14 @@ def test_burst_of_many_publishers():
     burst(2, 50, 2)
 
 
+@slow
 @OWN
 def test_burst_of_publishers_that_are_persistent_themselves():
     """Their QoS 2 messages are accepted before they are handed out."""
     burst(2, 30, 2, clean=False)
 
 
+@slow
 @OWN
 def test_burst_at_a_session_that_ends_with_its_connection():
     """From its own loop and from others."""
@@ -200,6 +204,7 @@ def test_burst_of_large_messages():
         equal(take(client, 300, 1), {0: list(range(300))})
 
 
+@slow
 @OWN
 def test_burst_at_a_group():
     """Far more than the queue of the group holds: its publishers wait."""
@@ -213,6 +218,7 @@ def test_burst_at_a_group():
                   {i: list(range(COUNT // 20)) for i in range(20)}, "what came")
 
 
+@slow
 @OWN
 @memory(24)
 def test_reader_that_stands_still_holds_publishers_up_once():

@@ -5,7 +5,7 @@ import sys
 
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.cluster.groups_test import KEPT
-from tests.wire.harness import brokers, main, memory, on_one_and_three
+from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
 from tools.testbed import PATIENCE, Cluster, check, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish
@@ -72,6 +72,7 @@ def gets(client, *payloads):
 LIVE = [b"%100d" % n for n in range(10)]
 
 
+@slow
 @on_one_and_three
 def test_a_session(count):
     with Site(count, {"mqtt.max_queued_messages": 20}) as site:
@@ -83,6 +84,7 @@ def test_a_session(count):
         gets(site.back("reader"), b"first", *LIVE)
 
 
+@slow
 @on_one_and_three
 def test_a_group(count):
     with Site(count, {"mqtt.max_group_bytes": 4096}) as site:
@@ -94,6 +96,7 @@ def test_a_group(count):
         gets(site.back("reader"), b"first", *LIVE)
 
 
+@slow
 @on_one_and_three
 def test_a_declared_queue(count):
     with Site(count) as site:
@@ -107,6 +110,7 @@ def test_a_declared_queue(count):
         gets(site.nodes[-1].subscriber(("$queue/jobs", 1)), b"first", *LIVE)
 
 
+@slow
 @on_one_and_three
 def test_clients_that_return_do_not_read_their_expired_messages(count):
     """Such reads would delay others; tests/bench/expired.py measures that. Here the windows are
@@ -134,6 +138,7 @@ def test_the_raise_to_level_2_sweeps_older_messages():
         until(lambda: site.queued() == 0, "the expired messages have left")
 
 
+@slow
 @brokers(None)
 @memory(160)  # 16 MB arrive at once
 def test_a_busy_node_gets_the_disk_of_a_few_large_messages_back():

@@ -4,7 +4,7 @@ import sys
 
 from tests.bench.inboxes import used_mb
 from tests.wire.admin.ctl_test import ctl
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tools.testbed import Client, Node, check, equal, fleet
 from tools.testbed.packets import connect, disconnect, puback, publish
 
@@ -13,6 +13,7 @@ SESSIONS = 10_100  # above dispatch::FleetOptions::above
 SOME = range(0, SESSIONS, 101)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_payload_is_stored_rarely_and_survives():
@@ -39,6 +40,7 @@ def test_a_payload_is_stored_rarely_and_survives():
             check(used_mb(place + data + "/stores")[0] < 8, "a copy for each would take 40 MB")
 
 
+@slow
 @OWN
 @memory(400)
 def test_the_limit_of_a_tenant_holds_over_all_slices():
@@ -52,6 +54,7 @@ def test_the_limit_of_a_tenant_holds_over_all_slices():
             check(10 < reached < 40, f"{reached} of {len(SOME)}, and not about a quarter")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_publisher_that_returns_at_once_leaves_no_will():

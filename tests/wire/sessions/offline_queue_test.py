@@ -3,7 +3,7 @@ import sys
 
 from tests.wire.admin.monitor_test import Seen
 from tests.wire.auth.auth_test import OWN, quiet
-from tests.wire.harness import folder, main, memory
+from tests.wire.harness import folder, main, memory, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 
@@ -43,6 +43,7 @@ def taken(client, count):
     return got
 
 
+@slow
 @OWN
 def test_many_small_messages_wait_for_a_client():
     """What was acknowledged arrives: bytes are the limit of a queue, not messages."""
@@ -53,6 +54,7 @@ def test_many_small_messages_wait_for_a_client():
         equal(taken(stays(broker, "away"), count), count)
 
 
+@slow
 @OWN
 @memory(160)
 def test_queues_of_clients_that_are_away_do_not_take_all_memory():

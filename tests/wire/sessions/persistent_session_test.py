@@ -3,7 +3,7 @@ their subscriptions say, what waits for them in which order, and their wills."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retain, silent
 from tests.wire.sessions.resumption_test import clear, durable, leave, quiet, send
@@ -241,6 +241,7 @@ def test_too_large_for_a_kept_session(broker):
     equal(waiting(client), ["a", "b"])
 
 
+@slow
 @OWN
 def test_what_was_sent_does_not_expire():
     """A PUBLISH that was sent is sent again after its expiry, with its identifier, and its flow
@@ -289,6 +290,7 @@ def test_negative_acks_are_the_end(broker):
 
 # -- wills
 
+@slow
 @OWN
 def test_wills_of_kept_sessions():
     """By the way in which the connection ends: none after DISCONNECT 0x00, though the session ends

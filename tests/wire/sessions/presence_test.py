@@ -6,7 +6,7 @@ import time
 
 from tests.wire.admin.ctl_test import EXPIRY, ctl
 from tests.wire.admin.monitor_test import hashed
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Cluster, Node, NodeConfig, check, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
@@ -145,6 +145,7 @@ def test_a_hint_while_it_is_off_and_a_switch_at_run_time():
         equal(event(watcher)["clientid"], "d")
 
 
+@slow
 @OWN
 def test_the_death_of_a_node_disconnects_its_clients():
     with Cluster(start=False, admin=True) as cluster:

@@ -3,7 +3,7 @@ import select
 import sys
 import time
 
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retained_now
 from tests.wire.sessions.resumption_test import clear, durable, leave, send
@@ -159,6 +159,7 @@ def test_group_after_a_clean_start_on_disk(rounds=20):
             group_loses_nothing(broker, i % 2 == 0)
 
 
+@slow
 @OWN
 def test_group_and_kill(rounds=8, burst=60):
     """A QoS 2 publish that its publisher repeats after kill -9 reaches one member of a group
@@ -199,6 +200,7 @@ def test_group_and_kill(rounds=8, burst=60):
 
 # -- one client id on several devices
 
+@slow
 @BOTH
 def test_duel(broker):
     """Devices with one client id that return whenever they are thrown out: each CONNECT gets its

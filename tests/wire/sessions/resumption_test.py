@@ -3,7 +3,7 @@ becomes of their wills."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import Node, WireError, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
@@ -229,6 +229,7 @@ def comes_back(broker, name, version, rivals, out, back):
     raise WireError(f"no connection lasted beside {rivals} others")
 
 
+@slow
 @BOTH
 def test_qos_2_repeated_on_a_connection_that_comes_at_once(broker):
     """The next connection overtakes the end of the one that got PUBREC [MQTT-4.3.3-10], which is
@@ -347,6 +348,7 @@ def test_takeover_of_a_session(broker):
 
 # -- when it ends
 
+@slow
 @OWN
 def test_session_expires():
     """At its time, not before, whatever the end was; DISCONNECT may change the time
@@ -395,6 +397,7 @@ def test_messages_expire_in_the_queue():
 
 # -- wills
 
+@slow
 @OWN
 def test_will_waits_for_its_delay():
     """It is published when the delay is over or the session ends, whichever is first, and not at

@@ -3,7 +3,7 @@ import sys
 
 from tests.wire.admin.monitor_test import Seen
 from tests.wire.auth.auth_test import OWN
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.sessions.offline_queue_test import leaves, stays
 from tools.testbed import equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
@@ -65,6 +65,7 @@ def test_a_message_that_a_client_cannot_take_is_set_aside():
                                     'reason="set_aside"}') == 1, "the metric")
 
 
+@slow
 @OWN
 def test_a_client_that_has_stalled_is_told():
     """It answers pings and drops what is too large for it, without a PUBACK; a minute after its

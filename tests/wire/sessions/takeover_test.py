@@ -3,7 +3,7 @@ client id; and limits that a reload changes for connected clients."""
 import sys
 
 from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, subscribe_all
 from tools.testbed import equal
 from tools.testbed.packets import disconnect, puback, publish, subscribe
@@ -29,6 +29,7 @@ def test_nothing_is_left_of_epochs_that_were_killed():
             broker.kill()
 
 
+@slow
 @OWN
 def test_a_client_takes_its_own_place_at_the_limit():
     """TotalConnections: not as one more. Others wait for a place."""

@@ -2,7 +2,7 @@
 import sys
 import time
 
-from tests.wire.harness import MB, brokers, main, slack
+from tests.wire.harness import MB, brokers, main, slack, slow
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
@@ -383,6 +383,7 @@ def test_order_of_many_publishers(broker):
             next_of[number] += 1
 
 
+@slow
 @BOTH
 def test_ping_is_answered_ahead_of_a_backlog(broker):
     """What the kernel holds for a client that does not read comes before its PINGRESP, and a packet
@@ -426,6 +427,7 @@ def in_kernel(broker, client):
     return queues(broker.port, client.port)[0] + queues(client.port, broker.port)[1]
 
 
+@slow
 @OWN
 def test_slow_reader_holds_others_up_for_a_bounded_time():
     """It blocks its publisher for slow_receiver_timeout_ms; then QoS 0 to it is dropped, memory

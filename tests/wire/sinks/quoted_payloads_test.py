@@ -7,7 +7,7 @@ from tests.mqtt.sink.real.cases import SOON, send, sink_table
 from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import operations
-from tests.wire.harness import brokers, main
+from tests.wire.harness import brokers, main, slow
 from tools.testbed import Client, check, until
 from tools.testbed.packets import block, disconnect, frame, prop
 
@@ -45,6 +45,7 @@ def refuse_at(target, count, payload):
         expect_hidden(site, "sink out: ")
 
 
+@slow
 @OWN
 def test_http_on_one_node():
     with Http() as target:
@@ -52,12 +53,14 @@ def test_http_on_one_node():
             refuse_at(target, 1, f"status-{status} {QUOTE}")
 
 
+@slow
 @OWN
 def test_http_on_three_nodes():
     with Http() as target:
         refuse_at(target, 3, f"status-422 {QUOTE}")
 
 
+@slow
 @OWN
 def test_postgresql():
     with Postgresql() as target:
@@ -74,6 +77,7 @@ def test_a_client():
         expect_hidden(site, "worker")
 
 
+@slow
 @OWN
 def test_a_bridged_broker():
     words = prop(0x1F, QUOTE)

@@ -8,7 +8,7 @@ from tests.mqtt.sink.real.cases import SOON, Sinking, arrived, numbers, send, si
 from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.auth_test import user as user_table
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.sinks.sinks_test import SERVERS, fresh
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import prop, puback, publish, user
@@ -69,6 +69,7 @@ def test_rows_reach_http_and_an_error_makes_a_dead_letter():
     equal([body for _, body in target.requests()], [b"a", b"once-408", b"b"])
 
 
+@slow
 @OWN
 def test_a_key_of_topic_and_time_keeps_every_row_of_a_burst():
     target = fresh(Postgresql)
@@ -97,6 +98,7 @@ def test_settings_are_those_of_the_transaction_and_either_key_works():
     equal(target.sql("SELECT settings FROM mqtt_messages"), ["local30s"])
 
 
+@slow
 @OWN
 def test_a_reading_from_1970_blocks_until_its_tries_are_over():
     target = fresh(Postgresql)
@@ -115,6 +117,7 @@ def test_a_reading_from_1970_blocks_until_its_tries_are_over():
     equal(target.sql("SELECT payload_json FROM years ORDER BY time"), ["0", "1", "3", "4"])
 
 
+@slow
 @OWN
 @memory(200)
 def test_any_node_skips_just_the_message_that_blocks():

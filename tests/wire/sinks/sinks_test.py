@@ -20,7 +20,7 @@ from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.mqtt.sink.real.trials import campaign
 from tests.wire.auth.auth_test import user as user_table
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
 
@@ -38,6 +38,7 @@ def fresh(kind):
     return started(kind)
 
 
+@slow
 @OWN
 def test_the_statement_of_the_document():
     target = fresh(Postgresql)
@@ -50,6 +51,7 @@ def test_the_statement_of_the_document():
         equal(target.sql("SELECT room, celsius FROM temperatures"), ["0|3"])
 
 
+@slow
 @OWN
 @memory(100)
 def test_one_bad_message_among_a_thousand():
@@ -57,23 +59,27 @@ def test_one_bad_message_among_a_thousand():
         cases.bad_messages(started(kind))
 
 
+@slow
 @OWN
 def test_a_fault_of_all_messages_drops_none():
     for kind in (Http, Postgresql):
         cases.faults_of_all(started(kind))
 
 
+@slow
 @OWN
 @memory(100)
 def test_a_target_that_hangs():
     cases.hanging(started(Postgresql), 2)
 
 
+@slow
 @OWN
 def test_ids_are_never_used_again():
     cases.restored(started(Postgresql))
 
 
+@slow
 @OWN
 @memory(200)
 def test_another_node_takes_over():
@@ -178,6 +184,7 @@ def test_json_that_postgresql_takes():
                      "FROM made"), ["1|f|t"])
 
 
+@slow
 @OWN
 def test_tls_and_a_password_from_a_file():
     with Http(tls=True) as https:
@@ -195,6 +202,7 @@ def test_tls_and_a_password_from_a_file():
                 equal(arrived(target), [1])
 
 
+@slow
 @OWN
 def test_a_full_queue_of_dead_letters_loses_nothing():
     target = fresh(Postgresql)

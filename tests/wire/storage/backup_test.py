@@ -8,7 +8,7 @@ import threading
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.cluster.cluster_test import READY, cluster_id, with_defaults
 from tests.wire.cluster.cross_node_delivery_test import acked, finish
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.node import NodeConfig
@@ -113,6 +113,7 @@ def restored_is_whole(nodes, before):
     equal(session(nodes[1], "connected").connack.present, 1, "session present")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_loaded_cluster_becomes_a_new_one():
@@ -136,6 +137,7 @@ def test_a_loaded_cluster_becomes_a_new_one():
         new.stop()
 
 
+@slow
 @OWN
 @memory(100)  # a message of 3 MB, retained and in a queue
 def test_a_node_alone():

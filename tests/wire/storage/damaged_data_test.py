@@ -7,7 +7,7 @@ import signal
 import subprocess
 import sys
 
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import disconnect, publish, suback, subscribe
 
@@ -79,6 +79,7 @@ def copies(data, scratch):
         yield copy
 
 
+@slow
 @OWN
 def test_after_kill():
     """What kill -9 leaves is the log; a bit of it flipped, or part of it gone, is no torn tail."""
@@ -101,6 +102,7 @@ def test_after_kill():
         refused(copy, copy + "/log", "was synced")
 
 
+@slow
 @OWN
 def test_after_stop():
     """What a clean stop leaves are tables."""
@@ -127,6 +129,7 @@ def test_after_stop():
             refused(copy, copy + place, "MANIFEST")
 
 
+@slow
 @OWN
 def test_a_large_store_is_checked_while_it_serves():
     """The start does not read the payloads. Once the damage is known, the next start is refused."""
@@ -142,6 +145,7 @@ def test_a_large_store_is_checked_while_it_serves():
         starts(data)
 
 
+@slow
 @OWN
 def test_missing_parts():
     with folder() as scratch:
@@ -158,6 +162,7 @@ def test_missing_parts():
             refused(copy, copy + gone)
 
 
+@slow
 @OWN
 def test_formats():
     """A later release's directory is refused, and a damaged word about it."""

@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from tests.wire.harness import Skip, brokers, main, memory
+from tests.wire.harness import Skip, brokers, main, memory, slow
 from tools.testbed import Node, WireError, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, puback, publish, suback,
                                    subscribe)
@@ -226,18 +226,21 @@ def full_disk(size, filler, reserve, pattern):
         equal(again.stop(30), 0, "exit code after SIGTERM")
 
 
+@slow
 @OWN
 def test_full_with_reserve():
     """Refused in good time with 0x97, and the log says why."""
     full_disk("160m", 48 * MB, 64 * MB, "less than node.disk_reserve_bytes")
 
 
+@slow
 @OWN
 def test_full_without_reserve():
     """The write itself fails: nothing is acknowledged until it works again."""
     full_disk("160m", 96 * MB, 0, "cannot write")
 
 
+@slow
 @OWN
 @memory(384)
 def test_queue_makes_room():
@@ -263,6 +266,7 @@ def test_queue_makes_room():
         equal(broker.stop(30), 0, "exit code after SIGTERM")
 
 
+@slow
 @OWN
 @memory(384)
 def test_stop_while_full():

@@ -4,7 +4,7 @@ import itertools
 import sys
 import threading
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Node, equal
 from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
 
@@ -72,6 +72,7 @@ def test_many_long_filters_end_at_once():
     end_long_filters("%d/")
 
 
+@slow
 @OWN
 @memory(400)  # each record and each route of a group has the filter in its key
 def test_many_long_filters_of_groups_end_at_once():

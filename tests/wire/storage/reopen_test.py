@@ -5,7 +5,7 @@ import subprocess
 import sys
 from unittest import mock
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tests.wire.tenants.tenants_test import users
 from tools.testbed import WireError, check, equal, until
@@ -26,6 +26,7 @@ class Confined(Lasting):
         resource.prlimit(self.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
 
+@slow
 @OWN
 @memory(128)
 def test_what_tenants_have_is_counted_once():

@@ -6,7 +6,7 @@ import re
 import subprocess
 
 from tests.wire.admin.api_site import Site
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
@@ -41,6 +41,7 @@ def rows_in(site, state, count=1):
     return until(rows, f"backups are {state}", 60)
 
 
+@slow
 @OWN
 def test_nodes_share_a_directory_and_rotate_only_their_own_files():
     with folder() as place, Site(3) as site:
@@ -75,6 +76,7 @@ def test_a_restart_remembers_the_last_success():
         equal(len(os.listdir(place)), 1)
 
 
+@slow
 @OWN
 def test_a_failure_is_told_and_retried_and_a_backup_restores():
     with folder() as place:

@@ -5,7 +5,7 @@ import statistics
 import sys
 import time
 
-from tests.wire.harness import brokers, folder, main, preloaded, time_factor
+from tests.wire.harness import brokers, folder, main, preloaded, slow, time_factor
 from tools.testbed import Node, check, until
 from tools.testbed.packets import connect, disconnect, subscribe
 
@@ -81,6 +81,7 @@ class Files:
         return not self.have_changed() and time.monotonic() - self.since > seconds
 
 
+@slow
 @OWN
 def test_a_thousand_connects_write_nothing():
     with folder() as place, slow_node(place) as broker:

@@ -7,7 +7,7 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, SmallNodes, consume, send
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import disconnect, publish
@@ -15,6 +15,7 @@ from tools.testbed.packets import disconnect, publish
 OWN = brokers(None)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_publisher_on_the_largest_disk_fills_no_other():
@@ -33,6 +34,7 @@ def test_a_publisher_on_the_largest_disk_fills_no_other():
         check(min(free) > 0, "a disk has reached 0 bytes")
 
 
+@slow
 @OWN
 @memory(400)
 def test_nodes_stay_ready_when_groups_fill_their_disks():
@@ -54,6 +56,7 @@ def test_nodes_stay_ready_when_groups_fill_their_disks():
         site.await_service()
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_burst_of_wills_fills_no_disk():
@@ -71,6 +74,7 @@ def test_a_burst_of_wills_fills_no_disk():
         check(min(free) > MB, "a disk has reached 0 bytes")
 
 
+@slow
 @OWN
 @memory(600)
 def test_large_publishes_on_all_loops_at_once_stay_within_the_share():
@@ -84,6 +88,7 @@ def test_large_publishes_on_all_loops_at_once_stay_within_the_share():
         equal(send(writers[0], "jobs"), 0, "reason code of a small publish")
 
 
+@slow
 @OWN
 @memory(600)
 def test_a_flood_that_a_full_queue_drops_fills_no_disk():
@@ -118,6 +123,7 @@ def passes_beside_a_backlog(site, backlog):
     site.await_empty()
 
 
+@slow
 @OWN
 @memory(400)
 def test_garbage_leaves_room_on_a_single_node():
@@ -125,6 +131,7 @@ def test_garbage_leaves_room_on_a_single_node():
         passes_beside_a_backlog(site, 32)
 
 
+@slow
 @OWN
 @memory(400)
 def test_garbage_leaves_room_in_a_cluster():

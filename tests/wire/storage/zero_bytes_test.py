@@ -4,7 +4,7 @@ Needs the right to mount a tmpfs; it is skipped otherwise.
 """
 import sys
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, RESERVE, SmallNodes, consume, send
 from tools.testbed import check, until
 from tools.testbed.packets import disconnect
@@ -58,18 +58,21 @@ def recovers(count, full, restart=False):
             check(not site.nodes[index].logged("cannot write"), "a write has failed")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_single_node():
     recovers(1, [0])
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_single_node_restarts():
     recovers(1, [0], restart=True)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_replayed_log_is_cut():
@@ -83,18 +86,21 @@ def test_a_replayed_log_is_cut():
         site.await_empty()
 
 
+@slow
 @OWN
 @memory(400)
 def test_one_of_three():
     recovers(3, [2])
 
 
+@slow
 @OWN
 @memory(400)
 def test_all_three():
     recovers(3, [0, 1, 2])
 
 
+@slow
 @OWN
 @memory(400)
 def test_all_three_restart():
@@ -119,18 +125,21 @@ def misses_more_than_fits(size):
         site.await_service()
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_replica_without_room_for_the_log():
     misses_more_than_fits(1200)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_replica_without_room_for_a_snapshot():
     misses_more_than_fits(240)
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_snapshot_takes_the_room_of_the_data_that_it_replaces():

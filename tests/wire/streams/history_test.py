@@ -8,7 +8,7 @@ import os
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import ask, node
 from tests.wire.admin.ctl_test import ctl
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.streams.streams_test import numbers, store, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import check, elapse, equal, until
@@ -49,6 +49,7 @@ def test_pages_in_both_directions_and_times():
               [b"77"])
 
 
+@slow
 @OWN
 @memory(100)
 def test_exports_have_all_rows_and_every_byte():
@@ -68,6 +69,7 @@ def test_exports_have_all_rows_and_every_byte():
         equal(len(ask(data, "history", "s/#", "--limit", "7")["messages"]), 7)
 
 
+@slow
 @OWN
 def test_it_finds_the_stream_or_says_how_to_make_one():
     with node() as (broker, data):

@@ -9,7 +9,7 @@ from tests.wire.admin.ctl_test import ctl
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.clients.workers_test import (LONG, SOURCES, installed, modules_of_apt,
                                              modules_of_npm)
-from tests.wire.harness import brokers, have, main
+from tests.wire.harness import brokers, have, main, slow
 from tests.wire.streams.streams_test import numbers, store
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Server, check, equal, until
@@ -52,6 +52,7 @@ def mqtt_js(modules):
     reads_on(lambda port: [have("node"), "-e", example("js").replace("1883", port)], modules)
 
 
+@slow
 @OWN
 def test_paho_of_apt():
     installed("/usr/lib/python3/dist-packages/paho")
@@ -63,6 +64,7 @@ def test_paho_of_pypi():
     paho(installed(BUILT, "python", "bin", "python"))
 
 
+@slow
 @OWN
 def test_mqtt_js_of_apt():
     mqtt_js(modules_of_apt())

@@ -9,7 +9,7 @@ from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.admin.declared_queues_test import BAD_FILTER, NOBODY, NOT_AUTHORIZED, until_metrics
 from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
 from tools.testbed import Cluster, Node, check, elapse, equal, packets, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish, subscribe, unsubscribe
@@ -180,6 +180,7 @@ def test_a_rate_slows_each_replay():
         check(time.monotonic() - began > 1.5, "200 messages came too fast")
 
 
+@slow
 @OWN
 @memory(100)
 def test_a_reader_that_stops_holds_only_its_position_and_may_be_overtaken():
@@ -274,6 +275,7 @@ def test_a_session_that_is_full_of_positions_is_told_so():
         check(answer.codes == [QUOTA] and b"positions" in answer.properties[0x1F], answer)
 
 
+@slow
 @OWN
 def test_commands():
     with node() as (broker, data):
@@ -345,6 +347,7 @@ def test_a_backup_has_streams_and_positions():
             equal(take(restored.subscriber((ALL, 1)), 7), numbers(7))
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_reader_goes_on_at_another_node():

@@ -6,7 +6,7 @@ import sys
 
 from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main, memory
+from tests.wire.harness import main, memory, slow
 from tests.wire.tenants.helpers import Lasting
 from tests.wire.tenants.tenant_totals_test import comes_in
 from tools.testbed import Cluster, check, equal, until
@@ -68,6 +68,7 @@ def test_mistakes_are_explained():
         equal(limits(data, "red")["MaximumQoS"]["value"], 1, "nothing has changed")
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_cluster():

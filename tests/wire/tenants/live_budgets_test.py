@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import quiet, user
-from tests.wire.harness import main, memory, on_one_and_three
+from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import subscribe_all
 from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import connect, prop, puback, publish
@@ -59,6 +59,7 @@ class Site(Cluster):
             sent.result()
 
 
+@slow
 @on_one_and_three
 @memory(200)
 def test_subscribers_that_stop_acknowledging_with_all_defaults(count):
@@ -69,6 +70,7 @@ def test_subscribers_that_stop_acknowledging_with_all_defaults(count):
         site.loses_nothing("b", 40_000)
 
 
+@slow
 @on_one_and_three
 @memory(100)
 def test_a_full_tenant_drains_and_leaves_room(count):
@@ -82,6 +84,7 @@ def test_a_full_tenant_drains_and_leaves_room(count):
         site.loses_nothing("a", 10_000)
 
 
+@slow
 @on_one_and_three
 @memory(100)
 def test_output_that_nobody_reads_is_within_the_budget(count):
@@ -121,6 +124,7 @@ def test_the_only_tenant_gets_all_connections_until_there_is_another(count):
         until(lambda: site.knock("a") and site.nodes[0].logged("OUT_OF_TENANT_RESOURCE"), "refusal")
 
 
+@slow
 @on_one_and_three
 def test_a_tenant_keeps_the_services_busy(count):
     def login(question):

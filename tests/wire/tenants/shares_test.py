@@ -9,7 +9,7 @@ from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import KEPT
-from tests.wire.harness import main, memory, on_one_and_three
+from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.sessions.expired_messages_test import LONG, Site, disk_bytes, gets
 from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
 from tools.testbed import check, elapse, equal, until
@@ -62,6 +62,7 @@ def take_the_last_of_the_share(client):
     until(lambda: client.ask(subscribe(1, "x" * 3000)).data[-1] == 0, "a long filter", LONG)
 
 
+@slow
 @on_one_and_three
 def test_absent_sessions_of_one_tenant_leave_room_to_another(count):
     with Tenants(count, 1 << 20) as site:
@@ -78,6 +79,7 @@ def test_absent_sessions_of_one_tenant_leave_room_to_another(count):
         until(lambda: publish_many(writer, "a", [b"x"]) == [0], "room after the expiry", LONG)
 
 
+@slow
 @on_one_and_three
 def test_a_full_tenant_is_refused_first_and_can_drain(count):
     with Tenants(count, 1 << 20) as site:
@@ -102,6 +104,7 @@ def test_a_full_tenant_is_refused_first_and_can_drain(count):
         gets(site.keep("red", "away"), b"again")
 
 
+@slow
 @on_one_and_three
 def test_repeated_clears_of_a_retained_message_stay_within_the_budget(count):
     with Tenants(count, 1 << 20) as site:
@@ -115,6 +118,7 @@ def test_repeated_clears_of_a_retained_message_stay_within_the_budget(count):
         site.expect_red_within(1 << 20)
 
 
+@slow
 @on_one_and_three
 def test_delayed_messages_that_fall_due_stay_within_the_budget(count):
     budget, devices, each = 256 << 10, 20, 500
@@ -133,6 +137,7 @@ def test_delayed_messages_that_fall_due_stay_within_the_budget(count):
             gets(client, *[b"x"] * taken[number])
 
 
+@slow
 @on_one_and_three
 def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
     topics = [f"w/{number}" for number in range(200)]
@@ -155,6 +160,7 @@ def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
         equal(watcher.next(LONG).payload, b"offline", "the retained status")
 
 
+@slow
 @on_one_and_three
 def test_wills_that_come_together_share_one_allowance(count):
     with Tenants(count, 1 << 20) as site:
@@ -179,6 +185,7 @@ def test_wills_that_come_together_share_one_allowance(count):
         site.expect_red_within(5 << 18)
 
 
+@slow
 @on_one_and_three
 @memory(100)
 def test_long_filters_count(count):
@@ -191,6 +198,7 @@ def test_long_filters_count(count):
         subscribe_all(site.login("red"), "$share/workers/jobs", codes=[0])
 
 
+@slow
 @on_one_and_three
 def test_sessions_count(count):
     with Tenants(count, 1 << 20) as site:
@@ -209,6 +217,7 @@ def test_sessions_count(count):
         site.blue_has_room()
 
 
+@slow
 @on_one_and_three
 @memory(400)
 def test_retained_messages_for_sessions_count(count):
@@ -240,6 +249,7 @@ def test_presence_states_leave_the_retained_limit_alone(count):
                for number in range(4)], [0x10] * 3 + [QUOTA], "acks")
 
 
+@slow
 @on_one_and_three
 def test_a_full_queue_refuses_before_anybody_has_the_message(count):
     with Site(count) as site:

@@ -9,7 +9,7 @@ import time
 import urllib.request
 
 from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, WireError, check, elapse, equal, free_ports
 from tools.testbed.packets import (PINGREQ, Packet, connect, prop, puback, pubcomp, publish, pubrec,
@@ -239,6 +239,7 @@ def whole_log_is_apart(broker):
           "what clients publish is in the log")
 
 
+@slow
 @OWN
 def test_46_two_tenants_with_everything_equal():
     admin = free_ports(1)[0]

@@ -4,7 +4,7 @@ import sys
 import time
 import urllib.request
 
-from tests.wire.harness import brokers, main, memory
+from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import PATIENCE, Cluster, WireError, check, equal, free_ports, until
 from tools.testbed.packets import connect, prop, publish, subscribe
 
@@ -50,6 +50,7 @@ def comes_in(node):
         return False
 
 
+@slow
 @OWN
 @memory(400)
 def test_connections():
@@ -77,6 +78,7 @@ def test_connections():
         check(not comes_in(cluster.nodes[2]), "one too many")
 
 
+@slow
 @OWN
 @memory(400)
 def test_clients_of_a_node_that_goes():
@@ -129,6 +131,7 @@ class Flood:
         return taken / passed
 
 
+@slow
 @OWN
 @memory(400)
 def test_a_rate_and_persistent_sessions():

@@ -4,7 +4,7 @@ import sys
 import time
 
 from tests.wire.auth.auth_test import OWN, gets, quiet, sends, user
-from tests.wire.harness import main
+from tests.wire.harness import main, slow
 from tests.wire.tenants.helpers import (QUOTA, Lasting, gone_for_good, leave, publish_many,
                                         subscribe_all)
 from tools.testbed import WireError, check, elapse, equal, until
@@ -241,6 +241,7 @@ CLIENT_IDS = ("a", "ab", "a/b", "b", "/b", "-b", "a-b/b", "\x01", "\x01\x01", "a
               "a ", "x" * 2000)
 
 
+@slow
 @OWN
 def test_names_that_look_alike():
     """Every tenant with every client id is a session of its own, with its own queue, group and
@@ -277,6 +278,7 @@ def test_names_that_look_alike():
             equal(sorted(got_by(late)), sorted(n for t, _, n in each() if t == tenant))
 
 
+@slow
 @OWN
 def test_names_that_no_tenant_has():
     """A NUL, a separator or a wildcard in the tenant: the node does not start with it, and nobody
@@ -312,6 +314,7 @@ def got_by(client, count=None):
     return got
 
 
+@slow
 @OWN
 def test_fan_out_to_persistent_sessions():
     """MaxPersistentFanout, MaxPersistentFanoutBytes, TotalPersistentFanOutBytesPerSeconds: acked,
@@ -341,6 +344,7 @@ def test_fan_out_to_persistent_sessions():
                 broker.forget_clients()
 
 
+@slow
 @OWN
 def test_retained_messages_for_a_new_subscription():
     """RetainMessageMatchLimit, TotalRetainMatchPerSeconds, TotalRetainMatchBytesPerSecond."""
@@ -424,6 +428,7 @@ def test_members_of_a_shared_group_are_limited():
             gone_for_good(broker, "red/bob", "four", version)
 
 
+@slow
 @OWN
 def test_bandwidth_of_a_client():
     """InBoundBandWidth, OutBoundBandWidth: what is over comes later, all of it and in order; nobody
