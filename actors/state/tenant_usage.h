@@ -65,9 +65,10 @@ class TenantUsage final : public tenant::Totals {
     return usage_.spend(tenant, rate, amount, now_ms);
   }
 
-  bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1) override {
+  bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
+               std::uint64_t beyond = 0) override {
     const std::lock_guard lock(mutex_);
-    return usage_.reserve(tenant, total, amount);
+    return usage_.reserve(tenant, total, amount, beyond);
   }
   void release(std::string_view tenant, Total total, std::uint64_t amount = 1) override {
     const std::lock_guard lock(mutex_);

@@ -117,9 +117,10 @@ void Usage::give_back(std::string_view tenant, Total total, std::uint64_t amount
   changed(one);
 }
 
-bool Usage::reserve(std::string_view tenant, Total total, std::uint64_t amount) {
+bool Usage::reserve(std::string_view tenant, Total total, std::uint64_t amount,
+                    std::uint64_t beyond) {
   Meter& one = meter(tenant, total);
-  if (!fits(one, one.reserved + amount)) return false;
+  if (!fits(one, one.reserved + amount, beyond)) return false;
   one.reserved += amount;
   return true;
 }

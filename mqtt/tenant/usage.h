@@ -61,8 +61,10 @@ class Usage {
   void give_back(std::string_view tenant, Total total, std::uint64_t amount = 1);
   bool spend(std::string_view tenant, Total rate, std::uint64_t amount, std::uint64_t now_ms);
 
-  /// Reserves room for `amount` until release(). Returns false if there is none now.
-  bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1);
+  /// Reserves room for `amount` until release(), up to `beyond` above the limit. Returns false if
+  /// there is none now.
+  bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
+               std::uint64_t beyond = 0);
   void release(std::string_view tenant, Total total, std::uint64_t amount = 1);
   /// Returns true, and counts a refusal, if `amount` would exceed the limit. Pending reservations
   /// are ignored.
@@ -125,8 +127,8 @@ class Usage {
   Meter& meter(std::string_view tenant, Total total);
   const Meter* find(std::string_view tenant, Total total) const;
   std::uint64_t used_by_all(const Meter& one) const;
-  bool fits(const Meter& one, std::uint64_t more) const {
-    return one.limit == 0 || used_by_all(one) + more <= one.limit;
+  bool fits(const Meter& one, std::uint64_t more, std::uint64_t beyond = 0) const {
+    return one.limit == 0 || used_by_all(one) + more <= one.limit + beyond;
   }
   void changed(const Meter& one) { is_news_ |= one.limit != 0; }
   void measure_rates(std::uint64_t now_ms);

@@ -250,16 +250,8 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
   if (account.max_space_bytes == 0 && account.max_queue_bytes == 0) return receivers(grant);
   RefusalRef over = reserve_totals(account, demand, cost, grant);
   // A tenant that has reached a total can still clear its retained messages.
-  if (!over || demand.clears()) return receivers(grant);
-  if (!demand.rules.moves || over->kind == Refusal::Kind::final)
-    return demand.rules.waits ? Verdict::refuse(std::move(over)) : receivers(grant);
-  // Its own queue may be what has filled the total. So its further copies pass through.
-  grant.kind = Grant::Kind::passes;
-  grant.sessions_fit = grant.queues_fit = true;
-  Verdict verdict = receivers(grant);
-  if (verdict.refusal && verdict.refusal->kind != Refusal::Kind::final)
-    verdict.refusal = std::move(over);
-  return verdict;
+  if (over && demand.rules.waits && !demand.clears()) return Verdict::refuse(std::move(over));
+  return receivers(grant);
 }
 
 /// Where the loop is unsure, such a message waits until measurements have caught up.
@@ -348,10 +340,13 @@ RefusalRef StorageAccounts::reserve_totals(StorageAccount& account, const Demand
                                            const Cost& cost, Grant& grant) {
   const std::uint64_t session_bytes =
       cost.bytes * std::min<std::uint64_t>(cost.sessions, account.max_fan_out);
+  const bool moves = demand.rules.moves;
   Reservation of_sessions, of_queues;
-  const RefusalRef sessions_over = reserve_total(account, session_bytes, false, of_sessions);
-  RefusalRef queues_over = reserve_total(account, cost.queue_bytes, true, of_queues);
-  if (!queues_over) queues_over = reserve_total(account, cost.queue_bytes, false, of_queues);
+  const RefusalRef sessions_over =
+      reserve_total(account, kSpaceTotal, session_bytes, moves, of_sessions);
+  RefusalRef queues_over = reserve_total(account, kQueueTotal, cost.queue_bytes, moves, of_queues);
+  if (!queues_over)
+    queues_over = reserve_total(account, kSpaceTotal, cost.queue_bytes, moves, of_queues);
   grant.sessions_fit = !sessions_over;
   grant.queues_fit = !queues_over;
   if (!demand.is_fleet) grant.reservation.merge(std::move(of_sessions));
@@ -361,12 +356,13 @@ RefusalRef StorageAccounts::reserve_totals(StorageAccount& account, const Demand
   return queues_over ? queues_over : sessions_over;
 }
 
-RefusalRef StorageAccounts::reserve_total(StorageAccount& account, std::uint64_t bytes,
-                                          bool of_queues, Reservation& to) {
-  const TenantKey total = of_queues ? kQueueTotal : kSpaceTotal;
+/// A message that `moves` may use the total twice: the queue that it leaves may have filled it once.
+RefusalRef StorageAccounts::reserve_total(StorageAccount& account, TenantKey total,
+                                          std::uint64_t bytes, bool moves, Reservation& to) {
+  const bool of_queues = total == kQueueTotal;
   const std::uint64_t limit = of_queues ? account.max_queue_bytes : account.max_space_bytes;
   if (limit == 0 || bytes == 0) return nullptr;
-  if (!node_.usage.reserve(account.tenant, total, bytes)) {
+  if (!node_.usage.reserve(account.tenant, total, bytes, moves ? limit : 0)) {
     node_.usage.exhausted(account.tenant, total, limit + 1);  // counts the refusal
     return refusal_by(total, account.tenant, bytes > limit);
   }

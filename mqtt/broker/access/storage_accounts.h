@@ -66,7 +66,8 @@ class StorageAccounts {
   /// Reserves the total for a slice of a fleet, whose size admit() cannot know. False: it is
   /// reached.
   bool reserve_slice(std::string_view tenant, std::uint64_t bytes, Reservation& to) {
-    return reserve_total(of(tenant), bytes, false, to) == nullptr;
+    return reserve_total(of(tenant), config::TenantKey::total_persistent_session_space_bytes, bytes,
+                         /*moves=*/false, to) == nullptr;
   }
   tenant::Amount under_way(std::string_view tenant) { return of(tenant).under_way.cost; }
 
@@ -103,8 +104,8 @@ class StorageAccounts {
                        Grant& grant, Receivers receivers);
   RefusalRef reserve_totals(StorageAccount& account, const Demand& demand, const Cost& cost,
                             Grant& grant);
-  RefusalRef reserve_total(StorageAccount& account, std::uint64_t bytes, bool of_queues,
-                           Reservation& to);
+  RefusalRef reserve_total(StorageAccount& account, config::TenantKey total, std::uint64_t bytes,
+                           bool moves, Reservation& to);
 
   const Node& node_;
   const mqtt::TimeMs& now_ms_;

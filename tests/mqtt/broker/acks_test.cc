@@ -52,6 +52,7 @@ BOOST_AUTO_TEST_CASE(none_leaves_after_the_end_of_the_epoch) {
 BOOST_AUTO_TEST_CASE(a_publish_with_an_accepted_packet_id_is_validated) {
   World world;
   PlainClient first(world.node, {"device", kHour});
+  world.pass(kSecond + 20 * kMillisecond);  // just after a tick: the next would tell the inbox
   first.publish("t", "x", QoS::exactly_once);
   for (int i = 0; i < 1000 && first.acks.empty(); ++i) world.pass(kMillisecond);
   world.node.crash();
@@ -61,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_publish_with_an_accepted_packet_id_is_validated) {
   second.publish("$share/reserved", "x", QoS::exactly_once);
   world.pass(kSecond);
   BOOST_REQUIRE(first.acks.size() == 1 && second.acks.size() == 1);
-  BOOST_CHECK(second.acks[0].reason == codec::ReasonCode::not_authorized);
+  BOOST_TEST(codec::name(second.acks[0].reason) == codec::name(codec::ReasonCode::not_authorized));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

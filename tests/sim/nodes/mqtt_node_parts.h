@@ -43,8 +43,9 @@ class MqttNode::Totals final : public tenant::Totals {
              std::uint64_t now_ms) override {
     return usage_.spend(tenant, rate, amount, now_ms);
   }
-  bool reserve(std::string_view tenant, Total total, std::uint64_t amount) override {
-    return usage_.reserve(tenant, total, amount);
+  bool reserve(std::string_view tenant, Total total, std::uint64_t amount,
+               std::uint64_t beyond) override {
+    return usage_.reserve(tenant, total, amount, beyond);
   }
   void release(std::string_view tenant, Total total, std::uint64_t amount) override {
     usage_.release(tenant, total, amount);

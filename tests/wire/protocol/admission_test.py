@@ -170,13 +170,38 @@ def two_queues(limit):
 
 @OWN
 def test_delayed_messages_drain_the_total_that_they_have_filled():
-    for qos in (0, 1):
+    for qos, count in ((0, 7), (1, 10)):
         with Site(1, two_queues("TotalQueueBytes = 100000")) as site:
             workers = [site.node.subscriber((f"$queue/{name}", 1)) for name in "ab"]
             site.node.client().send(*(publish("$delayed/1/new/a", bytes(9000), qos, n + 1)
-                                      for n in range(10)))
-            for worker in workers * 10:
+                                      for n in range(count)))
+            for worker in workers * count:
                 equal(worker.next().topic, "new/a")
+
+
+@OWN
+def test_rows_leave_a_full_total_for_a_stream_and_an_absent_session():
+    with Site(1, two_queues("TotalQueueBytes = 100000") + MOVED) as site:
+        site.ctl("stream", "add", "s", "new/#")
+        site.node.subscriber(("new/#", 1), name="absent", version=4, clean=False).close()
+        reader = site.node.subscriber(("$stream/s", 1))
+        equal(publish_many(site.node.client(), "old/new/a", [bytes(45_000)]), [0])
+        equal(len(reader.next().payload), 45_000)
+
+
+@slow
+@OWN
+def test_copies_of_delayed_messages_stop_at_twice_the_total():
+    with Site(1, "[tenant.default]\nTotalQueueBytes = 400000\n") as site:
+        stuck = site.node.subscriber(*((f"$share/g{n}/a", 1) for n in range(30)), name="stuck",
+                                     version=4, clean=False)
+        reader = site.node.subscriber("last")
+        writer = site.node.client()
+        publish_many(writer, "$delayed/4/last", [b"x"])
+        publish_many(writer, "$delayed/2/a", [bytes(10_000)] * 30)
+        equal((stuck.next().topic, reader.next().topic), ("a", "last"))
+        stored = sum(queue["bytes"] for queue in ask(site.data(0), "queues")["queues"])
+        check(stored <= 800_000, f"{stored} bytes are stored")
 
 
 @OWN
