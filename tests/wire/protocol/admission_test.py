@@ -146,6 +146,7 @@ topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
             until(lambda: publish_many(writer, f"{prefix}/large", [bytes(3000)]) == [0], "a route")
             publish_many(writer, f"{prefix}/good", [b"x"])
             equal(reader.next().payload, b"x", "the next message")
+        until(lambda: ask(near.data(0), "bridges")["bridges"][0]["dropped"] == 2, "counted drops")
 
 
 @OWN
