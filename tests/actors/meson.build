@@ -7,7 +7,7 @@ test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc
     'rpc_test.cc', 'rpc_tls_test.cc', 'store_cluster_test.cc', 'token_checker_test.cc',
     'vat_network_test.cc', '../../tools/skald/certificates.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [actors, crypto, boost_test]), timeout: 300,
+  dependencies: [actors, crypto, boost_test]), timeout: 300, priority: 1,
   env: ['KEEP_LEADERS_OFF=node2', 'BALANCERS=' + meson.current_build_dir()],
   depends: [keep_leaders_off, bad_balancer])
 test('wire-commands_under_faults', python,

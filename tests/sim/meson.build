@@ -75,5 +75,5 @@ foreach name, run : sim_runs
     args: [sim, '@0@ --first @1@ --seeds @2@'.format(run[0], run[1] + 2, run[2] - 2).split()])
 endforeach
 test('sim regressions', nice, args: [sim, '--regressions', files('regression_seeds.txt')],
-  timeout: 300)
+  timeout: 300, suite: 'slow')
 test('sim deaths', nice, args: [sim, '--deaths', '200'], timeout: 300, suite: 'slow')

@@ -356,7 +356,7 @@ RefusalRef StorageAccounts::reserve_totals(StorageAccount& account, const Demand
   return queues_over ? queues_over : sessions_over;
 }
 
-/// A message that `moves` may use the total twice: the queue that it leaves may have filled it once.
+/// A message that `moves` may use the total twice, because its own queue may have filled it once.
 RefusalRef StorageAccounts::reserve_total(StorageAccount& account, TenantKey total,
                                           std::uint64_t bytes, bool moves, Reservation& to) {
   const bool of_queues = total == kQueueTotal;
