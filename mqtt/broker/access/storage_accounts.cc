@@ -255,8 +255,10 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
 }
 
 /// Where the loop is unsure, such a message waits until measurements have caught up.
-inline Verdict StorageAccounts::judge_waiting(StorageAccount& account, const Demand& demand,
-                                              const Cost& cost, Grant& grant) {
+[[gnu::always_inline]] inline Verdict StorageAccounts::judge_waiting(StorageAccount& account,
+                                                                     const Demand& demand,
+                                                                     const Cost& cost,
+                                                                     Grant& grant) {
   const tenant::Room& room = room_of(account, cost.place);
   const Amount most = room.share + room.allowance;
   Amount needed = on_all(cost.added, cost.loops);

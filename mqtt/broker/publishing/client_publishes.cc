@@ -44,7 +44,8 @@ bool is_recorded(const Session& from, const mqtt::PublicationView& publication) 
 }  // namespace
 
 /// Defers the ack, so the result must be submitted or refused.
-Publish ClientPublishes::begin(Connection& from, const mqtt::PublicationView& publication) {
+[[gnu::always_inline]] inline Publish ClientPublishes::begin(
+    Connection& from, const mqtt::PublicationView& publication) {
   Session& session = from.session();
   const Origin origin = origin_of(from.identity()->kind);
   Publish publish{publication,

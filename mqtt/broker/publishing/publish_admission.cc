@@ -17,7 +17,7 @@ constexpr std::size_t kMostAsked = 256;
 }  // namespace
 
 /// Returns the demand of the copies for sessions and queues.
-Demand PublishAdmission::find_receivers(const Publish& publish) {
+[[gnu::always_inline]] inline Demand PublishAdmission::find_receivers(const Publish& publish) {
   const mqtt::PublicationView& publication = publish.publication;
   const codec::QoS qos = publication.info.qos;
   Demand demand{.publication = publication,
@@ -111,7 +111,8 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
                                                                  : Verdict::Step::admit};
 }
 
-Verdict PublishAdmission::judge_receivers(const Publish& publish, Verdict::Step done) {
+[[gnu::always_inline]] inline Verdict PublishAdmission::judge_receivers(const Publish& publish,
+                                                                        Verdict::Step done) {
   const std::string_view tenant = publish.publication.tenant;
   Verdict::Step step = Verdict::Step::admit;
   // For a full tenant, each session must be connected, and keep up.
