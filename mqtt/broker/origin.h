@@ -21,7 +21,7 @@ enum class Origin : std::uint8_t {
 };
 
 struct OriginRules {
-  /// What a message may do once its tenant has used up its share.
+  /// Tells whether a message is delivered or stored after its tenant has used up its share.
   enum class Allowance : std::uint8_t {
     none,
     passes,     ///< it may reach consumers that keep up

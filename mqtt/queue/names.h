@@ -44,7 +44,7 @@ inline bool is_valid_id(std::string_view id) {
 inline constexpr std::string_view kDelayedName = "$delayed";
 inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";
 
-/// What a receiver of Appends is for. Its id tells that, so no record stores it.
+/// The purpose of a queue or stream. It follows from the id, so no record stores it.
 enum class Kind : std::uint8_t {
   group,  ///< a shared group, or a declared queue
   sink,

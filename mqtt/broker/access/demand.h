@@ -12,7 +12,7 @@
 
 namespace skald::broker {
 
-/// What one message would store.
+/// The copies of one message that sessions, queues and the retained store would keep.
 struct Demand {
   const mqtt::PublicationView& publication;
   OriginRules rules;

@@ -15,7 +15,7 @@ struct StorageAccount;
 
 class Reservation {
  public:
-  /// What is on its way to the ranges.
+  /// The room for commands that their ranges have not answered yet.
   struct Amounts {
     tenant::Amount cost{};
     /// Retained messages that cannot wait. They are not in `cost`, because that would leave less

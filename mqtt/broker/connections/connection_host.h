@@ -1,4 +1,4 @@
-// What a Connection needs of the broker of its loop: some parts, and the calls that involve many.
+// The interface through which a Connection uses the broker of its loop.
 //
 // The broker implements it, and outlives its connections.
 #pragma once

@@ -26,8 +26,8 @@ constexpr mqtt::TimeMs kForgetDeclaredMs = 600'000;
 constexpr mqtt::TimeMs kStaysFullMs = 100;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
 
-/// What the queue may do with the message, by its grant. With Room::none, not even the log has
-/// room.
+/// Tells from the grant whether the queue may store the message, or only pass it through. With
+/// Room::none the loop drops it, because the log has no room either.
 queue::Append::Room room_in(const QueueAppends::Pipeline& queue, const Grant& grant) {
   using Room = queue::Append::Room;
   if (grant.kind == Grant::Kind::admitted)
