@@ -14,7 +14,7 @@
 #include "actors/operations/events.h"
 #include "actors/state/messages.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/monitoring/journal.h"
+#include "mqtt/broker/monitoring/client_log.h"
 
 namespace skald::actors {
 
@@ -25,7 +25,7 @@ std::string escaped(std::string_view text);
 void log_connection(const broker::Peer& from);
 
 /// Counts and logs the events of one loop's broker.
-class ConnectionLog final : public broker::Journal {
+class ConnectionLog final : public broker::ClientLog {
  public:
   void accepted(mqtt::TimeMs now_ms, const broker::Connection& connection, std::string_view user,
                 bool clean_start) override;

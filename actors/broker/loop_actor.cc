@@ -25,7 +25,7 @@ namespace skald::actors {
 namespace {
 
 broker::Node node_of(NodeState& node, std::uint16_t loop, broker::Shared& shared,
-                     broker::Journal& journal) {
+                     broker::ClientLog& client_log) {
   return {.options = node.options,
           .epoch = node.epoch,
           .seed = node.seed,
@@ -38,7 +38,7 @@ broker::Node node_of(NodeState& node, std::uint16_t loop, broker::Shared& shared
           .usage = node.usage,
           .budgets = node.budgets,
           .shared = shared,
-          .journal = journal,
+          .client_log = client_log,
           .in_memory_sessions = node.network == nullptr ? &node.in_memory_sessions : nullptr,
           .stories = node.stories[loop]};
 }

@@ -347,7 +347,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   session.set_restricted(loop_.rights.restricts(connection));
   loop_.dispatch.add(session, connection.session_id);
   if (!connection.peer().own) traffic_.connected(tenant, session.client_id());
-  loop_.node.journal.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
+  loop_.node.client_log.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
   sys_.resume(connection);
   sources_.resume(connection);
@@ -394,7 +394,7 @@ void Broker::remember_end(const Connection& connection) {
 
 void Broker::session_over(Connection& connection) {
   Session& session = connection.session();
-  loop_.node.journal.ended(loop_.now_ms, connection);
+  loop_.node.client_log.ended(loop_.now_ms, connection);
   remember_end(connection);
   if (session.is_traced()) trace_end(connection, loop_.authority.directory());
   tenant_limits_.leave(connection);

@@ -18,7 +18,7 @@
 #include "kv/range/serve_lease.h"
 #include "kv/timing.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/broker/monitoring/journal.h"
+#include "mqtt/broker/monitoring/client_log.h"
 #include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/inbox/in_memory_sessions.h"
@@ -110,7 +110,7 @@ struct Node {
   tenant::Totals& usage;
   tenant::StorageBudgets& budgets;
   Shared& shared;
-  Journal& journal;  // not shared: each loop has its own journal
+  ClientLog& client_log;  // not shared: each loop has its own client_log
   /// The sessions that have no record in an inbox range, shared by all loops. Null in a cluster,
   /// where every session has such a record.
   inbox::InMemorySessions* in_memory_sessions = nullptr;

@@ -201,7 +201,7 @@ void LoopRights::report_denial(Connection& client, Action action, std::string_vi
     rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);
   }
   const bool publishes = action == Action::publish;
-  loop_.node.journal.denied(
+  loop_.node.client_log.denied(
       now_ms_, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow, client,
       topic, rule);
   if (publishes || !client.session().is_traced()) return;

@@ -21,9 +21,10 @@ void StalledClients::look_at(Connection& connection) {
   if (was_stalled && !connection.stall.is_stalled()) --stalled_;
   if (!is_new) return;
   ++stalled_;
-  if (session.open_claims() > 0) return loop_.node.journal.stalled_member(loop_.now_ms, connection);
+  if (session.open_claims() > 0)
+    return loop_.node.client_log.stalled_member(loop_.now_ms, connection);
   if (!session.persistent()) {
-    return loop_.node.journal.stalled(loop_.now_ms, connection, *session.first_waiting());
+    return loop_.node.client_log.stalled(loop_.now_ms, connection, *session.first_waiting());
   }
   connection.persistent->asks_why_stalled = true;
   loop_.ready.inbox.emplace_back(FetchMessages{{std::string(session.tenant()), session.client_id()},
@@ -36,7 +37,7 @@ void StalledClients::look_at(Connection& connection) {
 void StalledClients::on_fetched(Connection& connection, const MessagesFetched& fetched) {
   connection.persistent->asks_why_stalled = false;
   if (fetched.messages.empty()) return;  // the client has acknowledged the message meanwhile
-  loop_.node.journal.stalled(loop_.now_ms, connection, *fetched.messages.front().publication);
+  loop_.node.client_log.stalled(loop_.now_ms, connection, *fetched.messages.front().publication);
 }
 
 void StalledClients::drop(const Connection& connection) {

@@ -24,7 +24,7 @@ void LoopStats::count_in(session::Session& session, std::string_view tenant) {
 void LoopStats::refused(EventKind kind, std::string_view tenant, const Connection& connection,
                         std::string_view what) {
   ++of(tenant).refused_by_limits;
-  journal_.refused(now_ms_, kind, tenant, connection, what);
+  client_log_.refused(now_ms_, kind, tenant, connection, what);
 }
 
 void LoopStats::report(LoopReport& to) const {

@@ -1,5 +1,5 @@
 // The counters that one loop reports to the monitor, for each tenant and in total. Events are
-// passed on to the journal.
+// passed on to the client log.
 //
 // Part of LoopState. Sessions update their tenant's stats directly, so those are never freed.
 #pragma once
@@ -26,8 +26,8 @@ class LoopStats {
   };
 
   /// All arguments must outlive this object. `now_ms` is read for the time of each event.
-  LoopStats(Shared& shared, Journal& journal, const mqtt::TimeMs& now_ms)
-      : shared_(shared), journal_(journal), now_ms_(now_ms) {}
+  LoopStats(Shared& shared, ClientLog& client_log, const mqtt::TimeMs& now_ms)
+      : shared_(shared), client_log_(client_log), now_ms_(now_ms) {}
 
   /// Returns the node-wide interned name, which stays valid for ever.
   std::string_view intern(std::string_view tenant);
@@ -38,19 +38,19 @@ class LoopStats {
 
   /// Counts the client in its tenant's stats from now on.
   void count_in(session::Session& session, std::string_view tenant);
-  /// These two pass an event on to the Journal method of the same name. A refusal is also counted.
+  /// These two pass an event on to the ClientLog method of the same name. A refusal is also counted.
   void refused(EventKind kind, std::string_view tenant, const Connection& connection,
                std::string_view what);
   void done(EventKind kind, std::string_view tenant, std::string_view what,
             std::string_view client_id = {}) {
-    journal_.done(now_ms_, kind, tenant, what, client_id);
+    client_log_.done(now_ms_, kind, tenant, what, client_id);
   }
   /// Copies these counters into the report.
   void report(LoopReport& to) const;
 
  private:
   Shared& shared_;
-  Journal& journal_;
+  ClientLog& client_log_;
   const mqtt::TimeMs& now_ms_;
   std::string_view last_tenant_;  // the last result of intern(), as a cache
   // The stats of each tenant, by its interned name. Sessions hold pointers into the values.

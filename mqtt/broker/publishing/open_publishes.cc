@@ -137,8 +137,8 @@ void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
   End end = End::protocol_error;
   if (refused.kind == Refusal::Kind::timeout) {
     end = End::server_busy;
-    loop_.node.journal.refused(loop_.now_ms, EventKind::publish_timeout, session.tenant(), client,
-                               refused.why);
+    loop_.node.client_log.refused(loop_.now_ms, EventKind::publish_timeout, session.tenant(),
+                                  client, refused.why);
   } else if (outcome.reason == ReasonCode::quota_exceeded) {
     end = End::quota;
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), client, refused.why);

@@ -357,7 +357,7 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
   Connection& connection = *found->second.connection;
   const bool evicted = found->second.evicted;
   if (connection.takeovers == inbox::kTakeoverLoopTakeovers) {
-    loop_.node.journal.takeover_loop(loop_.now_ms, connection, found->second.rival);
+    loop_.node.client_log.takeover_loop(loop_.now_ms, connection, found->second.rival);
   }
   attaching_.erase(found);
   connection.granted(state);

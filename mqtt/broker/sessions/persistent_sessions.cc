@@ -126,7 +126,7 @@ bool PersistentSessions::set_aside(Connection& connection, const inbox::Message&
   const std::uint32_t limit = session.limits().set_aside_after;
   const bool drops = limit != 0 && stuck.ends >= limit;
   if (drops || stuck.is_to_be_told()) {
-    loop_.node.journal.stuck(loop_.now_ms, connection, *message.publication, stuck.ends, drops);
+    loop_.node.client_log.stuck(loop_.now_ms, connection, *message.publication, stuck.ends, drops);
   }
   stuck = {};  // report once per connection
   if (!drops) return false;

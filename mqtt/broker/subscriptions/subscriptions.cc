@@ -99,7 +99,7 @@ void Subscriptions::subscribe(Connection& from) {
     pending.reasons.push_back(subscribe_one(from, packet.entries[i], packet.subscription_id,
                                             {key, static_cast<std::uint32_t>(i)}, pending));
   }
-  if (loop_.node.journal.wants_details()) {
+  if (loop_.node.client_log.wants_details()) {
     for (const codec::Subscribe::Entry& entry : packet.entries) name(entry.filter, pending.filters);
   }
   finish_packet(session, key, std::move(pending));
@@ -113,7 +113,7 @@ void Subscriptions::unsubscribe(Connection& from) {
     pending.reasons.push_back(
         unsubscribe_one(from, packet.filters[i], {key, static_cast<std::uint32_t>(i)}, pending));
   }
-  if (loop_.node.journal.wants_details()) {
+  if (loop_.node.client_log.wants_details()) {
     for (const std::string& filter : packet.filters) name(filter, pending.filters);
   }
   finish_packet(from.session(), key, std::move(pending));

@@ -402,7 +402,7 @@ void MqttNode::create_loops() {
                             .usage = *totals_,
                             .budgets = *budgets_,
                             .shared = *this,
-                            .journal = loop.journal,
+                            .client_log = loop.client_log,
                             .in_memory_sessions = alone() && options_.has_in_memory_sessions
                                                       ? in_memory_sessions_.get()
                                                       : nullptr,

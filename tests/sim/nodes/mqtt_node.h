@@ -395,7 +395,7 @@ class MqttNode final : private broker::Shared {
   bool is_disk_low_ = false;  // it had reached its reserve at the last measurement
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
-  class Journal;
+  class ClientLog;
   std::unique_ptr<tenant::StorageBudgets> budgets_;
 };
 

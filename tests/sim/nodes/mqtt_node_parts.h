@@ -5,9 +5,9 @@
 
 namespace skald::sim {
 
-class MqttNode::Journal final : public broker::Journal {
+class MqttNode::ClientLog final : public broker::ClientLog {
  public:
-  explicit Journal(MqttNode& of) : node(of) {}
+  explicit ClientLog(MqttNode& of) : node(of) {}
   void accepted(mqtt::TimeMs, const broker::Connection&, std::string_view, bool) override {}
   void ended(mqtt::TimeMs, const broker::Connection&) override {}
   void denied(mqtt::TimeMs, broker::EventKind, const broker::Connection&, std::string_view,
@@ -59,10 +59,10 @@ class MqttNode::Totals final : public tenant::Totals {
 };
 
 struct MqttNode::Loop {
-  explicit Loop(MqttNode& node) : journal(node) {}
+  explicit Loop(MqttNode& node) : client_log(node) {}
 
   std::uint16_t index = 0;
-  Journal journal;
+  ClientLog client_log;
   std::unique_ptr<broker::Broker> broker;
   std::uint64_t traced = 0;  // number of the last trace line read
   bool has_stopped = false;

@@ -11,7 +11,7 @@ namespace skald::broker {
 
 class Connection;
 
-class Journal {
+class ClientLog {
  public:
   /// The client got its CONNACK.
   virtual void accepted(mqtt::TimeMs now_ms, const Connection& connection, std::string_view user,
@@ -47,7 +47,7 @@ class Journal {
   virtual bool wants_details() const = 0;
 
  protected:
-  ~Journal() = default;
+  ~ClientLog() = default;
 };
 
 }  // namespace skald::broker
