@@ -248,7 +248,7 @@ std::string zone_with_majority(const range::Descriptor& range,
     if (!seen.zone.empty() && !seen.is_edge) seats[seen.zone] += voters.count(seen.store);
   }
   for (const auto& [zone, count] : seats) {
-    if (seats.size() >= 3 && 2 * count > voters.size()) return zone;
+    if (seats.size() >= 2 && 2 * count > voters.size()) return zone;
   }
   return {};
 }

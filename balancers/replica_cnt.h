@@ -42,7 +42,7 @@ std::size_t voters_among(const range::Descriptor& range, const std::set<range::S
 bool survives_a_loss(const range::Descriptor& range, const ReplicaCount& wanted, std::size_t nodes,
                      const std::set<range::StoreId>& stores);
 
-/// If the stores span at least three zones, returns the zone that has a majority of the range's
+/// If the stores span several zones, returns the zone that has a majority of the range's
 /// voters. Empty if there is no such zone.
 std::string zone_with_majority(const range::Descriptor& range,
                                const std::vector<StoreInfo>& stores);

@@ -11,6 +11,8 @@ namespace skald::config {
 /// (docs/guides/presence.md). A filter or permission rule matches these topics only if it spells
 /// out the prefix. For example, `$SYS/#` does not match them.
 inline constexpr std::string_view kPresenceRoot = "$SYS/brokers/";
+/// The start and the end of each problem are published there, too.
+inline constexpr std::string_view kProblemsRoot = "$SYS/brokers/cluster/problems/";
 constexpr bool names_presence(std::string_view text) { return text.starts_with(kPresenceRoot); }
 
 /// Returns the reason why `filter` is not a valid topic filter, or an empty string if it is valid.

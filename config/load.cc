@@ -460,6 +460,11 @@ class Loader {
       errors_.push_back(origin_of("backup", "at") + ": [backup] at = " + quoted(backup.at) +
                         ": must be a time of day, such as \"02:30\"");
     }
+    if (backup.directory.find("://") != std::string::npos) {
+      loaded_.warnings.push_back(origin_of("backup", "directory") +
+                                 ": [backup] directory is a URL, so each backup will fail. Name a "
+                                 "directory of this machine, and copy its files from there");
+    }
     if (backup.directory.empty() && backup != BackupOptions{})
       loaded_.warnings.emplace_back("[backup] has no directory, so this node makes no backups");
   }

@@ -1,5 +1,5 @@
 # Includes go by full path from the root: without this, config/limits.h would hide <limits.h>.
-base_lib = static_library('skald_base', 'base/assert.cc', 'base/release.cc',
+base_lib = static_library('skald_base', 'base/assert.cc', 'base/release.cc', 'base/units.cc',
   include_directories: root, implicit_include_directories: false, override_options: ['unity=off'],
   cpp_args: '-DSKALD_VERSION="@0@"'.format(meson.project_version()))
 base = declare_dependency(link_with: base_lib, include_directories: root)
@@ -9,7 +9,7 @@ cpp.check_header('toml++/toml.h', required: true)
 config_lib = static_library('skald_config',
   files('accounts.cc', 'api_token.cc', 'auth_check.cc', 'bifromq_names.cc', 'bridges.cc',
         'changes.cc', 'cluster_check.cc', 'endpoint.cc', 'file.cc', 'keys.cc', 'listeners.cc',
-        'escape.cc',
+        'escape.cc', 'problems/kinds.cc',
         'load.cc', 'nearest.cc', 'networks.cc', 'print.cc', 'secret.cc', 'tenant_settings.cc',
         'queues.cc', 'streams.cc', 'toml_file.cc', 'toml_scan.cc', 'toml_syntax.cc',
         'mosquitto/bridge.cc', 'mosquitto/broker.cc',
@@ -17,4 +17,7 @@ config_lib = static_library('skald_config',
         'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc', 'sinks.cc'),
   override_options: cold_unit,
   include_directories: root, implicit_include_directories: false, dependencies: [base])
-config = declare_dependency(link_with: config_lib, dependencies: [base])
+# A loop may count a symptom for each message, so this is optimised for speed.
+symptoms_lib = static_library('skald_symptoms', 'problems/symptoms.cc', link_with: config_lib,
+  include_directories: root, implicit_include_directories: false)
+config = declare_dependency(link_with: [config_lib, symptoms_lib], dependencies: [base])

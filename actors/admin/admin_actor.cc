@@ -11,18 +11,21 @@
 #include "actors/admin/tenant_limits.h"
 #include "actors/operations/accounts.h"
 #include "actors/operations/admin_codec.h"
-#include "actors/operations/audit.h"
 #include "actors/operations/catalog.h"
 #include "actors/operations/descriptor.h"
 #include "actors/process/logging.h"
 #include "actors/sink/sinks.h"
+#include "actors/state/audit_log.h"
 #include "actors/state/health.h"
 #include "actors/state/known_tenants.h"
 #include "balancers/cluster/levels.h"
 #include "config/base/assert.h"
+#include "config/base/duration.h"
 #include "config/base/release.h"
 #include "mqtt/auth/explain.h"
 #include "mqtt/dist/route_snapshot.h"
+#include "mqtt/problems/mutes.h"
+#include "mqtt/problems/watch.h"
 
 namespace skald::actors {
 
@@ -46,15 +49,17 @@ AdminActor::AdminActor(caf::actor_config& config, NodeState& node, int fd)
       gatherings_(node.epoch.node),
       own_(node) {}
 
-caf::behavior AdminActor::make_behavior() {
+void AdminActor::open() {
+  node_.journal->written(false);  // the loops of an earlier epoch answer no more
   ticker_.emplace(loop().base(), 1000, [this] {
     enter();
     tick();
   });
   publishers_.emplace(loop().base());
   backups_.emplace(node_, [self = address()](std::string question, auto answer) {
-    caf::anon_send(caf::actor_cast<caf::actor>(self),
-                   ConsoleAsked{std::move(question), std::move(answer)});
+    caf::anon_send(
+        caf::actor_cast<caf::actor>(self),
+        ConsoleAsked{std::move(question), std::move(answer), "the schedule of [backup]"});
   });
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
@@ -67,7 +72,15 @@ caf::behavior AdminActor::make_behavior() {
           });
         });
   }
+}
+
+caf::behavior AdminActor::make_behavior() {
+  open();
   return {
+      [this](JournalWritten written) {
+        node_.journal->written(written.is_stored);
+        if (written.is_stored) write_journal();
+      },
       [this](ClusterInfo& info) { take_cluster(info); },
       [this](RangesInfo& info) {
         if (info.round != round_) return;
@@ -92,13 +105,13 @@ caf::behavior AdminActor::make_behavior() {
         const std::uint64_t requester = add(reply);
         requesters_.at(requester).tenant = asked.tenant;
         requesters_.at(requester).by_http = true;
-        audit(requester, asked.question, asked.by);
+        requesters_.at(requester).audit =
+            audit_request(*node_.journal, asked.question, asked.by, asked.tenant);
         carry_out(requester, std::move(asked.question));
       },
       [this](OperatorCommand& hashed) { use_records(hashed.requester, std::move(hashed.command)); },
       [this](ConsoleAsked& question) {
-        asked(admin::decode_question(question.question), "skald console on this machine",
-              std::move(question.answer));
+        asked(admin::decode_question(question.question), question.by, std::move(question.answer));
       },
       [this](ConsoleOpened& opened) { console_opened(std::move(opened.answer)); },
       [this](const PeerFrames& frames) { hear(frames); },
@@ -111,6 +124,10 @@ caf::behavior AdminActor::make_behavior() {
         }
       },
       [this](Stop) {
+        forget_requesters(UINT64_MAX);
+        node_.journal->end_sums();
+        node_.journal->add({journal::Kind::node, "it stops serving"}, Clock::wall_ms());
+        write_journal();
         close();
         return Stopped{name()};
       }};
@@ -143,8 +160,8 @@ void AdminActor::tick() {
   own_.tick(now_us);
   gatherings_.tick(Clock::cluster_us());
   carry_out_gatherings();
-  std::erase_if(requesters_,
-                [now_us](const auto& one) { return now_us > one.second.since_us + kForgetUs; });
+  forget_requesters(now_us - std::min(now_us, kForgetUs));
+  write_journal();
 }
 
 /// Turns an admin socket connection into an MQTT connection, by handing it to the acceptor. Returns
@@ -169,16 +186,22 @@ void AdminActor::asked(const Result<admin::Question>& question, const char* by,
       add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
         answer_bytes(admin::encode(std::move(answer)));
       });
-  if (question) audit(requester, *question, by);
+  if (question) requesters_.at(requester).audit = audit_request(*node_.journal, *question, by, {});
   carry_out(requester, question);
 }
 
-/// Writes the command to the audit log. This happens before the command runs, so that it is logged
-/// even if it is never answered.
-void AdminActor::audit(std::uint64_t requester, const admin::Question& question,
-                       const std::string& by) {
-  const std::string what = admin::audit_text(question);
-  if (!what.empty()) log_audit(requesters_.at(requester).audit = what + " by " + by);
+void AdminActor::write_journal() {
+  if (!ticker_ || !node_.state().has_loops()) return;
+  journal::Batch batch = node_.journal->take();
+  if (!batch.empty()) send(node_.loop_actors.front(), WriteJournal{std::move(batch)});
+}
+
+void AdminActor::forget_requesters(std::uint64_t before_us) {
+  std::erase_if(requesters_, [&](const auto& one) {
+    if (one.second.since_us >= before_us) return false;
+    if (one.second.audit) audit_outcome(*node_.journal, *one.second.audit, false);
+    return true;
+  });
 }
 
 std::uint64_t AdminActor::add(std::function<void(admin::Answer)> reply, bool is_peer) {
@@ -198,12 +221,51 @@ template <>
 void AdminActor::handle(std::uint64_t requester, admin::CheckHealth& question) {
   std::string why = !question.live ? why_not_ready(node_) : node_.is_alive() ? "" : kPartIsSilent;
   if (why.empty()) {
-    const std::vector<std::string> expired = node_.expiry_warnings().expired;
-    const bool is_fine = question.live || expired.empty();
-    return answer(requester, admin::Done{is_fine ? "ok" : "ready, but " + expired.front()});
+    const auto worst = admin::ListProblems{.limit = 1}.answer(*node_.problems).problems;
+    const bool is_fine = question.live || worst.empty() || !worst.front().alarms();
+    return answer(requester,
+                  admin::Done{is_fine ? "ok" : "ready, but " + admin::line_of(worst.front())});
   }
   why.pop_back();
   answer(requester, admin::Refused{std::move(why)});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::ListProblems& question) {
+  answer(requester, question.answer(*node_.problems));
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::ExplainProblem& question) {
+  answer(requester, question.answer());
+}
+
+/// 0 seconds end the mute.
+void AdminActor::mute(std::uint64_t requester, const admin::SomeProblems& which,
+                      std::uint32_t seconds) {
+  const std::uint64_t now_ms = node_.clock.now_ms(),
+                      until_ms = seconds == 0 ? 0 : now_ms + 1000ULL * seconds;
+  auto changes = problem::mute(*node_.records.newest(),
+                               {problem::find_kind(which.kind)->kind, which.tenant, which.subject},
+                               until_ms, now_ms);
+  if (!changes) return answer(requester, admin::Refused{changes.error().message});
+  const std::string state =
+      seconds == 0 ? "no longer muted"
+                   : "muted until " + admin::time_text(Clock::wall_time().of(until_ms)) + " UTC";
+  commit(
+      requester, std::move(*changes),
+      admin::Done{which.kind + (which.subject.empty() ? "" : " " + config::quoted(which.subject)) +
+                  " is " + state});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::MuteProblem& command) {
+  mute(requester, command, *seconds_in(command.duration));
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::UnmuteProblem& command) {
+  mute(requester, command, 0);
 }
 
 template <>
@@ -316,7 +378,8 @@ void AdminActor::handle(std::uint64_t requester, admin::OpenConsole&) {
   console_ = std::make_unique<ConsoleGateway>(
       node_.options.node.data_dir, node_.ctl,
       [self](std::string question, std::function<void(std::string)> answer) {
-        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer)});
+        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer),
+                                          "skald console on this machine"});
       },
       [self](admin::Answer answer) { caf::anon_send(self, ConsoleOpened{std::move(answer)}); });
 }
@@ -435,9 +498,6 @@ void AdminActor::complete() {
   if (status_.nodes.empty()) {
     status_.nodes.push_back({status_.self, node_.options.node.name, {}, true, 0, {}});
     status_.nodes.back().zone = node_.options.node.zone;
-    status_.nodes.back().reload_failed = !status_.reload_error.empty();
-    status_.nodes.back().denies = status_.denied_publishes + status_.denied_subscriptions > 0;
-    status_.nodes.back().certificates = expiries.summary();
   }
   add_epochs(epochs_);
   for (admin::RangeInfo& range : status_.ranges) {
@@ -450,6 +510,7 @@ void AdminActor::complete() {
   admin::drop_lost_leaders(status_);
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);
   status_.may_fail = static_cast<std::uint64_t>(std::max<std::int64_t>(0, node_.margin));
+  admin::add_problems(*node_.problems, status_);
   status_.waits = waits();
   status_.room = list_bottlenecks(node_);
   status_.bridge_troubles = node_.bridges.troubles();
@@ -507,7 +568,9 @@ std::vector<std::string> AdminActor::waits() const {
   if (leaderless > 0) {
     what.push_back(
         "ranges without a leader: " + std::to_string(leaderless) +
-        " (`ranges` names them; if most of their nodes are lost for good, see `recover`)");
+        (admin::ranges_without_quorum(status_).empty()
+             ? " (`ranges` names them)"
+             : " (`ranges` names them; if most of their nodes are lost for good, see `recover`)"));
   }
   if (node_.state().cannot_commit) what.emplace_back("the disk refuses writes");
   return what;
@@ -518,8 +581,9 @@ std::vector<std::string> AdminActor::waits() const {
 void AdminActor::answer(std::uint64_t requester, admin::Answer answer) {
   auto found = requesters_.extract(requester);
   if (found.empty()) return;
-  if (!found.mapped().audit.empty() && answer.is<admin::Refused>()) {
-    log_audit("refused or not confirmed: " + found.mapped().audit);
+  if (const auto& request = found.mapped().audit) {
+    audit_outcome(*node_.journal, *request, !answer.is<admin::Refused>());
+    if (request->kind == journal::Kind::command) write_journal();
   }
   found.mapped().reply(std::move(answer));
 }

@@ -59,17 +59,20 @@ class AdminActor final : public Pinned {
     std::function<void(admin::Answer)> reply;
     std::uint64_t since_us = 0;
     bool is_peer = false;
-    std::string audit{};   // commands only: the line for the audit log
-    std::string tenant{};  // ApiAsked::tenant
+    std::optional<journal::Event> audit{};  // see audit_request()
+    std::string tenant{};                   // ApiAsked::tenant
     bool by_http = false;
   };
 
+  void open();
   void tick();
   void close();
   bool lend(std::uint64_t requester, const Result<admin::Question>& question);
   void asked(const Result<admin::Question>& question, const char* by,
              std::function<void(std::string)> answer);
-  void audit(std::uint64_t requester, const admin::Question& question, const std::string& by);
+  void write_journal();
+  void forget_requesters(std::uint64_t before_us);
+  void mute(std::uint64_t requester, const admin::SomeProblems& which, std::uint32_t seconds);
   std::uint64_t add(std::function<void(admin::Answer)> reply, bool is_peer = false);
   void carry_out(std::uint64_t requester, Result<admin::Question> question);
   /// Specialised for each question that the admin actor answers itself (admin::Handler::admin).

@@ -14,6 +14,7 @@
 #include "actors/process/logging.h"
 #include "config/base/release.h"
 #include "mqtt/auth/authorizer.h"
+#include "mqtt/problems/watch.h"
 
 namespace skald::actors {
 
@@ -205,6 +206,10 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
   admin::Sinks found{{}, node_.sinks.all()};
   for (admin::SinkInfo& one : found.sinks) {
     if (one.state != "standby") one.node = node_.epoch.node;
+    const problem::Key lags{problem::Kind::sink_lags, {}, one.name};
+    if (one.state == "running" &&
+        std::ranges::count(node_.problems->problems(), lags, &problem::Problem::key) > 0)
+      one.state = "lagging";
   }
   return {std::move(found), {}};
 }

@@ -102,13 +102,11 @@ caf::behavior LoopActor::make_behavior() {
         input([&] { broker_.on_rules(rules.users, *rules.options); });
         return RulesTaken{};
       },
-      [this](const ReportWanted& wanted) { return report(wanted); },
-      [this](const PartWanted& wanted) {
-        const auto done = [to = caf::actor_cast<caf::actor>(current_sender()),
-                           question = wanted.question, actor = wanted.actor](admin::Part part) {
-          caf::anon_send(to, PartInfo{question, actor, std::move(part)});
-        };
-        input([&] { LoopQueries(broker_, node_, loop().index()).query(wanted, done); });
+      [this](ReportWanted) { return report(); },
+      [this](const PartWanted& wanted) { input([&] { query(wanted); }); },
+      [this](const WriteJournal& write) { input([&] { write_journal(write); }); },
+      [this](const Announce& one) {
+        input([&] { broker_.announce(node_.options.admin.tenant, one.topic, one.payload); });
       },
       [this](const OperatorCommand& command) { input([&] { execute(command); }); },
       [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },
@@ -120,6 +118,20 @@ caf::behavior LoopActor::make_behavior() {
         }
         input([&] { broker_.stop(); });
       }};
+}
+
+void LoopActor::query(const PartWanted& wanted) {
+  const auto done = [to = caf::actor_cast<caf::actor>(current_sender()), question = wanted.question,
+                     actor = wanted.actor](admin::Part part) {
+    caf::anon_send(to, PartInfo{question, actor, std::move(part)});
+  };
+  LoopQueries(broker_, node_, loop().index()).query(wanted, done);
+}
+
+void LoopActor::write_journal(const WriteJournal& write) {
+  broker_.journal().write(write.batch, [to = current_sender()->address()](bool is_stored) {
+    caf::anon_send(caf::actor_cast<caf::actor>(to), JournalWritten{is_stored});
+  });
 }
 
 void LoopActor::on_exit() {
@@ -358,10 +370,9 @@ void LoopActor::execute(const OperatorCommand& command) {
       });
 }
 
-LoopReport LoopActor::report(const ReportWanted& wanted) {
+LoopReport LoopActor::report() {
   log_.events().tell_left_out(node_.clock.now_ms());
   LoopReport report = broker_.report();
-  report.round = wanted.round;
   report.load.handshakes = tls_line_.size() + plain_line_.size();
   report.load.handshakes_abandoned_total = abandoned_;
   report.events = log_.events().counts();

@@ -84,7 +84,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   bool end_if_gone(const Accepted& socket);
   void serve(const Accepted& socket);
   void drop(const Accepted& socket);
-  LoopReport report(const ReportWanted& wanted);
+  LoopReport report();
+  void query(const PartWanted& wanted);
+  void write_journal(const WriteJournal& write);
   void execute(const OperatorCommand& command);
   void maybe_stopped();
 

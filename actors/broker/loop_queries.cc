@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "actors/broker/journal_queries.h"
 #include "actors/broker/story_queries.h"
 #include "actors/broker/traffic_queries.h"
 #include "actors/operations/catalog.h"
@@ -428,6 +429,10 @@ bool LoopQueries::call_receipts(const admin::Question& command,
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
   if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
   if (const auto* past = command.get_if<admin::ShowHistory>()) return read_history(*past, done);
+  if (const auto* read = command.get_if<admin::ReadJournal>())
+    return read_journal(broker_.journal(), *read, done);
+  if (const auto* line = command.get_if<admin::ShowTimeline>())
+    return read_timeline(broker_.journal(), *line, done);
   if (call_receipts(command, done)) return;
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});

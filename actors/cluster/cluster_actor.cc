@@ -15,6 +15,7 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
+#include "mqtt/problems/watch.h"
 #include "mqtt/sink/sink_list.h"
 #include "mqtt/wire/earlier_epoch.h"
 #include "mqtt/wire/loop_codec.h"
@@ -111,9 +112,7 @@ void ClusterActor::tick() {
   usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
   if (const auto rules = node_.tenant_rules.newer(rules_version_))
     cluster_.gossip().set(sink::kListGossipKey, sink::list_of(*rules->options));
-  const ReloadStatus::Outcome reload = node_.reloads.outcome();
-  cluster_.set_denies(node_.denied_publishes + node_.denied_subscriptions > 0);
-  cluster_.set_files(reload.digest, !reload.error.empty(), node_.expiry_warnings().summary());
+  node_.problems->gossip_with(cluster_);
   if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
   carry_out();
@@ -170,8 +169,8 @@ ClusterInfo ClusterActor::look(StatusWanted wanted) {
   for (const cluster::NodeInfo& one : cluster_.nodes()) {
     info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
-                          one.drains, one.zone, one.reload_failed, one.has_other_files, one.denies,
-                          one.certificates, one.is_edge});
+                          one.drains, one.zone});
+    info.nodes.back().edge = one.is_edge;
   }
   info.ranges = cluster_.ranges();
   return info;
@@ -255,11 +254,8 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.voters) {
     node_.voters.publish(std::make_shared<const std::vector<cluster::RangeVoters>>(*ready.voters));
   }
-  if (ready.margin) {
-    node_.margin = *ready.margin;
-    node_.nodes_with_other_files = static_cast<std::uint32_t>(
-        std::ranges::count(cluster_.nodes(), true, &cluster::NodeInfo::has_other_files));
-  }
+  if (ready.margin) node_.margin = *ready.margin;
+  if (ready.symptoms) node_.problems->add(std::move(*ready.symptoms));
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
   if (ready.registry_changed) {

@@ -302,6 +302,9 @@ constexpr StoreMetric kStoreMetrics[] = {
     {"skald_store_ranges", "ranges with a replica here", false, &StoreLoad::ranges},
     {"skald_store_operations_total", "operations that the inbox replicas here have applied", true,
      &StoreLoad::operations_total},
+    {"skald_store_elections_total",
+     "elections that this node has won after a range had lost its leader", true,
+     &StoreLoad::elections_total},
     {"skald_store_requests_waiting", "requests not answered yet", false, &StoreLoad::asks},
     {"skald_store_routes", "routes of filters to nodes, groups and inboxes", false,
      &StoreLoad::routes},
@@ -608,7 +611,8 @@ void add_expiries(const NodeFacts& facts, Families& out) {
 
 void add_logins(const NodeFacts& facts, Families& out) {
   out.counter("skald_login_failures_total",
-              "logins refused for a wrong name, password or token, or for lack of permission",
+              "logins refused for a wrong name, password or token, for a user that is disabled or "
+              "banned, or for lack of permission",
               facts.logins.failures);
   out.counter("skald_logins_limited_total",
               "logins refused without a check, after too many failures", facts.logins.limited);

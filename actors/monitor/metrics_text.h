@@ -17,7 +17,9 @@
 #include "actors/state/log_stats.h"
 #include "actors/state/peer_stats.h"
 #include "balancers/cluster/ready.h"
+#include "mqtt/journal/buffer.h"
 #include "mqtt/node/expiry.h"
+#include "mqtt/problems/watch.h"
 #include "mqtt/records/table.h"
 #include "mqtt/tenant/outlook.h"
 #include "mqtt/tenant/usage.h"
@@ -78,7 +80,9 @@ struct NodeFacts {
   std::vector<tenant::Usage::Limited> limited;
   std::shared_ptr<const std::vector<tenant::BudgetOutlook>> outlook;  // null at first
   bool limits_room = true;
-  const LogStats* log = nullptr;  // must stay valid until metrics_text() returns
+  const LogStats* log = nullptr;             // must stay valid until metrics_text() returns
+  const problem::Watch* problems = nullptr;  // likewise
+  const journal::Buffer* journal = nullptr;
   std::vector<PeerStats> peers;
   std::int64_t margin = 0;  // further node failures that the cluster can survive
   std::map<std::string, BridgeStats> bridges;

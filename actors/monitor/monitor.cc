@@ -13,6 +13,8 @@
 #include "actors/state/health.h"
 #include "actors/state/known_tenants.h"
 #include "config/base/assert.h"
+#include "mqtt/journal/buffer.h"
+#include "mqtt/problems/watch.h"
 
 namespace skald::actors {
 
@@ -54,6 +56,20 @@ void count_descriptors(ProcessStats& stats) {
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.max_fds = limit.rlim_cur;
 }
 
+void log_change(const problem::Change& change) {
+  const problem::Problem& one = change.problem;
+  const problem::KindInfo& info = one.info();
+  const bool is_error = info.severity == problem::Severity::error && one.muted_until_ms == 0;
+  const LineLevel level = change.begins && is_error ? LineLevel::error : LineLevel::warning;
+  if (!is_logged(level)) return;
+  log_event(level, change.begins ? "PROBLEM" : "PROBLEM_RESOLVED",
+            "problem: " + text_of(change) + (change.begins ? std::string(". ") + info.advice : ""),
+            {{"kind", std::string(info.name)},
+             {"severity", name_of(info.severity)},
+             {"tenant", one.key.tenant},
+             {"subject", one.key.subject}});
+}
+
 }  // namespace
 
 Monitor::Monitor(caf::actor_config& config, NodeState& node,
@@ -65,6 +81,7 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
       socket_(std::move(http)),
       api_handler_(node.options.admin.tokens,
                    [&node](const std::string& tenant) { return is_tenant_active(tenant, node); }),
+      asked_us_(node.connections.size() + std::size(kStoreKinds)),
       loops_(node.connections.size()),
       stores_(std::size(kStoreKinds)),
       failing_(std::size(kStoreKinds)) {}
@@ -85,16 +102,18 @@ caf::behavior Monitor::make_behavior() {
     live_ = std::make_unique<LiveMessages>(loop().base(), *http_);
   }
   tick();
-  return {[this](const LoopReport& report) {
-            if (report.round != round_) return;
-            loops_[report.loop] = report;
-            if (--awaited_ == 0) complete();
+  return {[this](LoopReport& report) {
+            LoopReport& kept = loops_[report.loop];
+            kept = std::move(report);
+            heard(kept.loop, kept.symptoms);
           },
-          [this](const StoreReport& report) {
-            if (report.round != round_) return;
+          [this](StoreReport& report) {
             // Subtract 1 to skip the meta store, which has no stats.
-            stores_[report.store - 1] = report;
-            if (--awaited_ == 0) complete();
+            const std::size_t index = report.store - 1U;
+            note_elections(stores_[index], report);
+            stores_[index] = std::move(report);
+            note_lost_sessions();
+            heard(loops_.size() + index, stores_[index].symptoms);
           },
           [this](ApiAnswered& one) { answered(one); },
           [this](const NewRules& rules) { set_tokens(rules.options->admin.tokens); },
@@ -115,13 +134,60 @@ void Monitor::tick() {
   follow_stored_tokens();
   if (live_) live_->tick();
   if (http_) drop_overdue_questions();
-  if (awaited_ > 0 || !node_.state().has_loops()) return;
+  watch();
   ++round_;
-  awaited_ = loops_.size() + stores_.size();
-  for (const caf::actor& loop_actor : node_.loop_actors) send(loop_actor, ReportWanted{round_});
-  for (const StoreKind kind : kStoreKinds) {
-    send(node_.stores[static_cast<std::size_t>(kind)], ReportWanted{round_});
+  if (!node_.state().has_stores()) return;
+  for (std::size_t part = node_.state().has_loops() ? 0 : loops_.size(); part < asked_us_.size();
+       ++part) {
+    if (asked_us_[part] != 0) continue;
+    asked_us_[part] = Clock::monotonic_us();
+    send(part < loops_.size() ? node_.loop_actors[part] : node_.stores[part - loops_.size() + 1],
+         ReportWanted{});
   }
+  has_asked_loops_ = asked_us_.front() != 0;
+}
+
+void Monitor::heard(std::size_t part, std::vector<problem::Symptom>& symptoms) {
+  node_.problems->add(std::exchange(symptoms, {}));
+  asked_us_[part] = 0;
+  if (has_asked_loops_ && std::ranges::max(asked_us_) == 0) complete();
+}
+
+void Monitor::watch() {
+  problem::Readings now = readings_.take();
+  const std::uint64_t wall_ms = now.now.wall_ms;
+  for (std::size_t part = 0; part < asked_us_.size(); ++part) {
+    if (asked_us_[part] == 0) continue;
+    now.unanswered[part < loops_.size() ? "loop " + std::to_string(part)
+                                        : std::string("the store ") +
+                                              store_name(kStoreKinds[part - loops_.size()])] =
+        now.now.steady_ms - asked_us_[part] / 1000;
+  }
+  for (const auto& [name, tenant] : summary_.tenants) {
+    if (tenant.stats.clients > 0) now.clients.emplace_back(name, tenant.stats.clients);
+  }
+  const problem::Watch::Ready ready = node_.problems->look(std::move(now));
+  for (const problem::Change& change : ready.changes) log_change(change);
+  journal::Buffer& entries = *node_.journal;
+  for (const problem::Change& change : ready.reported) entries.add(event_of(change), change.at_ms);
+  if (!ready.reloaded.empty())
+    entries.add({journal::Kind::node,
+                 fmt::format("a reload has changed {}", fmt::join(ready.reloaded, ", "))},
+                wall_ms);
+  if (!history_.empty()) entries.tick(totals_, wall_ms);
+  if (node_.options.admin.tenant.empty()) return;
+  for (const problem::Change& change : ready.messages)
+    send(node_.loop_actors.front(),
+         Announce{topic_of(change), payload_of(change, node_.options.node.name)});
+}
+
+void Monitor::note_elections(const StoreReport& before, const StoreReport& now) {
+  if (before.store == 0 || now.load.elections_total <= before.load.elections_total) return;
+  node_.journal->add({.kind = journal::Kind::election,
+                      .text = fmt::format("this node has replaced the lost leader of a range of {}",
+                                          store_name(kStoreKinds[now.store - 1])),
+                      .count = now.load.elections_total - before.load.elections_total},
+                     Clock::wall_ms());
 }
 
 void Monitor::complete() {
@@ -132,7 +198,6 @@ void Monitor::complete() {
   }
   summary_ = std::move(now);
   note_disks();
-  note_lost_sessions();
   publish_sys();
   publish_stats();
   publish_outlook();
@@ -205,6 +270,12 @@ void Monitor::publish_stats() {
     stats->api_waiting = waiting_questions();
     stats->api_busy = busy_;
   }
+  totals_ = {stats->node,
+             stats->clients,
+             stats->memory_bytes,
+             {stats->received, stats->sent, stats->dropped,
+              whole.stats.refused_by_rights + whole.stats.refused_by_limits, stats->failed_logins,
+              stats->cpu_ms}};
   admin::NodeStats before;
   for (const admin::NodeStats& one : history_) {
     if (one.uptime_s + admin::kDenialsShownS <= stats->uptime_s) before = one;
@@ -369,7 +440,7 @@ std::string Monitor::not_ready() const {
       why += std::string("store ") + store_name(kStoreKinds[i]) + ": cannot write to its disk\n";
   }
   why += why_not_ready(node_);
-  if (round_ == 0 || (round_ == 1 && awaited_ > 0)) why += "starting\n";
+  if (history_.empty()) why += "starting\n";
   return why;
 }
 
@@ -408,7 +479,9 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.expiries = node_.expiries.all();
   facts.ready = ready;
   facts.reload_failed = !node_.reloads.outcome().error.empty();
-  facts.nodes_with_other_files = node_.nodes_with_other_files;
+  facts.nodes_with_other_files = node_.problems->nodes_with_other_settings();
+  facts.problems = node_.problems.get();
+  facts.journal = node_.journal.get();
   facts.ballast_bytes = node_.disk_room().ballast;
   facts.backlog_bytes = node_.disk_room().backlog;
   facts.disk_full = node_.state().disk_full;

@@ -2,8 +2,9 @@
 //
 // There is one per node, pinned to a loop without clients. Each complete round of answers yields
 // the metrics, the values of $SYS, the events about dropped messages and disks, and the health
-// state. A round begins only when the previous one is complete, so requests do not pile up at a
-// hung loop. NodeState::answered_us records when the last round completed.
+// state. A loop or store is asked again only when it has answered, so requests do not pile up at a
+// hung one. NodeState::answered_us records when the last round completed. The monitor also drives
+// the list of problems (mqtt/problems/watch.h), which waits for no round.
 #pragma once
 
 #include <map>
@@ -20,6 +21,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/monitor/live_messages.h"
 #include "actors/monitor/metrics_text.h"
+#include "actors/monitor/node_readings.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
 #include "actors/operations/events.h"
@@ -61,7 +63,12 @@ class Monitor final : public Pinned {
 
   void tick();
   void close();
+  void heard(std::size_t part, std::vector<problem::Symptom>& symptoms);
   void complete();
+  void watch();
+  void note_elections(const StoreReport& before, const StoreReport& now);
+  void note_refusal(const http::Request& request, const std::optional<http::Response>& response,
+                    const std::optional<config::ApiToken>& token = {});
   std::string most_affected(std::string_view tenant) const;
   void note_drops(const std::string& name, const TenantSummary& before, const TenantSummary& now);
   void note_disks();
@@ -102,7 +109,11 @@ class Monitor final : public Pinned {
   std::uint64_t busy_ = 0;  // API requests that have waited in vain
   std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;
-  std::size_t awaited_ = 0;
+  // For each loop, and then each store: when it was asked; 0 once it has answered.
+  std::vector<std::uint64_t> asked_us_;
+  bool has_asked_loops_ = false;  // a node that does not serve yet has only stores
+  NodeReadings readings_{node_};
+  journal::Minute totals_;  // of the last round
   std::vector<LoopReport> loops_;
   std::vector<StoreReport> stores_;
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report

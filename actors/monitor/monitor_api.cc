@@ -9,6 +9,7 @@
 #include "actors/operations/receipts.h"
 #include "actors/operations/topics.h"
 #include "actors/process/clock.h"
+#include "actors/state/audit_log.h"
 #include "actors/state/known_tenants.h"
 
 namespace skald::actors {
@@ -25,6 +26,11 @@ std::optional<http::Response> refusal_of_method(const http::Request& request) {
                         .headers = "Allow: GET, HEAD\r\n"};
 }
 
+std::string holder_of(const config::ApiToken& token, const http::Request& request) {
+  return "the token \"" + token.name + "\"" +
+         (token.tenant.empty() ? "" : " of the tenant " + token.tenant) + " from " + request.from;
+}
+
 }  // namespace
 
 /// Only requests with a valid token have use for a body.
@@ -33,7 +39,24 @@ std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::
   follow_stored_tokens();
   const api::ApiHandler::Reply reply = api_handler_.identify(head);
   if (reply.token) http_->trust(number, reply.token->tenant);
+  note_refusal(head, reply.response, reply.token);
   return reply.response;
+}
+
+/// Strangers can cause these lines, so each is logged once a minute, and only the first few are.
+void Monitor::note_refusal(const http::Request& request,
+                           const std::optional<http::Response>& response,
+                           const std::optional<config::ApiToken>& token) {
+  if (!response || (response->status != 401 && response->status != 403)) return;
+  // With a token, the path is that of an operation. A stranger's path might hold a secret.
+  const std::string what = "refused with " + std::to_string(response->status) +
+                           (token                           ? " for " + request.path
+                            : request.authorization.empty() ? " for a request without a token"
+                                                            : " for a token that is not accepted");
+  const std::string by = token ? holder_of(*token, request) : request.from;
+  const journal::Event event{journal::Kind::refusal, what, by, token ? token->tenant : ""};
+  if (node_.journal->sum(event, Clock::wall_ms()) == journal::Buffer::Summed::first)
+    spdlog::warn("api: {} by {}; the journal counts its repeats in this minute", what, by);
 }
 
 std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::Request& request) {
@@ -42,7 +65,9 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
   if (auto file = api::page_response(request.path)) return file;
   if (request.path == "/metrics" && !node_.options.admin.public_metrics) {
     follow_stored_tokens();
-    if (auto refusal = api_handler_.refusal_of_metrics(request)) return refusal;
+    const auto refusal = api_handler_.refusal_of_metrics(request);
+    note_refusal(request, refusal);
+    if (refusal) return refusal;
   }
   return metrics_or_health(request.path);
 }
@@ -53,14 +78,12 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   follow_stored_tokens();
   api::ApiHandler::Reply reply = api_handler_.take(request);
   if (reply.token) http_->trust(number, reply.token->tenant);
+  note_refusal(request, reply.response, reply.token);
   if (reply.response) return reply.response;
   const std::string& tenant = reply.token->tenant;
-  const std::string by = "the token \"" + reply.token->name + "\"" +
-                         (tenant.empty() ? "" : " of the tenant " + tenant) + " from " +
-                         request.from;
-  if (reply.operation->role == config::Role::watch)
-    spdlog::info("api: {} by {}", reply.operation->name, by);
+  const std::string by = holder_of(*reply.token, request);
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
+    audit_request(*node_.journal, *reply.question, by, tenant);
     return this->follow(number, *follow, *reply.token);
   }
   api::Turns& turns = turns_of(*reply.question);

@@ -2,7 +2,28 @@
 
 namespace skald::actors {
 
+static void add_problem_metrics(const problem::Watch& watch, Families& out) {
+  std::map<problem::Kind, std::uint64_t> counts;
+  for (const problem::Problem& one : watch.problems())
+    counts[one.key.kind] += one.muted_until_ms == 0 ? 1 : 0;
+  out.begin("skald_problem", "problems of this kind in the whole cluster, without muted ones",
+            false);
+  for (const problem::KindInfo& one : problem::kinds())
+    out.value({{"kind", std::string(one.name)}, {"severity", name_of(one.severity)}},
+              counts[one.kind]);
+  out.gauge("skald_watch_left_out", "problems that other nodes have left out of their reports",
+            watch.left_out());
+  out.counter("skald_watch_messages_dropped_total",
+              "messages about problems that were dropped while the node could not publish",
+              watch.messages_dropped());
+}
+
 void add_operator_metrics(const NodeFacts& facts, Families& out) {
+  add_problem_metrics(*facts.problems, out);
+  out.gauge("skald_journal_waiting", "entries that this node has yet to write to the journal",
+            facts.journal->waiting());
+  out.counter("skald_journal_dropped_total", "entries that were dropped because too many waited",
+              facts.journal->dropped());
   out.gauge("skald_http_connections", "open connections to this HTTP endpoint",
             facts.http_connections);
   out.counter("skald_http_requests_total", "HTTP requests answered", facts.http_requests);

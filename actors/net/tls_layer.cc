@@ -117,6 +117,11 @@ Io TlsLayer::read(char* at, std::size_t size) {
     const std::size_t wanted =
         std::clamp<std::size_t>(size, SSL3_RT_MAX_PACKET_SIZE, sizeof space.received);
     const Io io = below_.read(space.received, wanted);
+    // A peer that has sent nothing is a probe. A client that rejects our certificate may only
+    // close.
+    if (io.size == 0 && io.status != Io::Status::waiting && SSL_is_server(ssl_) == 1 &&
+        SSL_is_init_finished(ssl_) == 0 && BIO_number_read(SSL_get_rbio(ssl_)) > 0)
+      failure_ = "the client has broken off the TLS handshake";
     if (io.size == 0) return io;
     input_ = {space.received, io.size};
   }

@@ -39,6 +39,7 @@
 #include "actors/store/log_writer.h"
 #include "actors/store/open_stores.h"
 #include "actors/store/store_actor.h"
+#include "config/base/release.h"
 #include "config/changes.h"
 #include "config/file.h"
 #include "config/keys.h"
@@ -47,7 +48,9 @@
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/auth/load_directory.h"
+#include "mqtt/journal/buffer.h"
 #include "mqtt/node/lifecycle.h"
+#include "mqtt/problems/watch.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/tenant/free_disk.h"
 
@@ -80,7 +83,7 @@ class Node {
         core_(system_, mail()) {
     state_.options = config.options;
     watched_.watch(config.options, config.options);
-    state_.reloads.set({digest_of_files(config), {}, {}});
+    state_.reloads.set({digests_of(config), {}, {}});
     state_.epoch = {NodeId{random_u64()}, EpochNumber{state_.clock.now_ms()}};
     state_.seed = random_u64();
     state_.records.publish(std::make_shared<const records::Table>());
@@ -143,9 +146,10 @@ class Node {
   void reload(const Reload& read) {
     Result<ReloadStatus::Outcome> outcome = take_files(read);
     if (!outcome) log_errors("reload: the old configuration is kept: ", outcome.error().message);
-    state_.reloads.set(outcome ? *outcome
-                               : ReloadStatus::Outcome{
-                                     state_.reloads.outcome().digest, outcome.error().message, {}});
+    state_.reloads.set(
+        outcome
+            ? *outcome
+            : ReloadStatus::Outcome{state_.reloads.outcome().digests, outcome.error().message, {}});
     for (const auto& requester : std::exchange(reload_requesters_, {}))
       requester(state_.reloads.outcome());
   }
@@ -248,7 +252,7 @@ class Node {
     log_warnings(config->warnings);
     log_waiting_for_restart(state_.options, config->options);
     ReloadStatus::Outcome outcome{
-        digest_of_files(*config), {}, config::waiting_for_restart(state_.options, config->options)};
+        digests_of(*config), {}, config::waiting_for_restart(state_.options, config->options)};
     const NewRules rules{std::move(*users),
                          std::make_shared<const config::Options>(std::move(config->options))};
     set_log_level(rules.options->log.level);
@@ -467,7 +471,15 @@ class Node {
   void start_monitor() {
     std::optional<net::ListeningSocket> admin = std::move(admin_socket_);
     const bool is_first = !control_loop_;
-    if (is_first) control_loop_ = std::make_unique<Loop>(system_, 0, "control");
+    if (is_first) {
+      control_loop_ = std::make_unique<Loop>(system_, 0, "control");
+      const std::string& name = state_.options.node.name;
+      state_.problems = std::make_shared<problem::Watch>(state_.epoch.node, name, Clock::wall_ms());
+      state_.journal = std::make_shared<journal::Buffer>(name);
+      state_.journal->add(
+          {journal::Kind::node, std::string("Skald ") + kRelease.version + " has started"},
+          Clock::wall_ms());
+    }
     if (admin) {
       spdlog::info("{}://{}/ for operators, /metrics",
                    admin->listener->has_tls() ? "https" : "http", net::name_of(*admin));

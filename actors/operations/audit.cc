@@ -1,19 +1,41 @@
 #include "actors/operations/audit.h"
 
+#include "actors/operations/catalog.h"
 #include "actors/operations/descriptor.h"
-#include "actors/operations/maintenance.h"
 #include "actors/operations/message.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
 
 namespace skald::admin {
 
-std::string audit_text(Question question) {
-  constexpr std::size_t kShownMax = 1024;
+/// A backup has many requests. Only the one that opens its copy of the dist range counts.
+static bool begins_backup(const Question& question) {
+  const auto* copy = question.get_if<CopyRange>();
+  return copy != nullptr && copy->store == "dist" && copy->max_bytes == 0 && !copy->closes;
+}
+
+static std::optional<journal::Kind> kind_of(const Question& question) {
+  if (!messages_of(question).empty() || question.is<SendMessage>()) return journal::Kind::publish;
   const Descriptor& descriptor = descriptor_of(question);
-  const auto* level = question.get_if<RaiseLevel>();
-  const bool only_shows_level = level != nullptr && level->to == 0;
-  if (!descriptor.is_command() || only_shows_level) return {};
+  if (descriptor.role == config::Role::watch || question.is<ListRetained>() ||
+      question.is<PeekQueue>() || question.is<ShowQueue>())
+    return journal::Kind::read;
+  if (const auto* level = question.get_if<RaiseLevel>(); level != nullptr && level->to == 0)
+    return std::nullopt;
+  // The last three are too dangerous for the API, so they have no role.
+  if (descriptor.is_command() || question.is<RecoverRange>() || question.is<SkipEntry>() ||
+      question.is<SetFailPoints>())
+    return journal::Kind::command;
+  return std::nullopt;
+}
+
+std::optional<Audit> audit_of(Question question) {
+  constexpr std::size_t kShownMax = 1024;
+  if (begins_backup(question))
+    return Audit{journal::Kind::read, "backup " + hex_id(question.get<CopyRange>().copy)};
+  const std::optional<journal::Kind> kind = kind_of(question);
+  if (!kind) return std::nullopt;
+  const Descriptor& descriptor = descriptor_of(question);
   std::string text = descriptor.name;
   for (const Parameter& one : descriptor.parameters(question)) {
     const auto shown = [&one]<class T>(const T* value) -> std::string {
@@ -35,7 +57,7 @@ std::string audit_text(Question question) {
     const std::string value = std::visit(shown, one.value);
     if (!value.empty()) text.append(" ").append(one.name).append("=").append(value);
   }
-  return text;
+  return Audit{*kind, std::move(text)};
 }
 
 }  // namespace skald::admin

@@ -1,15 +1,20 @@
-// Formats an operator's command for the audit log. Pure.
+// Decides what the audit log and the journal say about an operator's request.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "actors/operations/question.h"
+#include "mqtt/journal/entry.h"
 
 namespace skald::admin {
 
-/// Describes the command in one line, without secrets, hashes or payloads. An example is `ban
-/// kind="client" name="meter-7"`. Returns an empty string unless the question is a command
-/// (Descriptor::is_command()) that asks for a change.
-std::string audit_text(Question question);
+struct Audit {
+  journal::Kind kind = journal::Kind::command;  ///< or `read` or `publish`
+  std::string text;  ///< the request with its parameters, escaped; secrets and payloads are hidden
+};
+
+/// Absent for a question that changes nothing and shows no messages.
+std::optional<Audit> audit_of(Question question);
 
 }  // namespace skald::admin

@@ -11,7 +11,28 @@
 
 namespace skald::admin {
 
-/// The status tells of a denied publish or subscription for this long.
+/// See docs/reference/problems.md. Times are in ms since 1970.
+struct ProblemInfo {
+  std::string kind;
+  std::string severity;  ///< "error" or "warning"
+  std::string tenant;    ///< empty: it belongs to no tenant
+  std::string subject;
+  std::uint64_t since_ms = 0;
+  std::string detail;
+  std::string effect;
+  std::string advice;
+  std::string reference;
+  std::uint64_t count = 0;           ///< of its events; 0 if it is a state
+  std::uint64_t last_ms = 0;         ///< of the latest event
+  std::vector<NodeId> nodes;         ///< those that see it
+  std::uint64_t muted_until_ms = 0;  ///< 0: not muted
+  SKALD_RECORD(kind, severity, tenant, subject, since_ms, detail, effect, advice, reference, count,
+               last_ms, nodes, muted_until_ms)
+
+  bool alarms() const { return severity == "error" && muted_until_ms == 0; }
+};
+
+/// The status counts a denied publish or subscription for this long.
 inline constexpr std::uint64_t kDenialsShownS = 600;
 
 struct NodeInfo {
@@ -26,7 +47,7 @@ struct NodeInfo {
   std::string zone{};
   bool reload_failed = false;  ///< its last reload has failed
   bool other_files = false;    ///< its configuration or user files differ from the asked node's
-  bool denies = false;         ///< it has denied a publish or subscription within kDenialsShownS
+  bool denies = false;         ///< it sees the problem access_denied
   /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
   /// unknown.
   std::string certificates{};
@@ -109,9 +130,12 @@ struct ClusterStatus {
   std::vector<std::string> expired{};
   std::vector<std::string> expiring{};
   std::vector<BottleneckInfo> room{};
+  std::vector<ProblemInfo> problems{};  ///< the first ten of the cluster
+  bool more_problems = false;
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
-               denied_publishes, denied_subscriptions, role_warnings, expired, expiring, room)
+               denied_publishes, denied_subscriptions, role_warnings, expired, expiring, room,
+               problems, more_problems)
 };
 
 }  // namespace skald::admin

@@ -69,7 +69,8 @@ struct SinkInfo {
   std::string tenant{};
   std::string type{};
   NodeId node{};  ///< the node that runs the sink; 0: none
-  /// "running", "failing", "starting", "standby", or "removed" (only the sink's queue is left).
+  /// "running", "lagging", "failing", "starting", "standby", or "removed" (only the sink's queue is
+  /// left).
   std::string state{};
   std::string last_error{};
   std::uint64_t last_error_ms = 0;  ///< since 1970

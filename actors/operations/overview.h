@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/journal.h"
 #include "actors/operations/operation.h"
+#include "actors/operations/problems.h"
 #include "actors/operations/units.h"
 #include "actors/operations/usage.h"
 #include "actors/operations/views.h"
@@ -222,8 +224,9 @@ struct ListVersions {
   }
 };
 
-inline constexpr Task<ShowStatus, CheckHealth, ListStats, ShowUsage, ListWaits, ListListeners,
-                      ListVersions>
+inline constexpr Task<ShowStatus, ListProblems, ExplainProblem, MuteProblem, UnmuteProblem,
+                      ReadJournal, ShowTimeline, CheckHealth, ListStats, ShowUsage, ListWaits,
+                      ListListeners, ListVersions>
     kOverviewTask{"Overview"};
 
 }  // namespace skald::admin

@@ -27,10 +27,8 @@ using broker::LoopLoad;
 using broker::LoopReport;
 using broker::TenantStats;
 
-/// Monitor -> loop actor, store: asks for stats. The reply carries the same round number.
-struct ReportWanted {
-  std::uint64_t round = 0;
-};
+/// Monitor -> loop actor, store: asks for stats.
+struct ReportWanted {};
 /// The load and the counters of a store.
 struct StoreLoad {
   std::uint64_t ranges = 0;
@@ -44,6 +42,7 @@ struct StoreLoad {
   std::uint64_t writes_total = 0;
   std::uint64_t flushes_total = 0;
   std::uint64_t operations_total = 0;
+  std::uint64_t elections_total = 0;
   std::uint64_t garbage = 0;        // key intervals that wait to be deleted
   std::uint64_t copies = 0;         // open copies of ranges, for backups
   std::uint64_t deletions = 0;      // bulk deletions under way
@@ -69,7 +68,6 @@ struct QueuesReport {
 };
 /// Store -> monitor: the store's stats, in reply to ReportWanted.
 struct StoreReport {
-  std::uint64_t round = 0;
   std::uint16_t store = 0;  // the reporting store's StoreKind, as a number
   bool failing = false;     // the store's disk or the log's disk is failing
   StoreLoad load;
@@ -80,6 +78,7 @@ struct StoreReport {
   /// counts each session once.
   std::map<std::string, inbox::Usage, std::less<>> led;
   QueuesReport queues;
+  std::vector<problem::Symptom> symptoms;  // since the last report
 };
 
 /// Stats of one tenant on this node, from all reports.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "actors/operations/problems.h"
 #include "actors/operations/units.h"
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
@@ -36,15 +37,6 @@ std::string state_of(const ClusterStatus& status, const NodeInfo& node) {
   return node.name.empty() ? "not heard yet" : "silent for " + duration_text(node.silent_ms / 1000);
 }
 
-std::string names_of(const ClusterStatus& status, const std::vector<NodeId>& nodes) {
-  std::vector<std::string> names;
-  for (const NodeId node : nodes) names.push_back(name_of(status, node));
-  std::ranges::sort(names);
-  std::string all;
-  for (const std::string& name : names) all += (all.empty() ? "" : ", ") + name;
-  return all.empty() ? "-" : all;
-}
-
 bool is_number(const std::string& text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
@@ -70,19 +62,6 @@ std::string level_text(const ClusterStatus& status) {
   return text + "; a raise to " + std::to_string(status.supported_level) + " waits (see `level`)";
 }
 
-std::vector<std::string> expiry_lines(const ClusterStatus& status) {
-  std::vector<std::string> lines;
-  for (const std::string& what : status.expired) lines.push_back(config::escaped(what));
-  for (const std::string& what : status.expiring) lines.push_back(config::escaped(what));
-  for (const NodeInfo& node : status.nodes) {
-    if (node.id == status.self) continue;
-    if (node.certificates != "expired" && node.certificates != "expiring") continue;
-    lines.push_back(name_of(status, node.id) + " has an " + node.certificates +
-                    " certificate or revocation list");
-  }
-  return lines;
-}
-
 std::string bottleneck_text(const BottleneckInfo& one) {
   std::string text = one.budget + ": limited by " + one.node + ", " +
                      (one.free_bytes == 0 ? "which is full" : size_text(one.free_bytes) + " free");
@@ -95,6 +74,15 @@ std::string bottleneck_text(const BottleneckInfo& one) {
 }
 
 }  // namespace
+
+std::string names_of(const ClusterStatus& status, const std::vector<NodeId>& nodes) {
+  std::vector<std::string> names;
+  for (const NodeId node : nodes) names.push_back(name_of(status, node));
+  std::ranges::sort(names);
+  std::string all;
+  for (const std::string& name : names) all += (all.empty() ? "" : ", ") + name;
+  return all.empty() ? "-" : all;
+}
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : config::escaped(text); }
 
@@ -203,24 +191,6 @@ std::string name_of(const ClusterStatus& status, NodeId node) {
   return name;
 }
 
-/// Empty if no node has denied anything lately.
-static std::string denials_text(const ClusterStatus& status) {
-  std::string text;
-  if (status.denied_publishes + status.denied_subscriptions > 0) {
-    text = std::to_string(status.denied_publishes) + " publishes and " +
-           std::to_string(status.denied_subscriptions) + " subscriptions here";
-  }
-  std::vector<NodeId> others;
-  for (const NodeInfo& node : status.nodes) {
-    if (node.denies && node.id != status.self) others.push_back(node.id);
-  }
-  if (!others.empty())
-    text += (text.empty() ? "publishes or subscriptions on " : ", and more on ") +
-            names_of(status, others);
-  if (text.empty()) return text;
-  return text + " in the last " + std::to_string(kDenialsShownS / 60) + " minutes (see `denials`)";
-}
-
 std::string status_text(const ClusterStatus& status) {
   const auto connected = std::ranges::count_if(
       status.nodes, [&](const NodeInfo& node) { return node.connected || node.id == status.self; });
@@ -233,6 +203,11 @@ std::string status_text(const ClusterStatus& status) {
     std::snprintf(head, sizeof head, "%-10s", title);
     text += head + value + "\n";
   };
+  if (status.problems.empty()) line("problems", "none known");
+  for (const ProblemInfo& one : status.problems) line("problem", config::escaped(line_of(one)));
+  if (!status.problems.empty())
+    line("", std::string(status.more_problems ? "and more; " : "") +
+                 "`skald ctl problems` tells what to do");
   line("node", name_of(status, status.self) + " (" + hex_id(status.self.value) + "), Skald " +
                    status.version + ", up " + duration_text(status.uptime_s));
   line("cluster", status.cluster ? hex_id(status.cluster.value) : "none");
@@ -255,9 +230,6 @@ std::string status_text(const ClusterStatus& status) {
        status.waits.empty() && status.expired.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : status.waits) line("", config::escaped(what));
   for (const BottleneckInfo& one : status.room) line("room", bottleneck_text(one));
-  for (const std::string& what : expiry_lines(status)) line("tls", what);
-  if (const std::string denied = denials_text(status); !denied.empty()) line("denied", denied);
-  for (const std::string& what : status.role_warnings) line("warning", config::escaped(what));
   for (const std::string& name : status.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");
   }
@@ -267,19 +239,6 @@ std::string status_text(const ClusterStatus& status) {
                          std::to_string(one.value) +
                          " (configured: " + std::to_string(one.configured) + ")");
   }
-  if (!status.reload_error.empty()) {
-    const std::string first = status.reload_error.substr(0, status.reload_error.find('\n'));
-    line("reload", "has failed, the old configuration is kept: " + config::escaped(first));
-  }
-  std::vector<NodeId> failed, differing;
-  for (const NodeInfo& node : status.nodes) {
-    if (node.reload_failed && node.id != status.self) failed.push_back(node.id);
-    if (node.other_files) differing.push_back(node.id);
-  }
-  if (!failed.empty()) line("reload", "has failed on " + names_of(status, failed));
-  if (!differing.empty())
-    line("files", "settings or users differ on " + names_of(status, differing));
-  for (const std::string& what : status.bridge_troubles) line("bridge", config::escaped(what));
   return text;
 }
 

@@ -61,6 +61,8 @@ bool is_losing_quorum(const ClusterStatus& status);
 
 /// The node's name, or its id if that is all that is known.
 std::string name_of(const ClusterStatus& status, NodeId node);
+/// Their names, sorted; "-" if there are none.
+std::string names_of(const ClusterStatus& status, const std::vector<NodeId>& nodes);
 
 /// Returns "REASON: REMOTE TEXT", or the one that is not empty, escaped.
 std::string with_remote_text(const std::string& reason, const std::string& remote_text);

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <set>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -113,31 +114,49 @@ std::string WatchedFiles::changed(std::uint64_t now_us) {
   return {};
 }
 
-std::string digest_of_files(const config::Loaded& loaded) {
+std::shared_ptr<const std::map<std::string, std::string>> digests_of(const config::Loaded& loaded) {
+  constexpr std::size_t kTablesMax = 100;  // more tables of one kind share their digests
   config::Options options = loaded.options;
-  std::string all;
-  for (config::UserOptions& user : options.users) {
-    user.place = {};
-    all += user.password;
+  std::map<std::string, std::string> all;
+  config::Options one;
+  for (const config::UserOptions& user : options.users) {
+    (one.users = {user}).front().place = {};
+    all["[[user]]" + (options.users.size() > kTablesMax ? "" : " " + user.name)] +=
+        user.password + config::print_accounts(one);
   }
-  all += config::print_accounts(options);
-  for (const config::Key& key : config::keys()) {
-    if (key.needs != config::Needs::reload || key.section == "log" || names_a_file(key)) continue;
-    for (std::size_t i = 0; i < config::count_of(options, key.section); ++i) {
-      // Include only explicitly set keys, so that releases with different sets of keys compute the
-      // same digest.
-      const std::string path = config::path_of(key.section, key.name, i);
-      if (loaded.origins.contains(path)) all += path + bytes_of_field(key.field(options, i));
+  one.users.clear();
+  for (const config::TenantOptions& tenant : options.tenants) {
+    one.tenants = {tenant};
+    std::istringstream lines(config::print_accounts(one));
+    for (std::string line; std::getline(lines, line);) {
+      const std::size_t end = line.find(" = ");
+      if (end == std::string::npos) continue;
+      const std::string table = options.tenants.size() > kTablesMax ? "*" : tenant.name;
+      all["tenant." + table + "." + line.substr(0, end)] += tenant.name + line;
     }
   }
-  std::set<std::string> contents;
+  for (const config::Key& key : config::keys()) {
+    const bool is_own = key.section == "log" || key.section == "backup";
+    if (key.needs != config::Needs::reload || is_own || names_a_file(key)) continue;
+    const std::size_t tables = config::count_of(options, key.section);
+    for (std::size_t i = 0; i < tables; ++i) {
+      // Include only explicitly set keys, because releases have different sets of keys.
+      const std::string path = config::path_of(key.section, key.name, i);
+      if (loaded.origins.contains(path))
+        all[tables > kTablesMax ? std::string(key.section) : path] +=
+            path + bytes_of_field(key.field(options, i));
+    }
+  }
+  std::set<std::pair<std::string, std::string>> contents;
   for (const auto& [key, path] : files_named_in(options)) {
     const bool is_own = key == "certificate_file" || key == "key_file";
     if (is_own || stamp_of_file(path) == FileStamp{}) continue;
-    if (const auto text = config::read_account_file(path)) contents.insert(short_digest(*text));
+    if (const auto text = config::read_account_file(path))
+      contents.emplace(key, short_digest(*text));
   }
-  for (const std::string& one : contents) all += one;
-  return short_digest(all);
+  for (const auto& [key, digest] : contents) all["the content of " + key] += digest;
+  for (auto& [key, bytes] : all) bytes = short_digest(bytes);
+  return std::make_shared<const std::map<std::string, std::string>>(std::move(all));
 }
 
 }  // namespace skald::actors

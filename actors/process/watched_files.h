@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "config/load.h"
@@ -44,8 +45,9 @@ class WatchedFiles {
   std::uint64_t seen_us_ = 0;
 };
 
-/// A digest of everything that the nodes of a cluster should share: users, permissions, tenants,
-/// authorities, revocation lists, and all reloadable keys except those of the log.
-std::string digest_of_files(const config::Loaded& loaded);
+/// A digest of each thing that the nodes of a cluster should share, by its key: users, permissions,
+/// tenants, authorities, revocation lists, and all reloadable keys except those of [log] and
+/// [backup].
+std::shared_ptr<const std::map<std::string, std::string>> digests_of(const config::Loaded& loaded);
 
 }  // namespace skald::actors

@@ -18,6 +18,8 @@ struct LogStats {
 
   std::array<std::atomic<std::uint64_t>, kBoundsUs.size() + 1> syncs{};  // histogram of durations
   std::atomic<std::uint64_t> sync_us{0};  // Total duration of all synced writes.
+  // The start of the disk thread's present work, by Clock::monotonic_us(); 0 while it has none.
+  std::atomic<std::uint64_t> busy_since_us{0};
   std::atomic<std::uint64_t> entries{0};
   std::atomic<std::uint64_t> bytes{0};  // bytes written
   std::atomic<std::uint64_t> failures{0};

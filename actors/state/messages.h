@@ -38,6 +38,7 @@
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/journal/entry.h"
 #include "mqtt/publication.h"
 #include "mqtt/records/command.h"
 #include "mqtt/retain/types.h"
@@ -268,6 +269,19 @@ struct PartInfo {
 struct ConsoleAsked {
   std::string question;
   std::function<void(std::string)> answer;
+  const char* by = "";  // for the audit log
+};
+/// Admin -> first loop actor: store these entries of the journal. Answered by JournalWritten.
+struct WriteJournal {
+  journal::Batch batch;
+};
+struct JournalWritten {
+  bool is_stored = false;
+};
+/// Monitor -> first loop actor: publish the start or end of a problem in `admin.tenant`.
+struct Announce {
+  std::string topic;
+  std::string payload;
 };
 /// Monitor -> admin: a question that came by HTTP. Answered by ApiAnswered.
 struct ApiAsked {
@@ -438,4 +452,7 @@ SKALD_MESSAGE(skald, skald::actors::ConsoleAsked)
 SKALD_MESSAGE(skald, skald::actors::ConsoleOpened)
 SKALD_MESSAGE(skald, skald::actors::ApiAsked)
 SKALD_MESSAGE(skald, skald::actors::ApiAnswered)
+SKALD_MESSAGE(skald, skald::actors::WriteJournal)
+SKALD_MESSAGE(skald, skald::actors::JournalWritten)
+SKALD_MESSAGE(skald, skald::actors::Announce)
 CAF_END_TYPE_ID_BLOCK(skald)

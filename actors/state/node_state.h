@@ -54,6 +54,12 @@
 namespace skald::broker {
 class Stories;
 }
+namespace skald::journal {
+class Buffer;
+}
+namespace skald::problem {
+class Watch;
+}
 
 namespace skald::actors {
 
@@ -145,6 +151,10 @@ struct NodeState {
   // Denials within admin::kDenialsShownS; set by the monitor.
   std::atomic<std::uint64_t> denied_publishes{0};
   std::atomic<std::uint64_t> denied_subscriptions{0};
+  // Only the control loop uses these two. They outlast its actors, which each liveness epoch
+  // renews.
+  std::shared_ptr<problem::Watch> problems;
+  std::shared_ptr<journal::Buffer> journal;
   admin::SocketCounters ctl;
   net::Expiries expiries;  // of certificates and revocation lists
   /// By the machine's clock, which OpenSSL uses, too.
@@ -183,11 +193,10 @@ struct NodeState {
   std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
 
   // The voter counts of the ranges that this node leads. Published by the cluster actor, which also
-  // writes the next three members.
+  // writes the next two members.
   Published<std::vector<cluster::RangeVoters>> voters;
   std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
   std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
-  std::atomic<std::uint32_t> nodes_with_other_files{0};
   /// The cluster's data format version (mqtt/stores/range_levels.h). The stores write it.
   std::atomic<std::uint32_t> level{1};
   SharedCounters counters;

@@ -6,6 +6,8 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -18,8 +20,9 @@ class ReloadStatus {
   static constexpr std::size_t kRequestersMax = 64;
 
   struct Outcome {
-    std::string digest;  ///< digest of the files in effect; see actors/process/watched_files.h
-    std::string error;   ///< why the last reload failed; empty if it succeeded
+    /// Of the settings in effect; see digests_of() in actors/process/watched_files.h.
+    std::shared_ptr<const std::map<std::string, std::string>> digests;
+    std::string error;                       ///< why the last reload failed; empty if it succeeded
     std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
   };
   /// A callback that gets the outcome of a reload. It runs on the main thread.

@@ -5,10 +5,12 @@
 #include "actors/state/messages.h"
 #include "actors/store/log_writer.h"
 #include "kv/range/command.h"
+#include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/records.h"
+#include "mqtt/stream/journal.h"
 #include "mqtt/stream/records.h"
 
 namespace skald::actors {
@@ -20,6 +22,7 @@ bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
   if (kind == StoreKind::dist) return key.starts_with(records::kStoredPrefix);
   const auto parsed = inbox::parse_key(key);
   if (!parsed.ok() || parsed->is_ended_epoch) return false;
+  if (inbox::name_of(parsed->prefix).tenant == stream::kJournalTenant) return false;
   if (queue::Header header; static_cast<queue::Tag>(parsed->tag) == queue::Tag::header) {
     return !queue::decode(value, header) || header.route.declared;
   }
@@ -43,6 +46,14 @@ Result<bool> has_records(StoreKind kind, store::DataStore& data) {
   return false;
 }
 
+bool is_of_journal(std::string_view bytes) {
+  const auto command = inbox::decode_command(bytes);
+  return command && std::ranges::all_of(command->operations, [](const inbox::Operation& one) {
+           const auto* call = std::get_if<inbox::QueueCall>(&one);
+           return call != nullptr && call->name.tenant == stream::kJournalTenant;
+         });
+}
+
 /// True if the log entry may hold data worth keeping. In the dist store, only operators' commands
 /// count. In the other stores, only clients' commands count; their `channel` field names the node
 /// that sent them.
@@ -53,7 +64,8 @@ bool may_keep(StoreKind kind, const store::LogEntry& entry) {
   const auto* user = std::get_if<range::UserCommand>(&command->body);
   if (kind == StoreKind::dist)
     return user != nullptr && user->bytes.starts_with(records::kCommandMark);
-  return user != nullptr && user->channel.epoch.node;
+  return user != nullptr && user->channel.epoch.node &&
+         !(kind == StoreKind::inbox && is_of_journal(user->bytes));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/process/allocator.h"
+#include "actors/process/clock.h"
 #include "actors/process/thread_name.h"
 #include "actors/state/messages.h"
 #include "kv/timing.h"
@@ -129,6 +130,7 @@ void LogWriter::run() {
   name_thread("log writer");
   for (;;) {
     std::deque<Job> group;
+    stats_.busy_since_us.store(0, std::memory_order_relaxed);
     {
       std::unique_lock lock(mutex_);
       const auto ready = [this] { return stopping_ || !waiting_.empty(); };
@@ -136,6 +138,7 @@ void LogWriter::run() {
         wake_.wait(lock, ready);
       } else if (!wake_.wait_for(lock, kIdleAfter, ready)) {
         lock.unlock();
+        stats_.busy_since_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
         idle();
         continue;
       }
@@ -165,6 +168,7 @@ void LogWriter::run() {
 /// Makes one attempt to write `set` to the log and sync it.
 Status LogWriter::append(const store::WriteSet& set) {
   const auto begun = std::chrono::steady_clock::now();
+  stats_.busy_since_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
   Status written = log_->append(set);
   const auto took = std::chrono::steady_clock::now() - begun;
   if (written) {

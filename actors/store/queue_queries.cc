@@ -79,14 +79,10 @@ admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
       .bytes = backlog.segments().bytes(),
       .counts = counts_of(one.state->header().counters),
       .dropped = drops_of(one.state->header().counters)};
-  queue::Offset oldest = backlog.oldest().value_or(UINT64_MAX);
   for (const auto& [id, consumer] : one.state->consumers()) {
     if (consumer.stage == queue::Stage::active) ++info.consumers;
-    for (const queue::Claim& claim : consumer.claims) oldest = std::min(oldest, claim.offset);
   }
-  if (oldest == UINT64_MAX) return info;
-  const std::uint64_t now_ms = store.wall_ms();
-  info.oldest_age_s = (now_ms - std::min(now_ms, backlog.segments().appended_ms(oldest))) / 1000;
+  info.oldest_age_s = one.state->oldest_age_ms(store.wall_ms()) / 1000;
   constexpr std::uint64_t kSlowJobS = 3;
   if (info.oldest_age_s >= kSlowJobS && one.state->has_hoarder()) {
     info.advice = one.is_declared()

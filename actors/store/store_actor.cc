@@ -86,7 +86,7 @@ caf::behavior StoreActor::make_behavior() {
             service_.serve(serves.epoch);
           },
           // A Tick only wakes the event loop, so that the store continues to apply log entries.
-          [](Tick) {}, [this](const ReportWanted& wanted) { return report(wanted); },
+          [](Tick) {}, [this](ReportWanted) { return report(); },
           [this](StatusWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },
@@ -187,10 +187,10 @@ void StoreActor::query(PartWanted wanted) {
                                           : query_store(store_, node_.options.node.name, wanted)});
 }
 
-StoreReport StoreActor::report(const ReportWanted& wanted) {
+StoreReport StoreActor::report() {
   StoreReport report = report_of(service_);
-  report.round = wanted.round;
   report.failing = report.failing || setup_->log.failing();
+  report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options);
   report.load.copies = backups_.size();
   report.load.tick_delay_us = ticker_->longest_delay_us();
   return report;

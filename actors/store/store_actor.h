@@ -25,6 +25,7 @@
 #include "actors/store/flush_barrier.h"
 #include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"
+#include "mqtt/stores/store_symptoms.h"
 
 namespace skald::actors {
 
@@ -48,7 +49,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void command(const OperatorCommand& wanted);
   void write_records(RecordsWanted& wanted);
   void query(PartWanted wanted);
-  StoreReport report(const ReportWanted& wanted);
+  StoreReport report();
   void on_round() noexcept override;
   void deliver(host::Mail mail);
 
@@ -68,6 +69,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   const std::shared_ptr<StoreSetup> setup_;
   stores::Service& service_;
   host::Store& store_;
+  stores::StoreSymptoms symptoms_{service_};
   const Port port_;
   FlushBarrier flush_barrier_;
   StoreBackups backups_;

@@ -249,6 +249,7 @@ StoreReport report_of(stores::Service& service) {
   StoreReport report;
   report.store = static_cast<std::uint16_t>(service.kind());
   report.failing = store.host() == nullptr;
+  report.load.elections_total = store.elections();
   if (store.is_reopening()) return report;
   const store::DataCounters data = store.data().counters();
   report.load = {.asks = store.requests().size(),
@@ -258,6 +259,7 @@ StoreReport report_of(stores::Service& service) {
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,
                  .operations_total = service.operations(),
+                 .elections_total = store.elections(),
                  .garbage = data.garbage_intervals};
   if (const stores::Cleanups* cleanups = service.cleanups())
     report.load.deletions = cleanups->size();

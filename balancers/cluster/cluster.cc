@@ -89,6 +89,7 @@ void Cluster::tick() {
   balanced_us_ = now_us;
   balance();
   ready_.margin = margin();
+  ready_.symptoms = symptoms_.look(ready_);
   remove_replaced();
   part_from_removed();
   forget_edges();
@@ -188,18 +189,6 @@ void Cluster::serve(bool serves) {
 }
 
 void Cluster::leave() { gossip_.set(kStopsKey, "yes"); }
-
-void Cluster::set_files(const std::string& digest, bool reload_failed,
-                        const std::string& certificates) {
-  if (!status_.cluster) return;
-  gossip_.set(kFilesKey, digest);
-  gossip_.set(kReloadKey, reload_failed ? "failed" : "done");
-  gossip_.set(kCertificatesKey, certificates);
-}
-
-void Cluster::set_denies(bool denies) {
-  if (status_.cluster) gossip_.set(kDeniesKey, denies ? "yes" : "no");
-}
 
 /// Sends this node's Introduction (its name, address and cluster id) to all connected nodes. That
 /// includes known members: a node that missed our earlier introductions ignores our gossip until it
@@ -473,7 +462,6 @@ void Cluster::balance() {
     auto view = std::make_shared<balancers::View>(view_of(store));
     if (view->landscape == nullptr) continue;
     count_voters(store, *view);
-    warn_of_crowded_zone(store, *view);
     if (store == StoreKind::inbox) warn_if_not_spared(*view);
     ready_.views.emplace_back(store, std::move(view));
   }
@@ -533,24 +521,6 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
   }
 }
 
-/// Warns if one zone has a majority of a range's voters, and the ReplicaCnt balancer cannot improve
-/// that.
-void Cluster::warn_of_crowded_zone(StoreKind store, const balancers::View& view) {
-  if (std::ranges::any_of(view.stores, &StoreInfo::is_suspect)) return;
-  const balancers::ReplicaCount wanted = controls_.count(store);
-  std::string crowded;
-  for (const auto& [id, range] : view.ranges()) {
-    std::string zone = balancers::zone_with_majority(range, view.stores);
-    if (zone.empty() || balancers::membership_of(range).is_changing) continue;
-    if (!balancers::replica_cnt(range, view.stores, wanted, view.weight_of(id).size))
-      crowded = std::move(zone);
-  }
-  if (std::exchange(crowded_zones_[store], crowded) == crowded || crowded.empty()) return;
-  note(Level::warning,
-       "zone " + crowded + " has most voters of " + store_name(store) +
-           " ranges, so its loss would stop them; start or add nodes in the other zones");
-}
-
 void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
   if (self_.is_edge && landscapes_.votes(self_.node) && std::exchange(is_spared_, false)) {
     note(Level::warning,
@@ -571,14 +541,10 @@ void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
 std::vector<NodeInfo> Cluster::nodes() const {
   std::vector<NodeInfo> nodes;
   const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
-    const std::string files = is_connected ? states_.entry_of(known.node, kFilesKey) : "";
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
                      controls_.drain_rate(known.node).has_value(),
                      states_.entry_of(known.node, kZoneKey),
-                     is_connected && states_.entry_of(known.node, kReloadKey) == "failed",
-                     !files.empty() && files != states_.entry_of(self_.node, kFilesKey),
-                     is_connected && states_.entry_of(known.node, kDeniesKey) == "yes",
-                     is_connected ? states_.entry_of(known.node, kCertificatesKey) : "",
+
                      states_.is_edge(known.node)});
   };
   const std::uint64_t now_us = environment_.now_us();

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "balancers/cluster/cluster_symptoms.h"
 #include "balancers/cluster/controls.h"
 #include "balancers/cluster/landscapes.h"
 #include "balancers/cluster/levels.h"
@@ -39,10 +40,6 @@ struct NodeInfo {
   bool leaves = false;
   bool drains = false;
   std::string zone{};
-  bool reload_failed = false;
-  bool has_other_files = false;  ///< its configuration or user files differ from ours
-  bool denies = false;           ///< see Cluster::set_denies()
-  std::string certificates{};    ///< see Cluster::set_files()
   bool is_edge = false;
 };
 
@@ -69,12 +66,6 @@ class Cluster {
   /// Announces that this node is about to stop, so that no node counts it towards a quorum in
   /// margin().
   void leave();
-  /// Gossips a digest of this node's settings and users, so that nodes can detect differing
-  /// configuration files. Also gossips whether the last reload failed, and whether `certificates`
-  /// are "valid", "expiring" or "expired".
-  void set_files(const std::string& digest, bool reload_failed, const std::string& certificates);
-  /// Gossips whether this node has lately denied a publish or subscription, for every `status`.
-  void set_denies(bool denies);
   Landscapes& landscapes() { return landscapes_; }
 
   // -- other nodes
@@ -109,6 +100,7 @@ class Cluster {
   const Peers& peers() const { return peers_; }
   /// Lets other parts of the node use gossip entries.
   gossip::Gossip& gossip() { return gossip_; }
+  const NodeStates& states() const { return states_; }
 
  private:
   void note(Notice::Level level, std::string text);
@@ -126,7 +118,6 @@ class Cluster {
   balancers::View view_of(StoreKind store) const;
   void record_counts();
   void count_voters(StoreKind store, const balancers::View& view);
-  void warn_of_crowded_zone(StoreKind store, const balancers::View& view);
   void warn_if_not_spared(const balancers::View& inboxes);
 
   bool is_starting() const;
@@ -153,13 +144,11 @@ class Cluster {
   balancers::Removals removals_;
   const NodeStates states_{self_.node, started_us_, environment_, gossip_,
                            peers_,     landscapes_, controls_,    removals_};
+  ClusterSymptoms symptoms_{states_, self_.name};
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;
   std::set<std::string> conflicts_;  // configuration conflicts already logged
-  // For each store, the zone that we last warned about because it has a majority of a range's
-  // voters.
-  std::map<StoreKind, std::string> crowded_zones_;
   bool is_settled_ = false;
   bool serves_ = false;
   // Whether this node's disk was slow at the last check. Used to log only changes.

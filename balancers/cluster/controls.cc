@@ -56,6 +56,16 @@ std::vector<std::string> Controls::switched_off() const {
   return names;
 }
 
+std::map<std::string, std::string> Controls::interrupted() const {
+  std::map<std::string, std::string> all;
+  for (const auto& [name, known] : balancers_) {
+    if (!known.is_enabled || is_on(name)) continue;
+    const bool has_failed = known.failure != nullptr && !known.failure->empty();
+    all[name] = has_failed ? *known.failure : "an operator has switched it off";
+  }
+  return all;
+}
+
 Status Controls::check(const std::string& balancer) const {
   if (balancers_.contains(balancer)) return {};
   std::string all;

@@ -39,6 +39,8 @@ class Controls {
   /// configuration, and a balancer that has failed is always off.
   bool is_on(const std::string& balancer) const;
   std::vector<std::string> switched_off() const;
+  /// Those of them that the configuration has on, each with the reason.
+  std::map<std::string, std::string> interrupted() const;
   Result<std::string> switch_balancer(const std::string& balancer, bool on);
   /// Switches a balancer off on this node only, until the node restarts or this is called with `on`
   /// set. It needs no commit, so it works without a quorum.

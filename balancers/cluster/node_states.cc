@@ -16,6 +16,18 @@ std::string NodeStates::entry_of(NodeId node, std::string_view key) const {
   return entry == nullptr ? std::string() : entry->value;
 }
 
+std::map<NodeId, std::string_view> NodeStates::live_entries(std::string_view key) const {
+  std::map<NodeId, std::string_view> all;
+  for (const NodeId node : gossip.registry().nodes()) {
+    if (node == self || gossip.members().is_dead(node, environment.now_us())) continue;
+    const gossip::Entry* const first = gossip.registry().find(node, kRoleKey);
+    const gossip::Entry* const entry = gossip.registry().find(node, key);
+    const bool is_current = first != nullptr && entry != nullptr && entry->version > first->version;
+    all[node] = is_current ? entry->value : std::string_view();
+  }
+  return all;
+}
+
 bool NodeStates::is_edge(NodeId node) const {
   const std::string role = entry_of(node, kRoleKey);
   // Edge nodes are not stored among the members. So after a restart of all nodes, only the ranges

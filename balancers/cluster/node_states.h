@@ -23,14 +23,8 @@ inline std::string holds_key(StoreKind store) { return std::string("holds.") + s
 inline constexpr std::string_view kSeatedKey = "seated";
 /// The gossip key under which a node says whether it is about to stop.
 inline constexpr std::string_view kStopsKey = "stops";
-/// The gossip keys for a node's zone, the digest of its configuration files, and the result of its
-/// last reload.
+/// The node's `node.zone`.
 inline constexpr std::string_view kZoneKey = "zone";
-inline constexpr std::string_view kFilesKey = "files";
-inline constexpr std::string_view kReloadKey = "reload";
-inline constexpr std::string_view kDeniesKey = "denies";  // see Cluster::set_denies()
-/// The gossip key under which a node says whether its certificates are valid, expiring or expired.
-inline constexpr std::string_view kCertificatesKey = "certificates";
 /// "core" or "edge". It is a node's first entry, so nobody knows the node without its role.
 inline constexpr std::string_view kRoleKey = "role";
 /// "yes" while the node serves. A removed node says "no" once its clients and inboxes have left.
@@ -41,6 +35,9 @@ inline constexpr std::string_view kUnlinkedKey = "unlinked";
 struct NodeStates {
   /// Returns the value that `node` has gossiped under `key`, or an empty string if there is none.
   std::string entry_of(NodeId node, std::string_view key) const;
+  /// The value of `key` for each other node that is not dead. It is empty unless the node's present
+  /// process has set it. Requires: `key` sorts after kRoleKey, as Registry::heard_digest() does.
+  std::map<NodeId, std::string_view> live_entries(std::string_view key) const;
   bool starts(NodeId node) const { return entry_of(node, kSeatedKey) == "no"; }
   /// A voter is never an edge node, so that no edit of one file costs a range its copy.
   bool is_edge(NodeId node) const;

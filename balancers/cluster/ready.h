@@ -14,6 +14,7 @@
 #include "balancers/view.h"
 #include "config/base/notice.h"
 #include "config/base/store_kind.h"
+#include "config/problems/symptoms.h"
 #include "gossip/gossip.h"
 #include "kv/landscape/node_status.h"
 
@@ -104,6 +105,7 @@ struct Ready {
   /// The number of further node failures that all ranges can survive (Cluster::margin()). Set
   /// together with `voters`, and on every tick while this node is stopping.
   std::optional<std::int64_t> margin;
+  std::optional<std::vector<problem::Symptom>> symptoms;  ///< all present ones, once a second
 
   /// True if other nodes' gossip entries, or the set of reachable nodes, may have changed.
   bool registry_changed = false;

@@ -556,7 +556,24 @@ void Store::note_event(const range::HostReady::Event& event) {
                              std::to_string(event.event.index) +
                              ", which this node has acknowledged";
     ready_.notices.push_back({Notice::Level::outdated, text});
+  } else if (event.event.kind == raft::Event::Kind::kPreCampaign) {
+    campaigning_.insert(event.range);
+  } else if (event.event.kind == raft::Event::Kind::kBecameFollower) {
+    campaigning_.erase(event.range);
+  } else if (event.event.kind == raft::Event::Kind::kBecameLeader &&
+             campaigning_.erase(event.range) > 0) {
+    note_election(event.range, event.event.term);
   }
+}
+
+/// A range is born in term 1, so its first leader has replaced nobody. Nor has a single voter.
+void Store::note_election(RangeId id, raft::Term term) {
+  const range::Range* const range = find(id);
+  if (range == nullptr || term <= 2 || range->raft().config().voters.size() == 1) return;
+  ++elections_;
+  notice(Notice::Level::info, "range " + hex_id(id.value) +
+                                  " had lost its leader; this node has won the election of term " +
+                                  std::to_string(term));
 }
 
 bool Store::apply() {

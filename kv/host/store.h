@@ -26,6 +26,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -137,6 +138,8 @@ class Store {
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
   const Maintenance& maintenance() const { return maintenance_; }
+  /// The elections that its replicas have won after a leader was lost. Transfers do not count.
+  std::uint64_t elections() const { return elections_; }
   /// See Maintenance::expired().
   void expired(std::uint64_t bytes) { maintenance_.expired(bytes); }
   /// Environment::now_us() and wall_us() in milliseconds, as read at the last tick or when wake()
@@ -168,6 +171,7 @@ class Store {
   bool may_be_lost(const range::HostReady& from) const;
   Status write(const range::HostReady& from);
   void note_leases(const std::vector<range::HostReady::Serve>& changes);
+  void note_election(RangeId id, raft::Term term);
   void note_event(const range::HostReady::Event& event);
 
   const Options options_;
@@ -194,6 +198,8 @@ class Store {
   std::uint64_t cut_ms_ = 0;          // time of the last cut_logs()
   std::uint64_t warn_ms_ = 0;         // no warning about room to catch up before this time
   std::size_t old_log_bytes_ = 0;  // accepted by takes() in this round, and perhaps not logged yet
+  std::set<RangeId> campaigning_;  // since a pre-vote, which a transfer does not need
+  std::uint64_t elections_ = 0;
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
   bool has_started_ = false;

@@ -276,6 +276,13 @@ const char* Directory::why_barred(const Identity& identity, std::string_view cli
   return why;
 }
 
+bool Directory::is_enabled(const Identity& identity) const {
+  const std::string_view state = tenant_state(identity.tenant);
+  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  return (state.empty() || state == kTenantEnabled) && !(user && user->disabled) &&
+         !is_deleted(identity.tenant, identity.user);
+}
+
 bool Directory::accepts(std::uint64_t voucher) const {
   if (voucher == kByCertificate) return files_->source.certified_users;
   if (voucher == kByToken) return files_->source.tokens != nullptr;

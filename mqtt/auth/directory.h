@@ -107,6 +107,10 @@ class Directory {
   /// it (a string literal such as "the user is disabled"), or null if there is none. This applies
   /// to every login method.
   const char* why_barred(const Identity& identity, std::string_view client_id) const;
+  /// The rules of the user itself, without those that came with its login.
+  Policy policy_of_user(const Identity& identity) const;
+  /// False if an operator has disabled or deleted the user or its tenant.
+  bool is_enabled(const Identity& identity) const;
 
   /// Finds an account that is defined in a file. Returns null if there is none.
   const Account* by_login(std::string_view login) const;
@@ -211,7 +215,6 @@ class Directory {
   bool accepts(std::uint64_t voucher) const;
   void index(std::string& errors);
   void assign_access();
-  Policy policy_of_user(const Identity& identity) const;
   void warn(std::string line);
 
   std::shared_ptr<Files> files_ = std::make_shared<Files>();

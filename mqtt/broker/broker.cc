@@ -5,12 +5,14 @@
 #include <utility>
 #include <variant>
 
+#include "config/problems/kinds.h"
 #include "kv/timing.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/monitoring/refused_clients.h"
 #include "mqtt/broker/publishing/sparkplug.h"
 #include "mqtt/records/state.h"
 
@@ -29,16 +31,6 @@ static_assert(IdleMode::kTickMs < kStandstillMs);
 
 /// With this many SUBACKs and retained publishes pending, fewer new clients are admitted.
 constexpr std::size_t kBusyAcks = 256;
-
-/// The tenant of a refused client. If its login has failed, the tenant is derived from its user
-/// name.
-std::string tenant_of_refused(const Connection& client, const auth::Directory& users) {
-  if (client.identity()) return client.identity()->tenant;
-  const std::string login = client.session().refused()->user_name.value_or("");
-  if (const auth::Account* account = users.by_login(login)) return account->identity->tenant;
-  const std::string name = auth::spelled_out(login);
-  return name.substr(0, name.find('/'));
-}
 
 void trace_end(Connection& client, const auth::Directory& users) {
   Session& session = client.session();
@@ -145,7 +137,7 @@ void Broker::tick(std::uint64_t now_us) {
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
   return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() ||
-         !histories_.empty() || !receipts_.empty() || loop_.is_traced();
+         inbox_.size() > 0 || !histories_.empty() || !receipts_.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
@@ -363,7 +355,6 @@ bool Broker::delays_goodbye(const Connection& connection) const {
          !lease_.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 
-/// A stranger can name any tenant, so only refusals for known tenants are remembered.
 void Broker::remember_end(const Connection& connection) {
   const Session& session = connection.session();
   const codec::Connect* const refused = session.refused();
@@ -381,11 +372,8 @@ void Broker::remember_end(const Connection& connection) {
     episode.counts = connections_.counts(connection.position);
     return stories_->add(session.tenant(), id, std::move(episode));
   }
-  const auth::Directory& users = loop_.authority.directory();
-  const std::string tenant = tenant_of_refused(connection, users);
-  const bool is_known = connection.identity() || tenant == auth::kDefaultTenant ||
-                        loop_.stats.knows(tenant) || users.has_tenant(tenant);
-  if (!is_known || is_deleted(tenant)) return;
+  const std::string tenant = known_tenant_of_refused(connection, loop_);
+  if (tenant.empty()) return;
   episode.refusals = 1;
   if (!connection.identity()) episode.user = refused->user_name.value_or("");
   if (episode.detail.empty()) episode.detail = connection.why_kept_out();
@@ -396,6 +384,9 @@ void Broker::session_over(Connection& connection) {
   Session& session = connection.session();
   loop_.node.client_log.ended(loop_.now_ms, connection);
   remember_end(connection);
+  // A node that sends all clients elsewhere has a problem of its own.
+  if (!drain_.is_on() && lease_.may_act())
+    session.tenant().empty() ? note_refusal(connection, loop_) : note_end(connection, loop_);
   if (session.is_traced()) trace_end(connection, loop_.authority.directory());
   tenant_limits_.leave(connection);
   connections_.set_placed(connection, false);
@@ -425,6 +416,17 @@ void Broker::session_over(Connection& connection) {
 
 void Broker::publish(Connection& from, mqtt::PublicationView& publication) {
   client_publishes_.receive(from, publication);
+}
+
+void Broker::announce(std::string_view tenant, std::string_view topic, std::string_view payload) {
+  const mqtt::PublicationRef message = mqtt::Publication::make(
+      {.publisher = {}, .stamp_ms = loop_.now_ms, .qos = codec::QoS::at_least_once}, tenant, topic,
+      {}, payload);
+  ingress_.submit({.publication = mqtt::PublicationView::of(message),
+                   .origin = Origin::presence,
+                   .completion = [](const PublishOutcome&) {}},
+                  nullptr);
+  if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
 /// Packets of a client take effect in the order in which it sent them: a subscription does not
@@ -622,8 +624,22 @@ LoopReport Broker::report() {
   report.connections = connections_.size();
   report.shares_connections = tenant_limits_.shares_connections();
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
+  note_awaited_receivers();
+  report.symptoms = loop_.workspace.symptoms.take();
   loop_.stats.report(report);
   return report;
+}
+
+void Broker::note_awaited_receivers() {
+  constexpr problem::Kind kSlow = problem::Kind::receiver_slow;
+  problem::Symptoms& symptoms = loop_.workspace.symptoms;
+  for (const Session* one : loop_.dispatch.back_pressure().awaited())
+    symptoms.add(kSlow, one->tenant(), one->client_id(),
+                 "the client takes its messages too slowly");
+  for (const inbox::Name* one : inbox_.throttle().awaited())
+    symptoms.add(kSlow, one->tenant, one->client_id, "the queue of its session is over half full");
+  for (const QueueAppends::Pipeline* one : appends_.behind())
+    symptoms.add(kSlow, one->tenant, queue::name_in(one->id), "the queue's workers do not keep up");
 }
 
 LoopLoad Broker::load() {
@@ -637,7 +653,7 @@ LoopLoad Broker::load() {
           .fed_lately = feeds_.order().size(),
           .handed_out = loop_.dispatch.handed_out(),
           .receivers_behind = loop_.dispatch.back_pressure().receivers_behind() +
-                              inbox_.throttle().watched() + appends_.behind(),
+                              inbox_.throttle().watched() + appends_.behind().size(),
           .publishers_held = loop_.dispatch.back_pressure().publishers_held(),
           .slow_receivers_total = loop_.dispatch.back_pressure().slow_receivers_total() +
                                   inbox_.throttle().slow_total(),
@@ -673,7 +689,7 @@ bool Broker::is_idle() const {
   // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
   // and keep resending it. Stopping now could therefore lose an acked message
   // (docs/internals/design.md, P1).
-  const bool waits = inbox_.waiting_bytes() > 0 || inbox_.size() > 0 || !departures_.empty() ||
+  const bool waits = journal_.are_others_waiting() || !departures_.empty() ||
                      loop_.has_route_requests() ||
                      (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
   // Give up if nothing can be committed, or if messages with very many persistent subscribers

@@ -45,6 +45,7 @@
 #include "mqtt/broker/sessions/inbox_calls.h"
 #include "mqtt/broker/sessions/persistent_sessions.h"
 #include "mqtt/broker/streams/declared_streams.h"
+#include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/streams/stream_readers.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
@@ -170,12 +171,15 @@ class Broker final : public ConnectionHost {
   DeclaredQueues& declared_queues() { return declared_; }
   DeclaredStreams& declared_streams() { return streams_; }
   ReceiptCalls& receipts() { return receipts_; }
+  JournalCalls& journal() { return journal_; }
+  /// Publishes the start or end of a problem. Requires: the node has its serve lease.
+  void announce(std::string_view tenant, std::string_view topic, std::string_view payload);
   Histories& histories() { return histories_; }
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after) {
     return loop_.read_trace(subject, after);
   }
 
-  /// Returns this loop's statistics. The caller fills in `round` and `events`.
+  /// Returns this loop's statistics. The caller fills in `events`.
   LoopReport report();
 
  private:
@@ -202,6 +206,7 @@ class Broker final : public ConnectionHost {
   void review_clients();
   bool is_deleted(std::string_view tenant) const;
   void remember_end(const Connection& connection);
+  void note_awaited_receivers();
   LoopLoad load();
   void send_requests();
 
@@ -250,6 +255,7 @@ class Broker final : public ConnectionHost {
   DeclaredStreams streams_{loop_, inbox_, queues_};
   StreamFetches fetches_{loop_};
   Histories histories_{loop_, fetches_};
+  JournalCalls journal_{loop_, inbox_, queues_, histories_};
   StreamReaders readers_{loop_, inbox_, fetches_, histories_};
   MessageSources sources_{loop_, {&direct_, &consumers_, &readers_, &feeds_}};
   Publishes publishes_{loop_, open_, nodes_, {&nodes_, &inserts_, &appends_}};

@@ -40,7 +40,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
       commits(std::uint64_t{1000} * node.options.store.commit_interval_ms,
               node.is_alone() ? route::CommitInterval::Stage::loop_alone
                               : route::CommitInterval::Stage::loop),
-      stats(node.shared, node.client_log, now_ms),
+      stats(node.shared, node.client_log, workspace.symptoms, now_ms),
       authority(*this),
       rights(*this),
       tracer(now_ms) {

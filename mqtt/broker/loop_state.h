@@ -61,6 +61,12 @@ class LoopState {
     tracer.tell(
         {.what = what, .message = message, .reason = reason, .tenant = tenant, .client = client});
   }
+  /// Tells the tracer and the list of problems that receivers will not get the message.
+  void drop(const mqtt::PublicationView& publication, std::string_view subject,
+            std::string_view why) {
+    stats.dropped(publication.tenant, subject, publication.info.qos, why);
+    tell_tracer(trace::What::dropped, publication.tenant, publication, {}, why);
+  }
 
   const Node node;
   const std::uint16_t index;

@@ -13,7 +13,7 @@ enum class Origin : std::uint8_t {
   rule,     ///< a row of a sink of type `mqtt`
   delayed,  ///< a delayed message that is due
   will,
-  presence,
+  presence,     ///< also the start or end of a problem
   birth_copy,   ///< the retained copy of a Sparkplug birth
   dead_letter,  ///< of a sink
   direct,       ///< an operator's message to one client

@@ -51,9 +51,8 @@ std::string session_holder(std::string_view client_id) {
 }
 
 std::string queue_holder(std::string_view id) {
-  return queue::kind_of(id) == queue::Kind::stream
-             ? holder_of("the stream ", topic::parse_stream(id).name)
-             : holder_of("the queue ", topic::parse_filter(id).group);
+  const bool is_stream = queue::kind_of(id) == queue::Kind::stream;
+  return holder_of(is_stream ? "the stream " : "the queue ", queue::name_in(id));
 }
 
 }  // namespace skald::broker

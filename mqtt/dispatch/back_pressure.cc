@@ -171,6 +171,16 @@ void BackPressure::tick(mqtt::TimeMs now_ms) {
   }
 }
 
+std::vector<const Session*> BackPressure::awaited() const {
+  std::vector<const Session*> all;
+  for (const Deadline& one : deadlines_) {
+    const auto found = receivers_.find(one.receiver);
+    if (found != receivers_.end() && found->second.since_ms == one.since_ms)
+      all.push_back(one.receiver);
+  }
+  return all;
+}
+
 void BackPressure::forget(Session& session) {
   release(session);
   if (const auto found = publishers_.find(&session); found != publishers_.end()) {

@@ -118,6 +118,8 @@ class BackPressure {
   std::vector<Credit> take_credits() { return std::exchange(credits_, {}); }
   bool has_credits() const { return !credits_.empty(); }
 
+  /// The receivers for which publishers wait now, the longest wait first.
+  std::vector<const session::Session*> awaited() const;
   std::size_t receivers_behind() const { return receivers_.size(); }
   /// The number of publishers that wait or have bytes in flight, including those of other loops and
   /// nodes.

@@ -139,6 +139,16 @@ bool InsertThrottle::look_after(Key key, Inbox& inbox) {
   return inbox.pressed && now_us_ < inbox.last_us + kRememberedUs;
 }
 
+std::vector<const Name*> InsertThrottle::awaited() const {
+  std::vector<const Name*> all;
+  for (const Key key : watched_) {
+    const Inbox& inbox = inboxes_.at(key);
+    if (inbox.pressed && !inbox.slow && !inbox.queue.empty())
+      all.push_back(&inbox.queue.front().item.insert.targets.front().name);
+  }
+  return all;
+}
+
 bool InsertThrottle::is_idle(const Inbox& inbox) const {
   return inbox.on_way == 0 && inbox.queue.empty();
 }

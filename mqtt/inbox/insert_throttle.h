@@ -81,6 +81,8 @@ class InsertThrottle {
   std::size_t waiting_bytes() const { return bytes_; }
   /// The number of inboxes that are over half full or have inserts held back.
   std::size_t watched() const { return watched_.size(); }
+  /// The inboxes whose inserts are held back because their queues are over half full.
+  std::vector<const Name*> awaited() const;
   /// The number of inboxes tracked.
   std::size_t size() const { return inboxes_.size(); }
   std::uint64_t slow_total() const { return slow_total_; }

@@ -117,6 +117,7 @@ class StateMachine {
   }
 
   const queue::Machine& queues() const { return queues_; }
+  queue::LossesByQueue take_queue_losses() { return queues_.take_losses(); }
   const stream::Machine& streams() const { return streams_; }
   /// See stream::Machine::take_grown().
   std::set<std::string> take_grown() { return streams_.take_grown(); }

@@ -48,11 +48,6 @@ struct Expiry {
 struct ExpiryWarnings {
   std::vector<std::string> expired;
   std::vector<std::string> expiring;
-
-  /// The worst state, as other nodes are told it.
-  const char* summary() const {
-    return !expired.empty() ? "expired" : !expiring.empty() ? "expiring" : "valid";
-  }
 };
 
 /// Requires: `all` is sorted by file, and then by time.

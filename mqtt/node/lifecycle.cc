@@ -213,8 +213,8 @@ void Lifecycle::go_on() {
   if (state_.phase == Phase::serving && before != state_.readiness &&
       state_.readiness == Readiness::no_lease) {
     notices_.push_back({Notice::Level::warning,
-                        "this node was paused, or reaches no majority of its cluster; if most "
-                        "nodes are lost for good, see `skald ctl recover`"});
+                        "this node was paused, waits for its disk, or reaches no majority of its "
+                        "cluster; `skald ctl problems` tells which"});
   }
 }
 

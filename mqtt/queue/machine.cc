@@ -10,6 +10,7 @@ namespace skald::queue {
 namespace {
 
 constexpr std::size_t kQueuesPerTick = 256;
+constexpr std::size_t kLossesMax = 256;
 
 }  // namespace
 
@@ -63,6 +64,7 @@ void Machine::end_command(Step& step) {
   for (Entry* entry : touched_) {
     entry->is_touched = false;
     entry->queue.end_command(step);
+    note_losses(*entry, step.now_ms);
     unindex(*entry);
     if (entry->queue.is_erased()) {
       queues_.erase(queues_.find(entry->queue.prefix()));
@@ -73,6 +75,18 @@ void Machine::end_command(Step& step) {
   touched_.clear();
   ticked_ = false;
   recent_.write(step.writes, Step::kWritesMax, step.now_ms, step.level);
+}
+
+void Machine::note_losses(const Entry& entry, std::uint64_t now_ms) {
+  const Header& header = entry.queue.header();
+  for (const Counter counter : kLossCounters) {
+    const std::uint64_t before = entry.counted.counters.*counter;
+    if (header.counters.*counter <= before || losses_.size() == kLossesMax) continue;
+    Losses& losses = losses_[{entry.tenant, std::string(name_in(entry.queue.id()))}];
+    losses.counters.*counter += header.counters.*counter - before;
+    losses.dead_letters = header.settings.dead_letters;
+    losses.last_ms = now_ms;
+  }
 }
 
 void Machine::index(Entry& entry) {

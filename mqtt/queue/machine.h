@@ -28,6 +28,18 @@ struct Usage {
   std::uint64_t histories = 0;  ///< messages that have a Returned record
 };
 
+/// The messages that one queue has lately given up, for the list of problems.
+struct Losses {
+  Counters counters{};         ///< the growth of kLossCounters
+  std::string dead_letters{};  ///< the queue that gets those
+  std::uint64_t last_ms = 0;
+};
+/// By tenant and the queue's name.
+using LossesByQueue = std::map<std::pair<std::string, std::string>, Losses>;
+inline constexpr Counter kLossCounters[] = {
+    &Counters::dead_letters,     &Counters::dropped_oldest,     &Counters::dropped_passed,
+    &Counters::dropped_in_doubt, &Counters::dropped_deliveries, &Counters::dropped_rejected};
+
 class Machine {
  public:
   struct Address {
@@ -73,6 +85,8 @@ class Machine {
   const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
   /// Tenants whose usage may have changed since the last call.
   std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  /// Those since the last call, of up to 256 queues.
+  LossesByQueue take_losses() { return std::exchange(losses_, {}); }
   const RecentNumbers& recent() const { return recent_; }
 
  private:
@@ -88,6 +102,7 @@ class Machine {
 
   Entry* entry_of(const Address& address);
   void touch(Entry& entry);
+  void note_losses(const Entry& entry, std::uint64_t now_ms);
   void index(Entry& entry);
   void unindex(Entry& entry);
 
@@ -98,6 +113,7 @@ class Machine {
   std::set<std::string_view> transferring_;
   std::map<std::string, Usage, std::less<>> usages_;
   std::set<std::string> changed_;
+  LossesByQueue losses_;
   std::vector<Entry*> touched_;
   bool ticked_ = false;
 };

@@ -58,6 +58,12 @@ inline Kind kind_of(std::string_view id) {
   return id == kDelayedId ? Kind::delayed : Kind::group;
 }
 
+/// The name of the queue, group or stream: the second level of its id.
+inline std::string_view name_in(std::string_view id) {
+  id.remove_prefix(id.find('/') + 1);
+  return id.substr(0, id.find('/'));
+}
+
 /// True if its messages are stored with their author (envelope.h).
 constexpr bool has_envelopes(Kind kind) { return kind == Kind::sink || kind == Kind::delayed; }
 

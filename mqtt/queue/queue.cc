@@ -510,6 +510,15 @@ void Queue::write_consumers(Step& step) {
   }
 }
 
+std::uint64_t Queue::oldest_age_ms(std::uint64_t now_ms) const {
+  Offset oldest = backlog().oldest().value_or(kNoOffset);
+  for (const auto& [id, consumer] : consumers()) {
+    for (const Claim& claim : consumer.claims) oldest = std::min(oldest, claim.offset);
+  }
+  return oldest == kNoOffset ? 0
+                             : now_ms - std::min(now_ms, backlog().segments().appended_ms(oldest));
+}
+
 std::optional<std::uint64_t> Queue::next_due_ms() const {
   const bool has_lost = std::ranges::any_of(
       consumers_, [](const auto& one) { return one.second.stage == Stage::lost; });

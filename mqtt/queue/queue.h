@@ -57,6 +57,8 @@ class Queue {
   /// Loads one record during a rebuild, in key order. False: the record is malformed.
   bool load(Tag tag, std::string_view rest, std::string_view value);
 
+  /// The age of its oldest message, waiting or claimed; 0 if it has none.
+  std::uint64_t oldest_age_ms(std::uint64_t now_ms) const;
   bool is_alive() const { return header_.birth != 0; }
   /// True if the queue has ended and none of its records is left.
   bool is_erased() const { return !is_alive() && backlog_.segments().empty(); }

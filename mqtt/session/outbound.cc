@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "config/base/assert.h"
+#include "config/problems/kinds.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
@@ -167,6 +168,15 @@ inline void Session::count_delivery(const mqtt::PublicationView& publication,
 /// Counts and traces a message that the client will not get.
 void Session::lose(const Loss& why, const trace::Message& message) {
   ++(counters_->*why.counter);
+  if (&why != &kExpired) {
+    const bool was_promised = &why != &kQos0Slow && message.qos != QoS::at_most_once;
+    const problem::Kind kind = &why == &kNotAuthorized ? problem::Kind::access_denied
+                               : was_promised          ? problem::Kind::messages_dropped
+                                                       : problem::Kind::messages_skipped;
+    workspace_->symptoms.add(kind, tenant_, client_id_, [&] {
+      return "a message on " + problem::shown(message.topic) + " is not delivered: " + why.words;
+    });
+  }
   if (!is_traced()) return;
   tell_tracer({.what = trace::What::dropped, .message = message, .reason = why.words});
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/problems/symptoms.h"
 #include "mqtt/auth/decision.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
@@ -90,6 +91,7 @@ struct Workspace {
   BufferPool pool;
   Counters counters;           // used by sessions until they call use_counters()
   MostAffected most_affected;  // the receiver hit hardest by full queues since the last report
+  problem::Symptoms symptoms;  // of the whole loop, since the last report
   mqtt::PublicationView publication;  // set by the last Event::publish on this loop
   codec::PublishView publish;         // set together with `publication`
   codec::ControlPacket control;       // set by the last subscribe, unsubscribe or auth event

@@ -24,6 +24,9 @@ const Partition* Machine::find(std::string_view prefix) const {
 queue::Answer Machine::append(Step& step, const Address& address, const queue::Append& append) {
   Entry* const entry = entry_of(address);
   if (entry == nullptr) return {.result = queue::Answer::Result::invalid};
+  if (entry->is_journal && step.level >= kJournalLevel &&
+      !entry->partition.declaration().is_alive())
+    entry->partition.follow(step, journal_declaration(entry->partition.stream()));
   const Offset end = entry->partition.log().end();
   queue::Answer answer = entry->partition.append(step, append, recent_);
   if (entry->partition.log().end() != end) grown_.insert(entry->partition.prefix());
@@ -33,6 +36,7 @@ queue::Answer Machine::append(Step& step, const Address& address, const queue::A
 }
 
 Answer Machine::apply(Step& step, const Address& address, const Operation& operation) {
+  if (address.tenant == kJournalTenant) return {Answer::Result::no_stream};
   Entry* const entry = entry_of(address);
   if (entry == nullptr) return {Answer::Result::invalid};
   Answer answer = entry->partition.apply(step, operation);
@@ -61,11 +65,13 @@ void Machine::count(Entry& entry, bool stays) {
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
   const Usage now =
       stays ? Usage{is_stream, 1, partition.log().bytes(), partition.log().memory()} : Usage{};
-  Usage& usage = usages_[entry.tenant];
-  for (const auto part : {&Usage::streams, &Usage::partitions, &Usage::bytes, &Usage::memory})
-    usage.*part += now.*part - entry.counted.*part;
+  if (!entry.is_journal) {
+    Usage& usage = usages_[entry.tenant];
+    for (const auto part : {&Usage::streams, &Usage::partitions, &Usage::bytes, &Usage::memory})
+      usage.*part += now.*part - entry.counted.*part;
+    changed_.insert(entry.tenant);
+  }
   entry.counted = now;
-  changed_.insert(entry.tenant);
   const std::optional<std::uint64_t> due_ms = stays ? partition.next_due_ms() : std::nullopt;
   if (due_ms == entry.due_ms) return;
   if (entry.due_ms) due_.erase({*entry.due_ms, partition.prefix()});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "mqtt/queue/machine.h"
+#include "mqtt/stream/journal.h"
 #include "mqtt/stream/partition.h"
 
 namespace skald::stream {
@@ -44,11 +45,12 @@ class Machine {
   /// Null unless the partition belongs to a stream that exists. Valid until the next command.
   const Partition* find(std::string_view prefix) const;
   /// Calls visit(tenant, const Partition&) for each such partition whose prefix follows `after`,
-  /// until visit returns false.
+  /// until visit returns false. The journal is left out.
   template <class Visit>
   void visit(std::string_view after, Visit&& visit) const {
     for (auto at = entries_.upper_bound(after); at != entries_.end(); ++at) {
       const Entry& entry = *at->second;
+      if (entry.is_journal) continue;
       if (entry.partition.declaration().is_alive() && !visit(entry.tenant, entry.partition)) return;
     }
   }
@@ -66,6 +68,7 @@ class Machine {
         : tenant(address.tenant), partition(address.prefix, name) {}
 
     const std::string tenant;
+    const bool is_journal = tenant == kJournalTenant;
     Partition partition;
     Usage counted;                        // its contribution to usages_
     std::optional<std::uint64_t> due_ms;  // its key in due_

@@ -48,7 +48,9 @@ void Partition::store(Step& step, const queue::Intake& intake) {
   for (std::size_t i = 0; i < intake.heads.size(); ++i) {
     mqtt::read_publication(reader, message);
     keys[i] = layout.key_of(message.topic).indexed();
+    flood_.add(keys[i], intake.heads[i].bytes);
   }
+  flood_.end_block(keys[intake.heads.size() - 1], message.topic, max_bytes());
   log_.append(step, intake.block, std::span(keys).first(intake.heads.size()));
 }
 
@@ -120,6 +122,7 @@ bool Partition::retain(Step& step) {
         queue::erase(step.writes, record_key(prefix_, tag));
       return false;
     }
+    if (log_.bytes() > max_bytes()) flood_.erased(log_.chunks().front().first_ms, step.now_ms);
     log_.erase_oldest(step);
   }
   return true;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "mqtt/queue/intake.h"
+#include "mqtt/stream/flood_watch.h"
 #include "mqtt/stream/log.h"
 #include "mqtt/stream/names.h"
 
@@ -26,6 +27,8 @@ class Partition {
 
   queue::Answer append(Step& step, const queue::Append& append, queue::RecentNumbers& recent);
   Answer apply(Step& step, const Operation& operation);
+  /// Takes a newer version of its stream.
+  void follow(Step& step, const Declaration& next);
   /// Erases what is due, while the command has room for it. Returns false if no record is left.
   bool retain(Step& step);
   /// The time from which retain() has work; 0 means at once.
@@ -39,6 +42,7 @@ class Partition {
   const Header& header() const { return header_; }
   const Declaration& declaration() const { return header_.declaration; }
   const Log& log() const { return log_; }
+  const FloodWatch& flood() const { return flood_; }
   /// The oldest offset that is kept.
   Offset first() const { return std::max(header_.kept_from, log_.chunks().front().first); }
   std::uint64_t messages() const { return log_.end() - first(); }
@@ -49,7 +53,6 @@ class Partition {
 
  private:
   Answer::Result decide(Step& step, const Operation& operation);
-  void follow(Step& step, const Declaration& next);
   void store(Step& step, const queue::Intake& intake);
   void write_header(Step& step) const;
   std::uint64_t max_age_ms() const { return 1000ULL * declaration().settings.limits.max_age_s; }
@@ -59,6 +62,7 @@ class Partition {
   const std::uint32_t index_;
   Header header_;
   Log log_{prefix_};
+  FloodWatch flood_;
 };
 
 }  // namespace skald::stream

@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided,
   BOOST_TEST(judged > seeds());
 }
 
-BOOST_AUTO_TEST_CASE(a_zone_with_most_voters_is_named_if_there_are_three) {
+BOOST_AUTO_TEST_CASE(a_zone_with_most_voters_is_named_if_there_are_others) {
   Scene scene;
   scene.zones = {{1, "a"}, {2, "a"}, {3, "a"}, {4, "b"}, {5, "c"}};
   for (const auto& [node, zone] : scene.zones) scene.silent_us[node] = 0;
@@ -191,8 +191,10 @@ BOOST_AUTO_TEST_CASE(a_zone_with_most_voters_is_named_if_there_are_three) {
   };
   BOOST_TEST(named() == "a");
   scene.zones[5] = "b";
-  BOOST_TEST(named() == "");
+  BOOST_TEST(named() == "a");
   scene.zones[1] = "c";
+  BOOST_TEST(named() == "");
+  for (auto& [node, zone] : scene.zones) zone = "a";
   BOOST_TEST(named() == "");
 }
 

@@ -166,6 +166,33 @@ int perform(const Command&, admin::ShowStatus&, const Invocation& call) {
   return print("\n" + admin::ListSinks::view(*sinks, call.status));
 }
 
+int perform(const Command&, admin::ListProblems& list, const Invocation& call) {
+  const auto found = admin::expect<admin::Problems>(call.ask(list));
+  if (!found) return call.fail(found.error().message);
+  print(call.json ? admin::json_of(admin::Answer(*found))
+                  : admin::ListProblems::view(*found, call.status));
+  return std::ranges::any_of(found->problems, &admin::ProblemInfo::alarms) ? 1 : 0;
+}
+
+/// Shows all pages, in the order of time. A node that was cut off has stored its entries later, and
+/// perhaps twice.
+int perform(const Command&, admin::ReadJournal& read, const Invocation& call) {
+  admin::JournalPage all{{}, true, {}};
+  for (admin::ReadJournal question = read; all.more;) {
+    const auto page = admin::expect<admin::JournalPage>(call.ask(question));
+    if (!page) return call.fail(page.error().message);
+    all.entries.insert(all.entries.end(), page->entries.begin(), page->entries.end());
+    all.more = page->more;
+    question.after = page->next;
+  }
+  admin::sort_rows(all.entries, [](const admin::JournalEntry& one) {
+    return std::tie(one.at_ms, one.node, one.text);
+  });
+  all.entries.erase(std::unique(all.entries.begin(), all.entries.end()), all.entries.end());
+  return print(call.json ? admin::json_of(admin::Answer(all))
+                         : admin::ReadJournal::view(all, call.status));
+}
+
 void add_words(Command& command, admin::DrainNode& drain) {
   command.line
       .add_flag_callback(

@@ -45,8 +45,8 @@ std::string progress_bar(const Remainder& left, std::size_t replicas) {
   std::string bar(kWidth + 1, '.');
   bar.front() = '[';
   std::fill_n(bar.begin() + 1, kWidth - kWidth * left.replicas / replicas, '#');
-  return bar + "] replicas left: " + std::to_string(left.replicas) + ", " +
-         admin::size_text(left.bytes) + left.obstacle;
+  return bar + "] replicas left: " + std::to_string(left.replicas) + ", " + size_text(left.bytes) +
+         left.obstacle;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "config/base/utf8.h"
 #include "config/keys.h"
+#include "config/problems/kinds.h"
 #include "config/queues.h"
 #include "config/sinks.h"
 #include "mqtt/auth/filters.h"
@@ -201,6 +202,13 @@ void LoopRights::report_denial(Connection& client, Action action, std::string_vi
     rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);
   }
   const bool publishes = action == Action::publish;
+  loop_.workspace.symptoms.add(
+      problem::Kind::access_denied, identity.tenant, client.client_id(), [&] {
+        return (identity.user.empty() ? "an anonymous client"
+                                      : "the user " + problem::shown(identity.user)) +
+               (publishes ? " may not publish to " : " may not subscribe to ") +
+               problem::shown(topic);
+      });
   loop_.node.client_log.denied(
       now_ms_, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow, client,
       topic, rule);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/limits.h"
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/queue/types.h"
 #include "mqtt/session/configured_limits.h"
@@ -219,13 +220,15 @@ bool TenantLimits::may_hand_out(const mqtt::PublicationView& publication, std::s
     return true;
   }
   loop_.stats.of(publication.tenant).dropped_fan_out += receivers;
-  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
-                    "the tenant's fan-out limit per second is reached");
+  loop_.drop(publication, "fan-out", "the tenant's fan-out limit per second is reached");
   return false;
 }
 
 void TenantLimits::left_out(std::string_view tenant, std::size_t groups) {
   loop_.stats.of(tenant).dropped_fan_out += groups;
+  loop_.workspace.symptoms.add(
+      problem::Kind::messages_dropped, tenant, "fan-out",
+      "a message has more receivers than the tenant's limits of fan-out allow");
 }
 
 }  // namespace skald::broker

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 
 namespace skald::broker {
@@ -19,6 +20,11 @@ void StalledClients::look_at(Connection& connection) {
   const Session& session = connection.session();
   const bool is_new = connection.stall.look(session.stalled_at());
   if (was_stalled && !connection.stall.is_stalled()) --stalled_;
+  if (connection.stall.is_stalled()) {
+    loop_.workspace.symptoms.add(problem::Kind::client_stalled, session.tenant(),
+                                 session.client_id(),
+                                 "it is connected, but has acknowledged nothing for over a minute");
+  }
   if (!is_new) return;
   ++stalled_;
   if (session.open_claims() > 0)

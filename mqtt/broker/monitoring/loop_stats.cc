@@ -1,5 +1,6 @@
 #include "mqtt/broker/monitoring/loop_stats.h"
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 
 namespace skald::broker {
@@ -24,7 +25,17 @@ void LoopStats::count_in(session::Session& session, std::string_view tenant) {
 void LoopStats::refused(EventKind kind, std::string_view tenant, const Connection& connection,
                         std::string_view what) {
   ++of(tenant).refused_by_limits;
+  symptoms_.add(problem::Kind::limit_reached, tenant, what, [&] {
+    return "it has refused the client " + problem::shown(connection.client_id());
+  });
   client_log_.refused(now_ms_, kind, tenant, connection, what);
+}
+
+void LoopStats::dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,
+                        std::string_view why) {
+  symptoms_.add(qos == codec::QoS::at_most_once ? problem::Kind::messages_skipped
+                                                : problem::Kind::messages_dropped,
+                tenant, subject, why);
 }
 
 void LoopStats::report(LoopReport& to) const {

@@ -26,8 +26,9 @@ class LoopStats {
   };
 
   /// All arguments must outlive this object. `now_ms` is read for the time of each event.
-  LoopStats(Shared& shared, ClientLog& client_log, const mqtt::TimeMs& now_ms)
-      : shared_(shared), client_log_(client_log), now_ms_(now_ms) {}
+  LoopStats(Shared& shared, ClientLog& client_log, problem::Symptoms& symptoms,
+            const mqtt::TimeMs& now_ms)
+      : shared_(shared), client_log_(client_log), symptoms_(symptoms), now_ms_(now_ms) {}
 
   /// Returns the node-wide interned name, which stays valid for ever.
   std::string_view intern(std::string_view tenant);
@@ -38,19 +39,24 @@ class LoopStats {
 
   /// Counts the client in its tenant's stats from now on.
   void count_in(session::Session& session, std::string_view tenant);
-  /// These two pass an event on to the ClientLog method of the same name. A refusal is also counted.
+  /// These two pass an event on to the ClientLog method of the same name. A refusal is also
+  /// counted.
   void refused(EventKind kind, std::string_view tenant, const Connection& connection,
                std::string_view what);
   void done(EventKind kind, std::string_view tenant, std::string_view what,
             std::string_view client_id = {}) {
     client_log_.done(now_ms_, kind, tenant, what, client_id);
   }
+  /// Adds the symptom of a dropped message. `subject` is its receiver, or the limit of several.
+  void dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,
+               std::string_view why);
   /// Copies these counters into the report.
   void report(LoopReport& to) const;
 
  private:
   Shared& shared_;
   ClientLog& client_log_;
+  problem::Symptoms& symptoms_;
   const mqtt::TimeMs& now_ms_;
   std::string_view last_tenant_;  // the last result of intern(), as a cache
   // The stats of each tenant, by its interned name. Sessions hold pointers into the values.

@@ -71,9 +71,8 @@ struct LoopLoad {
   std::uint64_t stream_buffer_bytes = 0;  // fetched, and not yet sent
 };
 
-/// Broker -> monitor: all stats of one loop. The loop actor fills in `round` and `events`.
+/// Broker -> monitor: all stats of one loop. The loop actor fills in `events`.
 struct LoopReport {
-  std::uint64_t round = 0;
   std::uint16_t loop = 0;
   std::vector<std::pair<std::string_view, TenantStats>> tenants;  // names are interned
   session::Counters unnamed;  // traffic of connections before their CONNACK
@@ -85,6 +84,7 @@ struct LoopReport {
   EventCounts events{};
   // The clients and queues that have lost the most messages since the previous report.
   session::MostAffected most_affected;
+  std::vector<problem::Symptom> symptoms;  // since the previous report
   std::uint64_t connections = 0;
   std::uint64_t connections_total = 0;
   std::uint64_t refused_disk_full = 0;

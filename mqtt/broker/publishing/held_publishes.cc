@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/retain/codec.h"
@@ -144,6 +145,12 @@ void HeldPublishes::do_not_retain(Publish& publish, const Refusal& why) {
   const mqtt::PublicationView& publication = publish.publication;
   publish.retains = false;
   ++loop_.stats.of(publication.tenant).retained_refused;
+  if (!publish.is_refusable()) {
+    loop_.workspace.symptoms.add(problem::Kind::limit_reached, publication.tenant, why.why, [&] {
+      return "a message on " + problem::shown(publication.topic) +
+             " is delivered, but not retained";
+    });
+  }
   loop_.tell_tracer(trace::What::refused, publication.tenant, publication, publish.author.client_id,
                     publish.is_refusable() ? why.why : "delivered, but not retained: " + why.why);
   loop_.stats.done(EventKind::msg_retained_error, publication.tenant, publication.topic);

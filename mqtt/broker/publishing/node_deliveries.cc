@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "config/problems/kinds.h"
 #include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
@@ -55,6 +56,9 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
       period_.add(pending.items(run).size());
     } else {
       dropped_ += run.count;
+      loop_.workspace.symptoms.add(problem::Kind::messages_dropped, run.tenant,
+                                   "clients of another node",
+                                   "too many bytes wait for the link to their node", run.count);
       if (loop_.is_traced()) trace_dropped(pending.items(run));
     }
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
@@ -137,6 +138,9 @@ void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
   End end = End::protocol_error;
   if (refused.kind == Refusal::Kind::timeout) {
     end = End::server_busy;
+    loop_.workspace.symptoms.add(
+        problem::Kind::publishes_time_out, session.tenant(), refused.why,
+        "it has refused the client " + problem::shown(session.client_id()));
     loop_.node.client_log.refused(loop_.now_ms, EventKind::publish_timeout, session.tenant(),
                                   client, refused.why);
   } else if (outcome.reason == ReasonCode::quota_exceeded) {

@@ -1,6 +1,7 @@
 #include "mqtt/broker/queues/due_messages.h"
 
 #include "config/keys.h"
+#include "config/problems/kinds.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/queue/envelope.h"
@@ -94,6 +95,9 @@ RefusalRef DueMessages::judge_author(const Due& due) {
 queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal& why) {
   constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
   const bool drops = why.kind == Refusal::Kind::final;
+  if (!drops)  // its queue reports a drop
+    loop_.workspace.symptoms.add(problem::Kind::limit_reached, tenant, why.why,
+                                 "a delayed message is held for another try");
   if (mqtt::TimeMs& warn_ms = drops ? warn_of_drop_ms_ : warn_of_wait_ms_;
       loop_.now_ms >= warn_ms) {
     warn_ms = loop_.now_ms + kWarnEveryMs;

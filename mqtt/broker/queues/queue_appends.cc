@@ -135,6 +135,11 @@ Verdict QueueAppends::spend_fan_out(const Publish& publish, std::span<Pipeline* 
   return over ? Verdict::refuse(std::move(over)) : Verdict{};
 }
 
+void QueueAppends::count_drop(const Pipeline& pipeline, codec::QoS qos, std::string_view why) {
+  ++loop_.stats.of(pipeline.tenant).dropped_group_full;
+  loop_.stats.dropped(pipeline.tenant, queue::name_in(pipeline.id), qos, why);
+}
+
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
   if (loop_.now_ms < pipeline.warn_ms) return;
   pipeline.warn_ms = loop_.now_ms + kLogRefusalsMs;
@@ -161,8 +166,7 @@ bool QueueAppends::admits_copies(const Outgoing& outgoing,
     open_.pause_publisher(outgoing.id, *outgoing.publisher, dispatch::PauseReason::many_queues);
   if (bytes <= share || publish.is_refusable()) return true;
   ++loop_.stats.of(publication.tenant).dropped_fan_out;
-  loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
-                    "the copies for its groups exceed the fan-out limit in bytes");
+  loop_.drop(publication, "fan-out", "the copies for its groups exceed the fan-out limit in bytes");
   return false;
 }
 
@@ -199,8 +203,7 @@ void QueueAppends::send(const Outgoing& outgoing) {
       continue;
     }
     ++loop_.stats.of(publication.tenant).traffic.dropped_qos0_slow;
-    loop_.tell_tracer(trace::What::dropped, publication.tenant, publication, {},
-                      "QoS 0, and queues cannot store it now");
+    loop_.drop(publication, queue::name_in(queue->queue), "QoS 0, and queues cannot store it now");
   }
   queues.clear();
 }
@@ -214,7 +217,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   const mqtt::PublicationInfo& info = publish.publication.info;
   Room room = room_in(pipeline, publish.grant);
   if (room == Room::none) {
-    ++loop_.stats.of(pipeline.tenant).dropped_group_full;
+    count_drop(pipeline, info.qos, StorageAccounts::kUsedUp);
     return loop_.tell_tracer(trace::What::dropped, pipeline.tenant, publish.publication, {},
                              StorageAccounts::kUsedUp);
   }
@@ -251,6 +254,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
        : add_copy(pipeline, publish);
   Message& message = pipeline.messages.emplace_back();
   message.bytes = pipeline.append.heads.back().bytes;
+  message.qos = info.qos;
   message.over = std::move(over);
   message.is_told = is_admitted || publish.origin == Origin::dead_letter;
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.id);
@@ -419,7 +423,7 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
         outcome.reason = ReasonCode::quota_exceeded;
       } else {
         outcome.reason = kDropped;
-        ++loop_.stats.of(pipeline.tenant).dropped_group_full;
+        count_drop(pipeline, message.qos, outcome.refusal->why);
         loop_.workspace.most_affected.add(pipeline.tenant, pipeline.id);
       }
       tell_tracer(pipeline, message, refuses ? trace::What::refused : trace::What::dropped,

@@ -32,6 +32,7 @@ class QueueAppends final : public ReceiverKind {
   struct Message {
     std::uint64_t publish = 0;  // id in OpenPublishes, or 0 if the publish no longer waits
     bool is_told = false;       // a refusal reaches a publisher that can repeat the message
+    codec::QoS qos = codec::QoS::at_most_once;
     std::uint32_t bytes = 0;
     mqtt::PublicationRef traced{};
     RefusalRef over{};  // the limit of its tenant for which it is sent without room
@@ -113,8 +114,8 @@ class QueueAppends final : public ReceiverKind {
   /// Asks each queue that has paused publishers whether it has room again. Called by
   /// Broker::tick_throttle().
   void watch();
-  /// The number of queues that publishers are waiting for.
-  std::size_t behind() const { return behind_.size(); }
+  /// The queues that publishers are waiting for.
+  const std::vector<Pipeline*>& behind() const { return behind_; }
 
  private:
   struct Expected {
@@ -136,6 +137,7 @@ class QueueAppends final : public ReceiverKind {
   mqtt::PublicationView with_envelope(const Publish& publish, queue::Stamps& stamps);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::span<const dist::QueueReceiver* const> queues);
+  void count_drop(const Pipeline& pipeline, codec::QoS qos, std::string_view why);
   void warn_of_refusals(Pipeline& pipeline);
   void submit(Pipeline& pipeline, QueueCalls::Done done = {});
   void answered(const Block& block, const queue::Answer& answer);

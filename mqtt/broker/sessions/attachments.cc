@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
@@ -358,6 +359,11 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
   const bool evicted = found->second.evicted;
   if (connection.takeovers == inbox::kTakeoverLoopTakeovers) {
     loop_.node.client_log.takeover_loop(loop_.now_ms, connection, found->second.rival);
+  }
+  if (connection.takeovers >= inbox::kTakeoverLoopTakeovers) {
+    loop_.workspace.symptoms.add(problem::Kind::client_id_shared, connection.identity()->tenant,
+                                 connection.client_id(),
+                                 "the latest takeover came from " + connection.peer().address);
   }
   attaching_.erase(found);
   connection.granted(state);

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 
@@ -79,6 +80,8 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
   inbox::Deliver::Leader& last = Connection::of(session).persistent->leader;
   if (delivery.leader.is_before(last) && SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
     ++loop_.stats.of(session.tenant()).traffic.dropped_qos0_slow;
+    loop_.stats.dropped(session.tenant(), session.client_id(), codec::QoS::at_most_once,
+                        session::kQos0Slow.words);
     return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
                              session.client_id(), "QoS 0, and later messages have overtaken it");
   }
@@ -127,6 +130,13 @@ bool PersistentSessions::set_aside(Connection& connection, const inbox::Message&
   const bool drops = limit != 0 && stuck.ends >= limit;
   if (drops || stuck.is_to_be_told()) {
     loop_.node.client_log.stuck(loop_.now_ms, connection, *message.publication, stuck.ends, drops);
+  }
+  if (drops || stuck.is_proven()) {
+    loop_.workspace.symptoms.add(
+        drops ? problem::Kind::messages_dropped : problem::Kind::client_stalled, session.tenant(),
+        session.client_id(),
+        std::to_string(stuck.ends) + " connections have ended without an ack for a message on " +
+            problem::shown(message.publication->topic()));
   }
   stuck = {};  // report once per connection
   if (!drops) return false;

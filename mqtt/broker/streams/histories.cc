@@ -79,10 +79,10 @@ Result<stream::Scan::Options> Histories::options_of(const Query& query,
   return options;
 }
 
-void Histories::read(const Query& query, Done done) {
+void Histories::read(const Query& query, Done done, const dist::QueueReceiver* given) {
   if (!loop_.node.shared.leases().may_act())
     return done(Error{"this node does not reach its cluster; `status` tells why"});
-  const Result<const dist::QueueReceiver*> stream = choose(query);
+  const Result<const dist::QueueReceiver*> stream = given != nullptr ? given : choose(query);
   if (!stream) return done(stream.error());
   Result<stream::Scan::Options> options = options_of(query, (*stream)->layout);
   if (!options) return done(options.error());

@@ -55,7 +55,8 @@ class Histories {
 
   Histories(LoopState& loop, StreamFetches& fetches) : loop_(loop), fetches_(fetches) {}
 
-  void read(const Query& query, Done done);
+  /// If no stream is `given`, the query chooses one of its tenant.
+  void read(const Query& query, Done done, const dist::QueueReceiver* given = nullptr);
   /// Gives `done` an empty page whose position is that of the node time `since_ms`.
   void locate(const std::string& tenant, const dist::QueueReceiver& stream, std::string filter,
               std::uint64_t since_ms, Done done);

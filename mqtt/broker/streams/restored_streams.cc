@@ -5,6 +5,7 @@
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/stream/journal.h"
 #include "mqtt/stream/scan.h"
 
 namespace skald::broker {
@@ -55,7 +56,7 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level,
       queue::put(out.inbox, stream::record_key(prefix, stream::Tag::header),
                  stream::kFormat.encode(kNoLevel, part.header));
     }
-    if (!newest.is_alive()) continue;
+    if (!newest.is_alive() || tenant == stream::kJournalTenant) continue;
     const dist::QueueReceiver receiver{
         stream::id_of(stream, newest.settings.filter), newest.version, true, {}, newest.layout()};
     for (const std::string& filter : {newest.settings.filter, stream::alias_of(stream)}) {

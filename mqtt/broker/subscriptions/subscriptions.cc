@@ -258,8 +258,16 @@ void Subscriptions::hint_at_presence(const Session& session, std::string_view fi
   const bool wants_state =
       filter.substr(config::kPresenceRoot.size()).starts_with("cluster/state/");
   const auto needed = wants_state ? config::Presence::state : config::Presence::events;
-  if (session.limits().presence >= needed || loop_.now_ms < next_hint_ms_) return;
+  if (session.limits().presence >= needed || loop_.now_ms < next_hint_ms_ ||
+      session.tenant() == loop_.node.options.admin.tenant)  // it gets the problems
+    return;
   next_hint_ms_ = loop_.now_ms + kHintEveryMs;
+  if (filter.starts_with(config::kProblemsRoot)) {
+    return loop_.ready.notices.push_back(
+        {Notice::Level::warning,
+         "a subscription to problems gets nothing outside [admin] tenant; the client is " +
+             config::escaped(session.client_id())});
+  }
   loop_.ready.notices.push_back(
       {Notice::Level::warning, "a subscription to presence gets nothing: set presence = \"" +
                                    std::string(wants_state ? "state" : "events") +

@@ -78,8 +78,8 @@ BOOST_AUTO_TEST_CASE(status_names_what_the_node_waits_for) {
   BOOST_TEST(status_text(status).find("waiting\\u001B[31m for node2") != std::string::npos);
   status.balancers_off = {"inbox.range_leader"};
   BOOST_TEST(status_text(status).find("range_leader is switched off") != std::string::npos);
-  status.bridge_troubles = {"cloud: down"};
-  BOOST_TEST(status_text(status).find("bridge    cloud: down\n") != std::string::npos);
+  status.problems.emplace_back().kind = "bridge_failing";
+  BOOST_TEST(status_text(status).find("bridge_failing") < status_text(status).find('\n'));
 }
 
 BOOST_AUTO_TEST_CASE(nodes_are_found_by_name_address_or_id) {

@@ -1,0 +1,102 @@
+// The kinds of problems (docs/internals/problems.md). The table in kinds.cc has one row for each,
+// from which the list, the log, the metric and docs/reference/problems.md follow.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace skald::problem {
+
+/// Causes come before their effects, because lists keep this order. Only names leave the process.
+enum class Kind : std::uint8_t {
+  // nodes and their disks
+  node_silent,
+  node_stopped,
+  node_not_serving,
+  node_catching_up,
+  node_drained,
+  thread_hangs,
+  disk_hangs,
+  disk_fails,
+  disk_full,
+  disk_slow,
+  // the cluster
+  link_broken,
+  no_leader,
+  replica_halted,
+  redundancy_low,
+  leader_changes,
+  move_waits,
+  zone_majority,
+  balancer_off,
+  // room
+  tenant_full,
+  room_low,
+  budget_fills_up,
+  // files and backups
+  certificate_expired,
+  certificate_expires,
+  reload_failed,
+  restart_needed,
+  settings_differ,
+  role_mistake,
+  backup_failed,
+  // clients
+  clients_locked_out,
+  logins_refused,
+  handshakes_fail,
+  clients_closed,
+  fleet_vanished,
+  client_id_shared,
+  client_stalled,
+  receiver_slow,
+  access_denied,
+  // messages
+  limit_reached,
+  publishes_time_out,
+  messages_dropped,
+  messages_skipped,
+  queue_fills,
+  queue_stands,
+  dead_letters,
+  stream_flooded,
+  // sinks and bridges
+  sink_failing,
+  sink_lags,
+  bridge_failing,
+  count_,
+};
+
+/// An error means that Skald does not serve somebody, or loses something, now.
+enum class Severity : std::uint8_t { error, warning };
+
+constexpr const char* name_of(Severity severity) {
+  return severity == Severity::error ? "error" : "warning";
+}
+
+/// When the symptoms of a kind become a problem.
+struct Threshold {
+  std::uint32_t lasts_s = 0;  ///< for a state, which a core reports each second while it holds
+  std::uint32_t events = 0;   ///< for events, which a core counts; 0 for a state
+};
+
+struct KindInfo {
+  Kind kind;
+  std::string_view name;
+  Severity severity;
+  Threshold threshold;
+  const char* subject;  ///< says what its subjects are
+  const char* effect;   ///< one sentence of what users notice
+  const char* check;    ///< how to confirm it
+  const char* advice;   ///< one sentence of what to do
+
+  bool counts_events() const { return threshold.events > 0; }
+};
+
+std::span<const KindInfo> kinds();
+const KindInfo& info_of(Kind kind);
+/// Null if this release has no such kind.
+const KindInfo* find_kind(std::string_view name);
+
+}  // namespace skald::problem

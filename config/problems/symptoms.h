@@ -1,0 +1,63 @@
+// Symptoms: the signs of trouble that one core has seen since it was last asked. Those that last
+// become problems (mqtt/problems/tracker.h).
+//
+// Bounds: each kind has kTenantsMax tenants, and each of those kSubjectsMax subjects. Further ones
+// are counted together, under the subject kOthers. Texts are cut.
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace skald::problem {
+
+enum class Kind : std::uint8_t;  // kinds.h
+
+inline constexpr std::size_t kSubjectsMax = 10;
+inline constexpr std::size_t kTenantsMax = 256;
+inline constexpr std::string_view kOthers = "(others)";
+
+/// Identifies a problem in the whole cluster.
+struct Key {
+  Kind kind{};
+  std::string tenant{};  ///< the tenant whose tokens may see it; empty: only operators
+  std::string subject{};
+
+  auto operator<=>(const Key&) const = default;
+};
+
+/// Its texts are escaped, and hold no secret or payload. Those of a tenant name no node.
+struct Symptom {
+  Key key;
+  std::string detail{};  ///< the facts of this case; for events, those of one of them
+  std::uint64_t count = 0;
+};
+
+class Symptoms {
+ public:
+  /// Calls `detail` only for the first of equal symptoms, so that a flood of events is cheap.
+  void add(Kind kind, std::string_view tenant, std::string_view subject, std::invocable auto detail,
+           std::uint64_t count = 1) {
+    Symptom& symptom = find(kind, tenant, subject);
+    if (symptom.count == 0) symptom.detail += detail();
+    symptom.count += count;
+  }
+  void add(Kind kind, std::string_view tenant, std::string_view subject, std::string_view detail,
+           std::uint64_t count = 1);
+  std::vector<Symptom> take();
+
+ private:
+  Symptom& find(Kind kind, std::string_view tenant, std::string_view subject);
+
+  std::map<Kind, std::map<std::string, std::vector<Symptom>, std::less<>>> seen_;  // by tenant
+};
+
+/// A name that a client has chosen, cut and quoted for a detail.
+std::string shown(std::string_view name);
+/// The beginning of a detail under kOthers, which names one of them.
+std::string for_example(std::string_view subject);
+
+}  // namespace skald::problem

@@ -1,0 +1,146 @@
+#include "mqtt/problems/node_symptoms.h"
+
+#include <algorithm>
+
+#include "config/base/units.h"
+
+namespace skald::problem {
+namespace {
+
+constexpr std::uint64_t kSlowSyncMs = 250;
+/// A single session or queue stops at 80 % of its tenant's share, so the warning must come before.
+constexpr std::uint64_t kLowPercent = 70;
+constexpr std::uint64_t kSoonS = 6 * 3600;
+constexpr std::uint64_t kOverdueMs = 3'600'000;
+
+void add_service(const std::string& name, const Readings& now, Symptoms& to) {
+  const node::State& state = now.state;
+  for (const auto& [thread, silent_ms] : now.unanswered) {
+    if (silent_ms >= kHangsMs) to.add(Kind::thread_hangs, {}, name, thread + " does not answer");
+  }
+  if (state.is_leaving) return;
+  if (state.is_drained())
+    to.add(Kind::node_drained, {}, name, "it sends its clients to other nodes");
+  if (!state.has_loops()) {
+    to.add(Kind::node_not_serving, {}, name,
+           now.waits_for.empty() ? "it is starting" : now.waits_for);
+  } else if (!now.has_lease) {
+    to.add(Kind::node_not_serving, {}, name,
+           "its copies of subscriptions and retained messages are not current");
+  } else if (state.readiness == node::Readiness::lacks_seats) {
+    to.add(Kind::node_catching_up, {}, name, now.waits_for);
+  }
+}
+
+void add_disk(const std::string& name, const Readings::Disk& before, const Readings& now,
+              Symptoms& to) {
+  const Readings::Disk& disk = now.disk;
+  const std::string which = "the disk of " + disk.path;
+  if (disk.writing_ms >= kHangsMs) {
+    to.add(Kind::disk_hangs, {}, name,
+           which + " has not finished a write for " + duration_text(disk.writing_ms / 1000));
+  }
+  if (now.state.disk_full && now.state.cannot_commit) {
+    to.add(Kind::disk_fails, {}, name, which + " refuses writes");
+  } else if (now.state.disk_full && now.state.limits_room()) {
+    to.add(Kind::disk_full, {}, name, which + " has less free space than node.disk_reserve_bytes");
+  }
+  const std::uint64_t syncs = disk.syncs - before.syncs, took_ms = disk.sync_ms - before.sync_ms;
+  if (syncs == 0 || took_ms < syncs * kSlowSyncMs) return;
+  to.add(Kind::disk_slow, {}, name,
+         which + " needs " + std::to_string(took_ms / syncs) + " ms for a sync", syncs);
+}
+
+void add_budget(const std::string& name, const tenant::BudgetOutlook& budget, Symptoms& to) {
+  const auto amount = [&budget](std::uint64_t one) {
+    return budget.is_bytes ? size_text(one) : std::to_string(one);
+  };
+  const std::string own = budget.name + " of " + name;
+  const auto left = [&] {
+    return amount(budget.free) + " of " + amount(budget.size) + " are free";
+  };
+  if (budget.free < budget.size / 10) to.add(Kind::room_low, {}, own, left);
+  const bool is_stored =
+      budget.name == tenant::kDiskBudget || budget.name == tenant::kStoredMemoryBudget;
+  if (const std::uint64_t full_in_s = budget.full_in_s.value_or(0);
+      is_stored && full_in_s > 0 && full_in_s < kSoonS)
+    to.add(Kind::budget_fills_up, {}, own,
+           left() + ", which lasts for " + duration_text(full_in_s));
+  for (const tenant::TenantOutlook& one : budget.tenants) {
+    const bool is_full = one.full_in_s == 0U;
+    if (!is_full && 100 * one.held / kLowPercent <= one.share) continue;
+    to.add(is_full ? Kind::tenant_full : Kind::room_low, one.tenant, budget.name, [&] {
+      return "the tenant " + one.tenant + " holds " + amount(one.held) + ", and its share is " +
+             amount(one.share);
+    });
+  }
+}
+
+void add_files(const std::string& name, const Readings& now, Symptoms& to) {
+  const auto now_s = static_cast<std::int64_t>(now.now.wall_ms / 1000);
+  for (const node::Expiry& one : now.expiries) {
+    if (now_s < one.warns_s()) continue;
+    to.add(one.at_s <= now_s ? Kind::certificate_expired : Kind::certificate_expires, {}, one.file,
+           one.text(now_s).substr(one.file.size() + 2));
+  }
+  if (!now.reload_error.empty())
+    to.add(Kind::reload_failed, {}, name, now.reload_error.substr(0, now.reload_error.find('\n')));
+  std::string keys;
+  for (const std::string& key : now.needs_restart) keys += (keys.empty() ? "" : ", ") + key;
+  if (!keys.empty()) to.add(Kind::restart_needed, {}, name, keys);
+  for (const std::string& warning : now.role_warnings) {
+    const std::size_t end = warning.find_first_of(",;");
+    to.add(Kind::role_mistake, {}, warning.substr(0, end), warning);
+  }
+  if (!now.backup_error.empty()) {
+    to.add(Kind::backup_failed, {}, name, now.backup_error);
+  } else if (now.backup_due_ms != 0 && now.now.wall_ms > now.backup_due_ms + kOverdueMs) {
+    to.add(Kind::backup_failed, {}, name, "the backup is more than an hour overdue");
+  }
+}
+
+/// The counter starts again when the sink or bridge does.
+std::uint64_t newly_given_up(const std::vector<Readings::Integration>& before,
+                             const Readings::Integration& now) {
+  const auto old = std::ranges::find(before, now.name, &Readings::Integration::name);
+  return now.given_up - (old == before.end() || old->given_up > now.given_up ? 0 : old->given_up);
+}
+
+void add_integrations(const Readings& before, const Readings& now, Symptoms& to) {
+  for (const Readings::Integration& sink : now.sinks) {
+    if (!sink.trouble.empty()) to.add(Kind::sink_failing, {}, sink.name, sink.trouble);
+    if (const std::uint64_t count = newly_given_up(before.sinks, sink))
+      to.add(Kind::dead_letters, sink.tenant, "dead:" + sink.name,
+             "they come from the sink " + sink.name, count);
+  }
+  for (const Readings::Integration& bridge : now.bridges) {
+    if (!bridge.trouble.empty()) to.add(Kind::bridge_failing, {}, bridge.name, bridge.trouble);
+    if (const std::uint64_t count = newly_given_up(before.bridges, bridge)) {
+      to.add(Kind::messages_skipped, {}, "bridge " + bridge.name,
+             "it drops messages that are refused, too large, or of QoS 0 for a slow link", count);
+    }
+  }
+}
+
+}  // namespace
+
+void add_node_symptoms(const std::string& name, const Readings& before, const Readings& now,
+                       Symptoms& to) {
+  add_service(name, now, to);
+  add_disk(name, before.disk, now, to);
+  // On a full disk each tenant is full, which would only bury the cause.
+  if (now.budgets && now.state.limits_room() && !now.state.disk_full) {
+    for (const tenant::BudgetOutlook& budget : *now.budgets) add_budget(name, budget, to);
+  }
+  add_files(name, now, to);
+  add_integrations(before, now, to);
+}
+
+bool is_sound(const Readings& now) {
+  return now.state.phase == node::Phase::serving && now.has_lease && !now.state.cannot_commit &&
+         now.disk.writing_ms < kHangsMs &&
+         std::ranges::none_of(now.unanswered,
+                              [](const auto& one) { return one.second >= kHangsMs; });
+}
+
+}  // namespace skald::problem

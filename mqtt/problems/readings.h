@@ -1,0 +1,61 @@
+// The readings of a node, from which its own symptoms follow. A shell takes them once a second,
+// without waiting for a thread that may hang. Counters start at 0 with the process.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "mqtt/node/expiry.h"
+#include "mqtt/node/state.h"
+#include "mqtt/problems/fleets.h"
+#include "mqtt/problems/tracker.h"
+#include "mqtt/records/table.h"
+#include "mqtt/tenant/outlook.h"
+
+namespace skald::problem {
+
+/// A digest of each setting that the nodes of a cluster should share, by its key.
+using Digests = std::map<std::string, std::string>;
+
+struct Readings {
+  struct Disk {
+    std::string path{};
+    std::uint64_t writing_ms = 0;  ///< the duration so far of the log's present write
+    std::uint64_t syncs = 0;
+    std::uint64_t sync_ms = 0;  ///< of all those
+  };
+  /// A sink or a bridge that runs on this node.
+  struct Integration {
+    std::string name;
+    std::string trouble{};  ///< empty: it works
+    std::string tenant{};
+    std::uint64_t given_up = 0;  ///< dead letters of a sink; dropped messages of a bridge
+  };
+
+  Time now{};
+  std::uint64_t node_ms = 0;  ///< node time
+  node::State state{};
+  bool has_lease = true;
+  std::string waits_for{};  ///< why it does not serve, or is not ready
+  /// The loops and stores that owe an answer, each with the time since it was asked, in ms.
+  std::map<std::string, std::uint64_t> unanswered{};
+  Disk disk{};
+  std::shared_ptr<const std::vector<tenant::BudgetOutlook>> budgets{};
+  ClientCounts clients{};
+
+  records::TableRef records{};
+  std::shared_ptr<const Digests> settings{};  ///< the pointer changes when they do
+  std::string reload_error{};
+  std::vector<std::string> needs_restart{};
+  std::vector<std::string> role_warnings{};
+  std::vector<node::Expiry> expiries{};  ///< sorted by file, and then by time
+  std::string backup_error{};
+  std::uint64_t backup_due_ms = 0;  ///< wall time; 0 without a schedule
+  std::vector<Integration> sinks{};
+  std::vector<Integration> bridges{};
+};
+
+}  // namespace skald::problem

@@ -1,0 +1,217 @@
+#include "mqtt/problems/watch.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "config/base/fields.h"
+#include "mqtt/problems/mutes.h"
+#include "mqtt/problems/node_symptoms.h"
+
+namespace skald::problem {
+namespace {
+
+constexpr Format kReportFormat{1, "problems of a node"};
+constexpr Format kSettingsFormat{1, "settings of a node"};
+using DigestList = std::vector<std::pair<std::string, std::string>>;
+
+/// Returns no key if one side is unknown.
+std::vector<std::string> differing_keys(std::string_view one, std::string_view other) {
+  if (one == other) return {};
+  const auto ours = kSettingsFormat.decode<DigestList>(one);
+  const auto theirs = kSettingsFormat.decode<DigestList>(other);
+  if (!ours || !theirs) return {};
+  DigestList differing;
+  std::ranges::set_symmetric_difference(*ours, *theirs, std::back_inserter(differing));
+  std::vector<std::string> keys;
+  for (const auto& [key, digest] : differing) {
+    if (keys.empty() || keys.back() != key) keys.push_back(key);
+  }
+  return keys;
+}
+
+/// Adds what `node` sees to what others see of the same problem.
+void unite(std::map<Key, Problem>& all, NodeId node, const Problem& seen) {
+  const auto [at, is_new] = all.try_emplace(seen.key, seen);
+  Problem& whole = at->second;
+  whole.nodes.push_back(node);
+  if (is_new) return;
+  whole.since_ms = std::min(whole.since_ms, seen.since_ms);
+  whole.last_ms = std::max(whole.last_ms, seen.last_ms);
+  whole.count += seen.count;
+}
+
+}  // namespace
+
+/// Kinds travel by name. Those of a later release count as left out.
+void Watch::Report::fields(auto& f) {
+  f(name, started_ms, is_sound, left_out);
+  f.list(problems, [&f](Problem& one) {
+    std::string_view kind = one.info().name;
+    f(kind, one.key.tenant, one.key.subject, one.detail, one.since_ms, one.count, one.last_ms);
+    if (f.reads()) one.key.kind = find_kind(kind) != nullptr ? find_kind(kind)->kind : Kind::count_;
+  });
+  if (f.reads())
+    left_out +=
+        std::erase_if(problems, [](const Problem& one) { return one.key.kind == Kind::count_; });
+}
+
+void Watch::add(std::vector<Symptom> symptoms) {
+  std::ranges::move(symptoms, std::back_inserter(symptoms_));
+}
+
+Watch::Ready Watch::look(Readings now) {
+  Ready ready;
+  if (now.settings && now.settings != before_.settings)
+    ready.reloaded = take_settings(*now.settings);
+  own_[kClients] = Fleets::report_of(std::move(now.clients));
+  Symptoms symptoms;
+  add_node_symptoms(name_, before_, now, symptoms);
+  add_shared_symptoms(now, symptoms);
+  add(symptoms.take());
+  const std::vector<Problem> own = tracker_.look(std::exchange(symptoms_, {}), now.now);
+  tell(own, now);
+  ready.changes = merge(own, now);
+  report(ready, now);
+  before_ = std::move(now);
+  return ready;
+}
+
+// -- other nodes
+
+void Watch::hear(Entry entry, const std::map<NodeId, std::string_view>& values) {
+  std::erase_if(others_, [&values](const auto& one) { return !values.contains(one.first); });
+  for (const auto& [node, bytes] : values) {
+    Other& other = others_[node];
+    if (other.entries[entry] == bytes) continue;
+    other.entries[entry] = bytes;
+    if (entry == kSettings) other.differing = differing_keys(own_[kSettings], bytes);
+    if (entry == kProblems && !kReportFormat.read(bytes, other.report = {})) other.report = {};
+  }
+}
+
+std::vector<std::string> Watch::take_settings(const Digests& digests) {
+  const std::string before =
+      std::exchange(own_[kSettings],
+                    kSettingsFormat.encode(kNoLevel, DigestList(digests.begin(), digests.end())));
+  for (auto& [node, other] : others_)
+    other.differing = differing_keys(own_[kSettings], other.entries[kSettings]);
+  return differing_keys(before, own_[kSettings]);
+}
+
+void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
+  std::vector<std::string_view> clients{own_[kClients]};
+  std::map<std::string_view, std::string> differing;  // the nodes, by key
+  for (const auto& [node, other] : others_) {
+    clients.push_back(other.entries[kClients]);
+    for (const std::string& key : other.differing) differing[key] += ", " + other.report.name;
+  }
+  for (const auto& [key, nodes] : differing)
+    to.add(Kind::settings_differ, {}, key, name_ + " has another value than " + nodes.substr(2));
+  // A node that is cut off would miss the clients of the others.
+  if (now.has_lease) fleets_.look(clients, now.now.steady_ms, to);
+}
+
+void Watch::tell(std::vector<Problem> own, const Readings& now) {
+  constexpr std::size_t kFixedBytes = 48;
+  std::ranges::sort(own, {}, &Problem::rank);
+  Report next{name_, started_ms_, is_sound(now)};
+  std::size_t bytes = 0;
+  for (Problem& one : own) {
+    bytes += kFixedBytes + one.key.tenant.size() + one.key.subject.size() + one.detail.size();
+    // The first of each kind always goes, so that no flood of one kind hides another.
+    const bool goes = bytes <= kReportBytes || next.problems.back().key.kind != one.key.kind;
+    goes ? next.problems.push_back(std::move(one)) : void(++next.left_out);
+  }
+  if (told_.started_ms != 0 && next.is_sound == told_.is_sound &&
+      now.now.steady_ms < told_ms_ + kRefreshMs &&
+      std::ranges::equal(next.problems, told_.problems, {}, &Problem::key, &Problem::key))
+    return;
+  told_ = std::move(next);
+  told_ms_ = now.now.steady_ms;
+  own_[kProblems] = kReportFormat.encode(kNoLevel, told_);
+}
+
+std::uint64_t Watch::left_out() const {
+  std::uint64_t sum = 0;
+  for (const auto& [node, other] : others_) sum += other.report.left_out;
+  return sum;
+}
+
+bool Watch::has_other_settings(NodeId node) const {
+  return others_.contains(node) && !others_.at(node).differing.empty();
+}
+
+std::size_t Watch::nodes_with_other_settings() const {
+  return std::ranges::count_if(others_,
+                               [](const auto& one) { return !one.second.differing.empty(); });
+}
+
+// -- the list, and its changes
+
+/// A problem that outlasts its mute begins again.
+std::vector<Change> Watch::merge(const std::vector<Problem>& own, const Readings& now) {
+  std::map<Key, Problem> all;
+  for (const Problem& one : own) unite(all, self_, one);
+  for (const auto& [node, other] : others_) {
+    for (const Problem& one : other.report.problems) unite(all, node, one);
+  }
+  std::vector<Change> changes;
+  std::map<Key, bool> was_muted;
+  for (Problem& old : std::exchange(problems_, {})) {
+    const auto still = all.find(old.key);
+    if (still == all.end()) {
+      changes.push_back({std::move(old), false, now.now.wall_ms});
+      continue;
+    }
+    still->second.since_ms = std::min(still->second.since_ms, old.since_ms);
+    was_muted[old.key] = old.muted_until_ms != 0;
+  }
+  for (auto& [key, one] : all) {
+    const std::uint64_t until_ms = now.records ? muted_until_ms(*now.records, key) : 0;
+    if (until_ms > now.node_ms) one.muted_until_ms = now.now.wall_ms + (until_ms - now.node_ms);
+    const auto old = was_muted.find(key);
+    if (old == was_muted.end() || (old->second && one.muted_until_ms == 0))
+      changes.push_back({one, true, now.now.wall_ms});
+    problems_.push_back(std::move(one));
+  }
+  std::ranges::sort(problems_, {}, &Problem::rank);
+  return changes;
+}
+
+bool Watch::is_reporter() const {
+  return std::ranges::none_of(others_, [this](const auto& one) {
+    const Report& theirs = one.second.report;
+    return theirs.started_ms != 0 && std::tuple(!theirs.is_sound, theirs.started_ms, one.first) <
+                                         std::tuple(!told_.is_sound, started_ms_, self_);
+  });
+}
+
+void Watch::report(Ready& ready, const Readings& now) {
+  while (!unreported_.empty() && unreported_.front().first + kHandOverMs < now.now.steady_ms)
+    unreported_.pop_front();
+  const auto pass_on = [&](const Change& change) {
+    const Key& key = change.problem.key;
+    const bool is_muted = change.problem.muted_until_ms != 0;
+    const bool is_owed = !change.begins && reported_.erase(key) > 0;
+    if (change.begins && !is_muted) reported_.insert(key);
+    ready.reported.push_back(change);
+    if (!is_muted || is_owed) unsent_.push_back(change);
+  };
+  for (const Change& change : ready.changes) {
+    const bool is_owed = !change.begins && reported_.contains(change.problem.key);
+    if (is_owed)
+      std::erase_if(unreported_,
+                    [&](const auto& one) { return one.second.problem.key == change.problem.key; });
+    is_owed ? pass_on(change) : void(unreported_.emplace_back(now.now.steady_ms, change));
+  }
+  if (is_reporter()) {
+    for (const auto& [at_ms, change] : std::exchange(unreported_, {})) pass_on(change);
+  }
+  for (; unsent_.size() > kUnsentMax; ++messages_dropped_) unsent_.pop_front();
+  // A node alone can still tell its connected clients that its disk fails.
+  if (now.state.phase != node::Phase::serving || !now.has_lease) return;
+  std::ranges::move(std::exchange(unsent_, {}), std::back_inserter(ready.messages));
+}
+
+}  // namespace skald::problem
