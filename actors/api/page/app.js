@@ -3,9 +3,11 @@ import {ask, mayRead, ownTenant, token} from "./api.js";
 import {el, notice} from "./dom.js";
 import * as bans from "./bans.js";
 import * as clients from "./clients.js";
+import * as journal from "./journal.js";
 import * as limits from "./limits.js";
 import * as nodes from "./nodes.js";
 import * as overview from "./overview.js";
+import * as problem from "./problems.js";
 import * as queues from "./queues.js";
 import * as ranges from "./ranges.js";
 import * as topics from "./topics.js";
@@ -13,8 +15,8 @@ import * as traffic from "./traffic.js";
 import * as usage from "./usage.js";
 import * as users from "./users.js";
 
-const kAllViews = {"": overview, clients, client: clients, queues, usage, ranges, topics, traffic, users, bans, nodes};
-const kTenantViews = {"": limits, clients, client: clients, queues, usage, topics, traffic, users, bans};
+const kTenantViews = {"": limits, problem, clients, client: clients, queues, usage, topics, traffic, users, bans};
+const kAllViews = {...kTenantViews, "": overview, journal, ranges, nodes};
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 let leave = () => {};  // ends what the present view has begun

@@ -40,6 +40,12 @@ export function notice(text, kind = "") {
   return el("p", {class: `notice ${kind}`, role: kind === "bad" ? "alert" : "status"}, text);
 }
 
+/** titles: {name: title}. `link` makes the address of a name. */
+export function tabs(titles, current, link) {
+  return el("div.tabs", Object.entries(titles).map(([name, title]) =>
+    el("a", {href: link(name), "aria-current": name === current && "page"}, title)));
+}
+
 export const empty = (text) => el("p.empty", text);
 
 export const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();

@@ -1,7 +1,8 @@
-// The overview for a tenant's token: the tenant's limits and their use.
+// The overview for a tenant's token: the tenant's problems, and its limits and their use.
 import {ask, ownTenant} from "./api.js";
 import {el, empty, table} from "./dom.js";
 import {reloading} from "./manage.js";
+import {problemBox} from "./problems.js";
 import {count} from "./words.js";
 
 const isUnlimited = ({name, value}) => value > Number.MAX_SAFE_INTEGER || (value === 0 && name.startsWith("Total"));
@@ -9,7 +10,7 @@ const value = (one) => (isUnlimited(one) ? "no limit" : count(one.value));
 const kColumns = [["Name", (one) => one.name], ["Value", value, "number"]];
 
 export function show(page, _, signal) {
-  page.append(el("h1", `Tenant ${ownTenant()}`));
+  page.append(el("h1", `Tenant ${ownTenant()}`), problemBox(signal));
   reloading(page, signal, async () => {
     const {limits} = await ask("limits", {}, signal);
     const counted = limits.filter((one) => one.counted);

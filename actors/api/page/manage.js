@@ -68,3 +68,9 @@ export function reloading(page, signal, draw) {
   page.append(result);
   reload();
 }
+
+/** Calls `look` again and again. What it throws is shown in `box`. */
+export async function repeat(everyMs, signal, box, look) {
+  await look().catch((error) => box.replaceChildren(notice(error.message, "bad")));
+  setTimeout(() => signal.aborted || repeat(everyMs, signal, box, look), document.hidden ? 5 * everyMs : everyMs);
+}
