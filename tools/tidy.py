@@ -32,7 +32,7 @@ OWN_TIMES = [f"actors/{name}" for name in (
     "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "operations/*",
     "backup/*", "sink/*",
     "broker/authenticator.cc", "broker/connection_actor.*", "broker/connection_log.*",
-    "broker/loop_queries.cc", "cluster/balancer_library.cc", "loop/alarm.h",
+    "broker/*_queries.cc", "cluster/balancer_library.cc", "loop/alarm.h",
     "node/rules_in_force.cc", "process/logging.cc", "state/core_actors.cc", "state/health.h",
     "state/node_state.h", "store/log_writer.cc", "store/store_queries.cc")]
 

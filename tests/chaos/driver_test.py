@@ -306,7 +306,7 @@ class ArgumentsTest(unittest.TestCase):
         args = parsed("--seed 1")
         self.assertEqual((args.minutes, args.nodes, args.has_links), (10, 3, True))
         kinds = {name.partition("/")[0] for name in args.faults}
-        self.assertEqual(set(faults.FAULTS) - kinds, {"disks", "clocks"})
+        self.assertEqual(set(faults.FAULTS) - kinds, {"disks", "clocks", "problems"})
         self.assertTrue(args.workloads.endswith(",P"))
 
     def test_a_cluster_grows_to_five_nodes(self):

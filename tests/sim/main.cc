@@ -6,8 +6,8 @@
 // * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
 //   1 if the p99 is higher than promised.
 // Further options:
-// * --world group|stores|mqtt|splits|kills|members|room|workers|streams|receipts selects the
-//   simulation. By default, even seeds use `group` and odd seeds use `stores`.
+// * --world group|stores|mqtt|splits|kills|members|room|workers|streams|receipts|problems selects
+//   the simulation. By default, even seeds use `group` and odd seeds use `stores`.
 // * --nodes N sets the number of nodes in the MQTT simulations (default 1).
 // * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
 //   minimised.

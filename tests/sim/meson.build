@@ -9,7 +9,8 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
   'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
-  'nodes/streams_world.cc', 'nodes/receipts_world.cc')
+  'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc',
+  'nodes/problems_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc',
@@ -21,7 +22,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
-  session_testing, history_checker, linearizable]
+  problems, session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
   cpp_args: get_option('fuzz') ? ['-fno-sanitize=function'] : [], dependencies: sim_dependencies)
@@ -35,7 +36,8 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
 # The same with guards that can be switched off: ./dev sabotage
 # In this order, the linker finds the libraries with guards first.
 sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,
-  services_sabotage, kv_wire, cluster_wire, session_testing, history_checker, linearizable]
+  services_sabotage, kv_wire, cluster_wire, problems, session_testing, history_checker,
+  linearizable]
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
@@ -65,6 +67,8 @@ sim_runs = {
   'streams of four': ['--world streams --nodes 4', 1, 20],
   'receipts': ['--world receipts', 1, 20],
   'receipts of three': ['--world receipts --nodes 3', 1, 20],
+  'problems': ['--world problems', 1, 8],
+  'problems of three': ['--world problems --nodes 3', 1, 16],
 }
 # Simulated time can wait, so these runs yield the CPU to tests with real nodes.
 nice = find_program('nice')

@@ -23,6 +23,7 @@
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/record.h"
+#include "mqtt/journal/entry.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/dead_letter.h"
@@ -457,6 +458,15 @@ void pin_streams() {
                                "messages"});
 }
 
+void pin_journal() {
+  using namespace journal;
+  pin("journal.event", journal::kFormat.encode(kNoLevel, Event{up_to(Kind::gap), "text", "by",
+                                                               "tenant", 201, 202, "node"}));
+  pin("journal.minute",
+      journal::kFormat.encode(kNoLevel,
+                              Minute{NodeId{201}, 202, 203, {204, 205, 206, 207, 208, 209}, 210}));
+}
+
 void pin_receipts() {
   using namespace inbox;
   const Receipt::Outcome outcome = up_to(Receipt::Outcome::no_room);
@@ -679,7 +689,7 @@ BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
     for (const auto samples :
          {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
           pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
-          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts})
+          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_journal})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -29,7 +29,7 @@ wire_tests = {
             'backends_test', 'traffic_test', 'story_test', 'support_page_test',
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
-            'retries_test', 'delayed_test', 'receipts_test'],
+            'retries_test', 'delayed_test', 'receipts_test', 'journal_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test'],
@@ -54,7 +54,9 @@ slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
   suite: 'wire', timeout: 300)
+spoil_log = executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
+  dependencies: range)
 test('wire-halted_range', python, env: python_env, suite: 'wire', timeout: 120,
-  args: [files('storage/halted_range_test.py'), skald_program],
-  depends: executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
-    dependencies: range))
+  args: [files('storage/halted_range_test.py'), skald_program], depends: spoil_log)
+test('wire-problems', python, env: python_env, suite: 'wire', timeout: 900, priority: 1,
+  args: [files('admin/problems_test.py'), skald_program], depends: [slow_disk, spoil_log])

@@ -92,7 +92,7 @@ def conclude(args, world, record, complaints, folder):
         print("the broker does not promise what was broken: " + ", ".join(args.not_promised))
         code = 0
     for problem in record.data["problems"]:
-        print(problem["text"])
+        print(problem["text"], *problem["lines"], sep="\n  ")
         code = code or 1
     if missing:
         print("did too little: " + "; ".join(missing))

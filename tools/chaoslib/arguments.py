@@ -11,6 +11,7 @@ MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partit
        "memory", "splits", "slowreaders", "slowdisks", "overloads",
        "replacements/rolling", "moves")
 WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
+HEALTHY = "W1,W3,W8"  # the clients of the others take over each other, and drop messages
 
 
 def parser_of(doc):
@@ -113,6 +114,9 @@ def parse(doc):
     args.nodes = len(args.endpoints) or args.nodes or (3 if args.minutes and args.is_skald else 1)
     is_campaign = args.minutes is not None
     args.rate = args.rate or (400 if is_campaign else 4000)
+    checks_problems = "problems" in (args.faults or "")
+    if args.workloads is None and checks_problems:
+        args.workloads = HEALTHY
     if args.workloads is None:
         args.workloads = WORKLOADS + (",P" if is_campaign and args.is_skald and args.nodes > 2
                                       else "")
@@ -129,13 +133,17 @@ def parse(doc):
         parser.error("--workloads W9 and W10 are for Skald")
     if "P" in args.workloads.split(",") and args.nodes < 3:
         parser.error("--workloads P needs --nodes 3")
-    if not is_campaign and "P" not in args.workloads.split(",") and args.faults != ["kills"]:
+    if checks_problems and ("P" in args.workloads.split(",") or args.nodes < 3):
+        parser.error("--faults problems needs --nodes 3, and no workload P")
+    args.takes_turns = checks_problems or "P" in args.workloads.split(",")
+    if not is_campaign and not args.takes_turns and args.faults != ["kills"]:
         parser.error("--faults needs --minutes or --workloads P")
     if args.plant and args.plant != "list" and not args.is_skald:
         parser.error("--plant is for Skald")
     args.not_promised = {name: "as the command line says"
                          for name in args.not_promised.split(",") if name}
-    args.has_links = args.round_trip or any(name.startswith("partitions") for name in args.faults)
+    args.has_links = args.round_trip or checks_problems or any(
+        name.startswith("partitions") for name in args.faults)
     if args.endpoints:
         args.ports = [int(port) for _, _, port in args.endpoints]
     elif args.command and args.port is None:

@@ -15,7 +15,7 @@ import time
 
 from tools.testbed import ROOT
 
-from . import growth, partitions
+from . import growth, partitions, problems
 
 
 class Scene:
@@ -321,6 +321,7 @@ FAULTS = {
     "slowreaders": Fault(read_slowly, "ctl"), "overloads": Fault(overload, "ctl"),
     "slowdisks": Fault(tire_disk, "ctl"), "moves": Fault(move_replicas, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
+    "problems": Fault(problems.check, "ctl", problems.SHAPES),
     "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}
 

@@ -146,7 +146,7 @@ async def torment(args, world, broker, record):
             pulse.end()
     elif args.growth:
         await growth.grow(scene)
-    elif "P" in chosen:
+    elif args.takes_turns:
         probed_until = await probe(args, scene)
     else:
         await rounds(args, scene, pubsub)

@@ -84,8 +84,9 @@ class SkaldNode(Broker):
         return Node(arguments=("--config", self.config.path, "--port", str(self.address[1])),
                     program=self.program, as_configured=True, wait=False, **options)
 
-    async def _ctl(self, *words):
-        """What it prints; None when it fails, perhaps because the node is in trouble."""
+    async def _ctl(self, *words, is_verdict=False):
+        """What it prints; None when it fails, perhaps because the node is in trouble.
+        `is_verdict`: its exit code tells of the cluster, and not of a failure."""
         process = await asyncio.create_subprocess_exec(
             self.program, "ctl", "--data", self.data, *words,
             stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE,
@@ -99,11 +100,11 @@ class SkaldNode(Broker):
             if isinstance(error, asyncio.CancelledError):
                 raise
             return None
-        return None if process.returncode else out
+        return None if process.returncode and not is_verdict else out
 
-    async def ask(self, what):
+    async def ask(self, what, **options):
         """The JSON of `skald ctl WHAT`, or None."""
-        out = await self._ctl("--json", what)
+        out = await self._ctl("--json", what, **options)
         return json.loads(out) if out else None
 
     async def tell(self, *words):
@@ -155,6 +156,6 @@ def prepare(args, folder):
             with open(config.path, "a", encoding="ascii") as file:
                 file.write("time_scale = %d\n" % args.time_scale)
         nodes.append(SkaldNode(args.skald, config, (args.host, port), args.release))
-        if "slowdisks" in args.faults:
+        if any(name.startswith(("slowdisks", "problems")) for name in args.faults):
             nodes[-1].slow_disk = slow_disk_beside(args.checker)
     return nodes, peers

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/nodes/mqtt_world.h"
+#include "tests/sim/nodes/problems_world.h"
 #include "tests/sim/nodes/receipts_world.h"
 #include "tests/sim/nodes/streams_world.h"
 #include "tests/sim/nodes/workers_world.h"
@@ -45,9 +46,9 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group",   "stores",  "mqtt", "splits",
-                                                  "kills",   "members", "room", "workers",
-                                                  "streams", "receipts"};
+  static constexpr const char* kNames[kWorlds] = {"group",   "stores",   "mqtt",    "splits",
+                                                  "kills",   "members",  "room",    "workers",
+                                                  "streams", "receipts", "problems"};
   return kNames[static_cast<std::size_t>(world)];
 }
 
@@ -66,6 +67,7 @@ Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kWorkers) return run_workers({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kStreams) return run_streams({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kReceipts) return run_receipts({one.seed, one.nodes, one.less}, loud);
+  if (one.world == World::kProblems) return run_problems({one.seed, one.nodes, one.less}, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
@@ -76,6 +78,7 @@ std::string describe(const Case& one) {
   if (one.world == World::kWorkers) return "workers and delayed messages";
   if (one.world == World::kStreams) return "writers and readers of a stream";
   if (one.world == World::kReceipts) return "direct messages and their receipts";
+  if (one.world == World::kProblems) return "lasting faults, and the list of problems";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));
 }

@@ -23,6 +23,7 @@ void Disk::begin() {
   syncing_ = std::move(waiting_);
   waiting_.clear();
   ++counters_.syncs;
+  began_ = scheduler_.now();
   Micros delay = slower_ + options_.sync_min + random_.between(0, options_.sync_spread);
   if (random_.chance(options_.slow_per_mille, 1000)) delay += random_.below(options_.slow + 1);
   const Micros end = std::max(scheduler_.now(), stalled_until_) + delay;
@@ -51,6 +52,8 @@ void Disk::finish() {
     std::exchange(failed_, nullptr)();
     return;
   }
+  ++counters_.finished;
+  counters_.took += busy_for();
   const std::vector<Job> batch = std::exchange(syncing_, {});
   for (const Job& job : batch) job.persist();
   begin();

@@ -33,6 +33,8 @@ class Disk {
   struct Counters {
     std::uint64_t jobs = 0;
     std::uint64_t syncs = 0;
+    std::uint64_t finished = 0;  ///< syncs that have ended well
+    Micros took = 0;             ///< all of those
     std::uint64_t lost = 0;
     std::uint64_t failures = 0;
   };
@@ -52,6 +54,8 @@ class Disk {
   /// The disk is full for `duration`; each sync calls `failed`.
   void fill(Micros duration, std::function<void()> failed);
   void calm();
+  /// The duration so far of the present sync.
+  Micros busy_for() const { return syncing_.empty() ? 0 : scheduler_.now() - began_; }
   const Counters& counters() const { return counters_; }
 
  private:
@@ -70,6 +74,7 @@ class Disk {
   std::uint64_t generation_ = 0;  ///< incremented by each crash, to cancel the scheduled sync
   bool poisoned_ = false;
   bool nothing_written_ = false;  ///< the failed sync has written nothing
+  Micros began_ = 0;
   Micros slower_ = 0;
   Micros stalled_until_ = 0;
   Counters counters_;

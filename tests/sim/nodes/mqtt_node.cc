@@ -14,6 +14,7 @@
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/mqtt_socket.h"
 #include "tests/sim/nodes/node_control.h"
+#include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"
 
 namespace skald::sim {
@@ -101,6 +102,7 @@ void MqttNode::start() {
   receivers_->seed(hash_seed_);
   in_memory_sessions_ = std::make_unique<inbox::InMemorySessions>();
   control_ = std::make_unique<Control>(*this);
+  if (options_.has_monitor) monitor_ = std::make_unique<Monitor>(*this);
   if (!alone()) cluster_.links.start(machine(), *control_);
   beat(0);
 }
@@ -137,6 +139,7 @@ void MqttNode::crash() {
   ended_loops_.clear();
   keeper_.reset();
   control_.reset();
+  monitor_.reset();
   receivers_.reset();
   in_memory_sessions_.reset();
   stuck_ = {};
@@ -202,6 +205,10 @@ void MqttNode::end_as_too_old(std::string why) {
 }
 
 node::State MqttNode::state() const { return up_ ? control_->state() : node::State{}; }
+
+const std::vector<problem::Problem>& MqttNode::problems() const {
+  return monitor_->watch().problems();
+}
 
 std::function<void()> MqttNode::copy_disk() {
   std::vector<std::function<void()>> copies;
@@ -332,6 +339,7 @@ void MqttNode::beat(std::uint64_t beat_ms) {
   }
   if (beat_ms % timing::kClusterTickMs == 0) measure_room();
   control_->beat(beat_ms);
+  if (monitor_ && beat_ms % 1000 == 0) post(kControl, [this] { monitor_->tick(); });
   tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
 }
 

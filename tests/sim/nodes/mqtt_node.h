@@ -43,6 +43,9 @@
 namespace skald::cluster {
 class Cluster;
 }
+namespace skald::problem {
+struct Problem;
+}
 namespace skald::range {
 class Range;
 }
@@ -80,6 +83,7 @@ struct MqttNodeOptions {
   bool has_tenants = false;  ///< clients may name their tenants by certificate
   std::uint64_t delivery_bytes = UINT64_MAX;  ///< broker::Node::queue_memory_bytes
   std::uint64_t connections_max = UINT64_MAX;
+  bool has_monitor = false;  ///< nodes list problems, and write the journal
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
@@ -197,6 +201,8 @@ class MqttNode final : private broker::Shared {
   /// True if a real node in this state would report ready at /readyz.
   bool is_ready() const { return serves_ && node::why_not_ready(state()).empty(); }
   node::State state() const;
+  /// Requires: the node is up, and has a monitor.
+  const std::vector<problem::Problem>& problems() const;
   const Directory& directory() const { return directory_; }
   /// The descriptors of this node's initialised replicas.
   std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
@@ -267,6 +273,7 @@ class MqttNode final : private broker::Shared {
  private:
   struct Loop;
   class Control;
+  class Monitor;
   class StoreShell;
   using Socket = MqttSocket;
   using Letter = std::function<void()>;
@@ -370,6 +377,7 @@ class MqttNode final : private broker::Shared {
 
   // State of the current process:
   std::unique_ptr<Control> control_;
+  std::unique_ptr<Monitor> monitor_;
   Micros paused_until_ = 0;
   std::deque<Letter> deferred_;  // actions that wait while the process is frozen
   std::map<Actor, std::deque<Letter>> mailboxes_;

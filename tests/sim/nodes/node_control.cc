@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kv/timing.h"
+#include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"
 
 namespace skald::sim {
@@ -40,6 +41,7 @@ void MqttNode::Control::beat(std::uint64_t beat_ms) {
     // A boundless node limits nobody, and its reports would change the runs of regression seeds.
     if (node_.capacity != kBoundless)
       cluster.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets_->report());
+    if (node_.monitor_) node_.monitor_->watch().gossip_with(cluster);
     cluster.tick();
   });
   tell_lifecycle([](node::Lifecycle&) {});
@@ -259,6 +261,7 @@ void MqttNode::Control::carry_out() {
     });
   };
   for (const Notice& notice : ready.notices) say(notice.text);
+  if (ready.symptoms && node_.monitor_) node_.monitor_->watch().add(std::move(*ready.symptoms));
   if (ready.waits_for) waits_for_ = *ready.waits_for;
   for (const NodeId node : connected_) {
     if (!ready.introduction) break;

@@ -5,13 +5,15 @@ SKALD_PICTURES=DIR keeps a picture of each view there.
 import json
 import os
 
+from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.tenants.helpers import publish_many
-from tools.testbed import check, equal, free_ports, until
+from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
+from tools.testbed.roamers import Roamers
 
 OWN = brokers(None)
 HOSTILE = "<img src=x onerror=document.title='owned'>"
@@ -346,13 +348,43 @@ def test_users_bans_and_nodes():
 
 
 @OWN
-def test_an_expired_file_is_a_trouble():
+def test_an_expired_file_is_a_problem_with_a_reference_and_an_entry_in_the_journal():
     with folder() as place:
         old, _ = Authority(place).sign("old", days=0)
         more = f'[auth]\nhttp_url = "https://localhost"\nhttp_ca_file = "{old}"\n'
         with Served(more=more) as broker, Chromium() as page:
             log_in(page, broker, broker.token)
-            page.until("document.querySelector('.troubles .bad')?.innerText.includes('expired')")
+            page.until("document.querySelector('.problems .bad')?.innerText.includes('expired')")
+            page.run("document.querySelector('.problems .bad a').click()")
+            page.until("document.body.innerText.includes('openssl x509')")
+            page.run("location.hash = '#/journal?kind=problem'")
+            until(lambda: broker.ask("journal", kind="problem")["entries"], "the entry")
+            page.run("location.hash = '#/journal'")
+            page.until("document.body.innerText.includes('error certificate_expired')")
+            equal(page.complaints(), [], "errors of the page")
+
+
+@slow
+@OWN
+def test_the_chart_keeps_the_clients_of_a_killed_node():
+    sets = "Chart.getChart(document.querySelectorAll('canvas')[1]).data.datasets"
+    with Site(3) as site, Roamers(60, [node.port for node in site.nodes]) as fleet, \
+            Chromium() as page:
+        fleet.wait()
+        site.url = lambda: f"http://127.0.0.1:{site.api.admin}/"
+        whole_ms = until(lambda: [one["end_ms"] for one in site.ask("timeline")["points"]
+                                  if one["clients"] == 60], "a minute has ended", 150)[0]
+        elapse(20)  # the finer points of this time will lack the node
+        site.kill(0)
+        until(lambda: site.ask("journal", kind="problem")["entries"], "it is silent", 60)
+        log_in(page, site, site.tokens["read"])
+        for span in (3600, 604800):
+            page.run(f"location.hash = '#/?span={span}'")
+            page.until(f"{sets}[1].data.some((mark) => /node_silent/.test(JSON.stringify(mark)))")
+            points = page.run(f"{sets}[0].data")
+            equal({one["y"] for one in points if one["ms"] >= whole_ms}, {60}, "clients")
+            check(any(one["ms"] <= whole_ms for one in points), "the time before the kill")
+        keep(page, "killed")
 
 
 @OWN

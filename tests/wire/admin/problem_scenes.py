@@ -1,0 +1,410 @@
+"""Scenes that provoke each kind of problem on real nodes, and then end its cause.
+
+They mostly wait, so problems_test.py runs several at a time.
+"""
+import contextlib
+import ctypes
+import glob
+import http.server
+import json
+import os
+import pathlib
+import re
+import resource
+import subprocess
+import threading
+
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.ctl_test import ctl, manage, run
+from tests.wire.certificates import Authority
+from tests.wire.cluster.clock_test import wrong_clock
+from tests.wire.harness import folder
+from tools.testbed import Client, Cluster, Node, WireError, check, elapse, equal, free_ports, until
+from tools.testbed.links import Links
+from tools.testbed.packets import connect, disconnect, prop, puback, publish, subscribe
+
+LASTING = prop(0x11, 3600)
+
+
+class Witness:
+    """The list of one node. Kinds are given as keywords, with a pattern for "SUBJECT: DETAIL"."""
+
+    shown = set()  # the kinds that have come and gone
+
+    def __init__(self, data):
+        self.data, self.seen = data, set()
+
+    def lines(self):
+        code, out, _ = run("ctl", "--data", self.data, "--json", "problems")
+        if not out:
+            return ["no answer"]
+        found = json.loads(out)["problems"]
+        equal(code, any(one["severity"] == "error" for one in found), "exit code")
+        return [f"{one['kind']} {one['subject']}: {one['detail']}" for one in found]
+
+    def wait(self, lacking, patience):
+        """`lacking` takes the lines, and returns what is not right yet."""
+        def is_right():
+            elapse(0.5)
+            return not lacking(self.lines())
+        try:
+            until(is_right, "the list", patience)
+        except WireError:
+            raise WireError(f"wrong: {lacking(self.lines())}; listed: {self.lines()}") from None
+
+    def sees(self, patience=60, **kinds):
+        self.wait(lambda lines: [kind for kind, pattern in kinds.items() if not any(
+            re.match(f"{kind} {pattern}", line) for line in lines)], patience)
+        self.seen.update(kinds)
+
+    def sees_none(self, *kinds):
+        """Of these kinds, or of any."""
+        self.wait(lambda lines: [one for one in lines if one.startswith(kinds or "")], 180)
+        Witness.shown.update(self.seen.intersection(kinds or self.seen))
+
+
+@contextlib.contextmanager
+def repeated(action, pause=0.2):
+    """Calls it in a thread meanwhile."""
+    done = threading.Event()
+
+    def work():
+        while not done.wait(pause):
+            with contextlib.suppress(WireError, OSError):
+                action()
+    thread = threading.Thread(target=work)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+
+
+def attempt(node, packet):
+    """Connects, and returns the answer to one packet."""
+    with contextlib.closing(Client(node.port)) as client:
+        client.send(packet)
+        return client.receive()
+
+
+def send(client, topic, payload=b"x", count=1):
+    client.send(*(publish(topic, payload, 1, 1 + n) for n in range(count)))
+    return [client.next().reason for _ in range(count)]
+
+
+def beside_the_program(name):
+    return os.path.join(os.path.dirname(Node.program), "tests/wire", name)
+
+
+def preloading(**variables):
+    return {**os.environ, **variables,
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
+def with_slow_disk(file):
+    return preloading(LD_PRELOAD=beside_the_program("slow_disk.so"), SLOW_DISK_FILE=str(file))
+
+
+def metric(site, name):
+    lines = site.api.raw("GET", "/metrics")[2].decode().splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
+
+
+def scene_of_leaders_that_change():
+    with Site(3) as site:
+        witness = Witness(site.data(0))
+        ranges = json.loads(site.ctl("--json", "ranges"))
+        chosen = next(one["id"] for one in ranges if one["store"] == "retain")
+        for turn in range(9):
+            manage(site.data(0), "transfer", chosen, f"node{1 + turn % 3}")
+            elapse(2)  # a node looks once a second
+        site.ctl("balancer", "inbox.range_split", "off")
+        site.ctl("drain", "node2")
+        witness.sees(leader_changes=f"retain: .*{chosen}", balancer_off="inbox.range_split",
+                     node_drained="node2")
+        site.ctl("balancer", "inbox.range_split", "on")
+        site.ctl("drain", "node2", "--off")
+        witness.sees_none()
+
+
+def scene_of_receivers():
+    with Site(1, "[mqtt]\nmax_queued_messages = 1000\n") as site:
+        witness, node = Witness(site.data(0)), site.node
+        writer, stalled = node.client("writer"), node.client("stalled", properties=prop(0x21, 1))
+        stalled.ask(subscribe(1, ("orders", 1)))
+        send(writer, "orders", count=2)
+        viewer = node.subscriber(("alarms", 1), name="viewer")
+        with repeated(lambda: viewer.send(*[puback(viewer.next(1).packet_id) for _ in range(30)]),
+                      0.1), repeated(lambda: send(writer, "alarms", count=100), 0.1):
+            witness.sees(receiver_slow="viewer")
+        viewer.close()
+        witness.sees(120, client_stalled="stalled")
+        for _ in range(2):
+            stalled.send(puback(stalled.next().packet_id))
+        witness.sees_none()
+
+
+def scene_of_a_hung_disk():
+    with Cluster(3, loops=1, start=False) as cluster:
+        delays = [pathlib.Path(cluster.data(index) + ".ms") for index in range(3)]
+        for index, file in enumerate(delays):
+            cluster.start(index, environment=with_slow_disk(file))
+        until(lambda: cluster.has_voters(3), "all nodes vote", 120)
+        cluster.wait()
+        leader = int(re.search(r"retain .*?node(\d)", ctl(cluster.data(0), "ranges"))[1]) - 1
+        witness, writer = Witness(cluster.data(leader - 1)), cluster.nodes[leader].client()
+        with repeated(lambda: writer.send(publish("kept", b"x", retain=True))):
+            delays[leader].write_text("600000")
+            try:
+                witness.sees(disk_hangs=f"node{leader + 1}: the disk of {cluster.data(leader)}")
+                elapse(50)
+                for node in cluster.nodes:
+                    node.wait_for_log(f'error problem: error disk_hangs "node{leader + 1}"')
+                    equal(node.logged(r"\brecover\b"), [], "advice that loses data")
+            finally:
+                delays[leader].unlink()
+        witness.sees_none()
+
+
+@contextlib.contextmanager
+def frozen_thread(node, name):
+    seize, interrupt, detach, of_threads = 0x4206, 0x4207, 17, 0x40000000
+    thread = next(int(path.split("/")[4]) for path in glob.glob(f"/proc/{node.pid}/task/*/comm")
+                  if name in pathlib.Path(path).read_text())
+    ptrace = ctypes.CDLL(None).ptrace
+    equal([ptrace(what, thread, None, None) for what in (seize, interrupt)], [0, 0], "ptrace")
+    os.waitpid(thread, of_threads)
+    try:
+        yield
+    finally:
+        ptrace(detach, thread, None, None)
+
+
+def scene_of_a_bad_machine():
+    with folder() as place, Site(1, environment=with_slow_disk(f"{place}/ms")) as site:
+        witness, node, delay = Witness(site.data(0)), site.node, pathlib.Path(place, "ms")
+        site.ctl("declare", "jobs", "jobs", "--max-bytes", "100000")
+        with frozen_thread(node, "loop"):
+            witness.sees(thread_hangs="node1: loop 0")
+        writer, ids = node.client("writer"), iter(range(1, 65536))
+        with repeated(lambda: writer.send(publish("kept", b"x", 1, next(ids), retain=True))):
+            delay.write_text("400")
+            witness.sees(disk_slow="node1")
+            delay.write_text("12000")
+            writer.send(*(publish("jobs", bytes(40_000), 1, next(ids)) for _ in range(9)))
+            witness.sees(disk_hangs="node1", publishes_time_out='.*"writer"')
+            delay.unlink()
+            resource.prlimit(node.pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+            witness.sees(disk_fails="node1")
+            resource.prlimit(node.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        witness.sees_none("disk_fails")
+        site.ctl("purge", "jobs", "--yes")
+        witness.sees_none()
+
+
+def scene_of_lost_nodes():
+    cluster = Cluster(3, loops=1, start=False, hosts=Links.HOSTS)
+    with Links(cluster) as links, cluster:
+        cluster.start_all()
+        until(lambda: cluster.has_voters(3), "all nodes vote", 120)
+        witness = Witness(cluster.data(0))
+        links.between[1, 2].held = links.between[2, 1].held = True
+        witness.sees(link_broken="node2 and node3")
+        links.between[1, 2].held = links.between[2, 1].held = False
+        witness.sees_none("link_broken")
+        cluster.nodes[1].stop()
+        witness.sees(node_stopped="node2", redundancy_low="cluster")
+        cluster.kill(2)
+        witness.sees(node_silent="node3", no_leader="inbox: .*node2, node3",
+                     node_not_serving="node1")
+        cluster.start(1)
+        cluster.start(2)
+        witness.sees_none()
+
+
+def scene_of_zones_and_a_move_that_waits():
+    with Cluster(4, loops=1, start=False) as cluster:
+        for index, zone in enumerate(("east", "east", "west")):
+            cluster.configure(index, cluster.seeds[:3])
+            cluster.start(index, env={"node.zone": zone})
+        until(lambda: cluster.has_voters(3), "all nodes vote", 120)
+        witness = Witness(cluster.data(0))
+        witness.sees(zone_majority="east")
+        full = {"node.zone": "north", "node.disk_reserve_bytes": 1 << 40}
+        cluster.start(3, env=full)
+        witness.sees(disk_full="node4")
+        ctl(cluster.data(0), "remove", "node2", "--no-wait", "--yes")
+        witness.sees(move_waits="node4: .*no room")
+        cluster.nodes[3].stop()
+        cluster.start(3, env=full)
+        witness.sees(node_catching_up="node4")
+        cluster.nodes[3].stop()
+        cluster.start(3, env={"node.zone": "north"})
+        witness.sees_none()
+
+
+def scene_of_a_fleet_that_is_locked_out():
+    with Site(1) as site:
+        witness, node = Witness(site.data(0)), site.node
+        site.ctl("role", "set", "device", "allow all d/%u")
+        names = [f"d{n}" for n in range(25)]
+        logins = {name: {"user_name": name, "password": site.add("user", name, "--roles", "device")}
+                  for name in names}
+        witness.sees(role_mistake="a client without a role")
+        site.reload('[auth]\ndefault_role = "none"\n')
+        fleet = [node.client(name, **logins[name]) for name in names]
+        send(fleet[1], "d/d2")
+        witness.sees(access_denied='d1: .*"d/d2"')
+        elapse(12)  # their number becomes the usual one
+        site.ctl("role", "set", "device", "allow client-id %u:*", "allow all d/%u")
+        site.ctl("user", "disable", "d0")
+        for name in names + 9 * ["d0"]:
+            attempt(node, connect(name, **logins[name]))
+            attempt(node, b"GET / HTTP/1.0\r\n\r\n")
+        witness.sees(clients_locked_out=r".*client id.*device.*allow client-id %u:\*",
+                     logins_refused='.*disabled.*"d0"', handshakes_fail=f"port {node.port}")
+        equal(metric(site, "skald_login_failures_total"), 34, "failed logins")
+        witness.sees(fleet_vanished="clients: 0 are connected, of usually 25")
+        site.ctl("role", "set", "device", "allow all d/%u")
+        for name in names[1:]:
+            node.client(name, **logins[name])
+        witness.sees_none()
+
+
+def scene_of_lost_messages():
+    with Site(1, "[mqtt]\nmax_queued_messages = 5\n") as site:
+        witness, node = Witness(site.data(0)), site.node
+        site.ctl("declare", "failed")
+        site.ctl("declare", "jobs", "jobs", "--max-deliveries", "1", "--dead-letters", "failed")
+        writer, worker = node.client("writer"), node.subscriber(("$share/jobs/jobs", 1))
+        send(writer, "jobs")
+        worker.send(puback(worker.next().packet_id, 0x80))
+        absent = node.client("absent", properties=LASTING)
+        absent.ask(subscribe(1, ("news", 1)))
+        absent.send(disconnect())
+        absent.expect_end()
+        node.subscriber("news")  # without another receiver, the publisher would be refused
+        equal(send(writer, "news", count=10), [0] * 10, "all are acknowledged")
+        node.client("tiny", properties=prop(0x27, 200)).ask(subscribe(1, "large"))
+        writer.send(publish("large", bytes(1000)))
+        for _ in range(8):
+            node.client("twin")
+            node.client("broken").ask(publish("no/#"))
+        witness.sees(messages_dropped="absent: .*max_queued_messages", messages_skipped="tiny",
+                     dead_letters='failed: .*"jobs"', client_id_shared="twin",
+                     clients_closed='.*"broken"')
+        witness.sees_none()
+
+
+def scene_of_floods():
+    with Site(1, "[tenant.default]\nTotalQueueBytes = 100000000\n",
+              env={"node.queue_memory_bytes": 16 << 20}) as site:
+        witness, node = Witness(site.data(0)), site.node
+        site.ctl("stream", "add", "plant", "plant/+", "--max-bytes", "8000000")
+        modest, loud = node.client("modest"), node.client("loud")
+        for device in range(100):
+            send(modest, f"plant/{device}")
+            send(modest, f"$delayed/3600/later/{device}")
+        for _ in range(20):
+            send(loud, "plant/loud", bytes(10_000), 20)
+        witness.sees(stream_flooded='plant: the topic "plant/loud"')
+        until(lambda: all(send(loud, "$delayed/3600/later/loud", b"x", 5000)), "a full queue", 60)
+        witness.sees(queue_fills=r'\$delayed: .*the client "loud"', limit_reached='.*"loud"')
+        site.ctl("purge", "$delayed", "--yes")
+        witness.sees_none()
+
+
+def scene_of_a_full_tenant():
+    with Site(1, descriptors=400) as site:
+        witness, node = Witness(site.data(0)), site.node
+        while (client := node.socket()).send(connect()) and (client.receive() or b"full")[3] == 0:
+            pass
+        witness.sees(tenant_full="connections")
+        for client in node.clients[:len(node.clients) // 6]:
+            client.close()
+        witness.sees(room_low="connections")
+        for client in node.clients[:len(node.clients) * 2 // 5]:
+            client.close()
+        witness.sees_none()
+
+
+def scene_of_targets():
+    class Slow(http.server.BaseHTTPRequestHandler):
+        delay_s = 0.5
+
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            elapse(Slow.delay_s)
+            self.send_response_only(204)
+            self.end_headers()
+    web, far = free_ports(2)
+    with Site(1, f'[[sink]]\nname = "out"\ntype = "http"\nfilter = "t"\nbatch_messages = 1\n'
+                 f'url = "http://127.0.0.1:{web}/"\n[[bridge]]\nname = "cloud"\n'
+                 f'addresses = ["127.0.0.1:{far}"]\ntopics = ["t out 1"]\n') as site:
+        witness, writer = Witness(site.data(0)), site.node.client()
+        with repeated(lambda: send(writer, "t"), 1):
+            witness.sees(sink_failing="out", bridge_failing="cloud")
+        with http.server.HTTPServer(("127.0.0.1", web), Slow) as target, \
+                Node(1, arguments=("--port", str(far))):
+            target.timeout = 0.5
+            with repeated(target.handle_request, 0):
+                with repeated(lambda: send(writer, "t")):
+                    witness.sees_none("sink_failing")
+                    witness.sees(sink_lags="out: .*the oldest has waited")
+                    equal(site.ask("sinks")["sinks"][0]["state"], "lagging", "state")
+                Slow.delay_s = 0
+                witness.sees_none()
+
+
+def scene_of_files():
+    with Site(3) as site:
+        witness, config = Witness(site.data(0)), site.configs[2]
+        usual, place = config.preamble, site.folder.name
+
+        def change(more):
+            config.write(preamble=usual + more)
+            run("ctl", "--data", config.data, "reload")
+        backup = '[backup]\ninterval_s = 60\ndirectory = "%s"\n'
+        change(backup % "s3://x" + "[tenant.red]\nTotalConnections = 5\n"
+               "[store]\ncommit_interval_ms = 7\n")
+        witness.sees(90, backup_failed="node3: .*s3://x", restart_needed="node3: .*commit_interval",
+                     settings_differ="tenant.red.TotalConnections: .*node3")
+        check(ctl(site.data(0), "status").startswith('error backup_failed "node3"'), "status")
+        change("nonsense")
+        witness.sees(reload_failed="node3: .*node3.toml")
+        change(backup % place)  # on one node only, as the guide offers
+        witness.sees_none()
+
+
+def scene_of_certificates():
+    with folder() as place:
+        authority = Authority(place)
+        certificate, key = authority.sign("localhost", days=365)
+        revoked = authority.revoke(valid=(-86400, 30))
+        with Site(1, f'[[listener]]\nport = 0\nprotocol = "tls"\nclient_certificate = "required"\n'
+                     f'certificate_file = "{certificate}"\nkey_file = "{key}"\n'
+                     f'client_ca_file = "{authority.file}"\nrevoked_file = "{revoked}"\n') as site:
+            witness = Witness(site.data(0))
+            witness.sees(certificate_expires=revoked)
+            witness.sees(certificate_expired=revoked)
+            authority.revoke(valid=(0, 365 * 86400))
+            site.ctl("reload")
+            witness.sees_none()
+
+
+def scene_of_a_restart():
+    with folder() as place:
+        data = f"{place}/data"
+        arguments, witness = ("--port", "0", "--data", data), Witness(data)
+        with Node(1, arguments=arguments) as node:
+            ctl(data, "declare", "jobs", "jobs")
+            send(node.client(), "jobs")
+        subprocess.run([beside_the_program("spoil_log"), data], check=True)
+        later = preloading(**wrong_clock("+20m"), FAKETIME_DONT_FAKE_MONOTONIC="1")
+        with Node(1, arguments=arguments, wait=False, environment=later):
+            witness.sees(replica_halted="")
+            ctl(data, "skip", re.search(r"halted (\w+)", str(witness.lines()))[1], "--yes")
+            witness.sees(queue_stands="jobs")
+            ctl(data, "purge", "jobs", "--yes")
+            witness.sees_none()
