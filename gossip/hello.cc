@@ -44,7 +44,8 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs) {
     return refuse("it belongs to cluster " + hex_id(theirs.cluster) + ", this node to cluster " +
                   hex_id(ours.cluster) +
                   ", and both hold data. To join one, empty the data directories of the other's "
-                  "nodes; to keep both, remove each from the seeds of the other");
+                  "nodes; to keep both, remove each from the seeds of the other. After a restore, "
+                  "empty those of all older nodes, edge nodes too");
   }
   if (is_outdated(theirs, ours)) {
     return refuse(

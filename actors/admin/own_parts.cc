@@ -13,6 +13,8 @@
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
 #include "config/base/release.h"
+#include "config/queues.h"
+#include "config/sinks.h"
 #include "mqtt/auth/authorizer.h"
 #include "mqtt/problems/watch.h"
 
@@ -71,6 +73,16 @@ admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& ques
 template <>
 admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
   admin::Route found;
+  for (const auto rules = node_.tenant_rules.newest(); const auto& sink : rules->options->sinks) {
+    const config::QueueOptions queue = config::queue_of(sink);
+    if (sink.type == config::SinkType::mqtt && config::tenant_of(queue) == question.tenant &&
+        topic::matches(sink.filter, question.topic))
+      found.receivers.push_back({"(rule)",
+                                 sink.filter,
+                                 queue.name,
+                                 "not if it is the row of a rule: a rule never gets those",
+                                 {}});
+  }
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
   node_.receivers.refresh(tries, version);

@@ -11,10 +11,16 @@
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
 #include "actors/operations/json.h"
+#include "actors/operations/receipts.h"
+#include "actors/operations/socket.h"
 #include "actors/operations/streams.h"
 #include "actors/operations/topics.h"
 #include "config/base/text.h"
+#include "config/sinks.h"
+#include "mqtt/auth/authority.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
+#include "mqtt/topic/delayed.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::api {
@@ -89,11 +95,29 @@ bool is_get(const Request& request) { return request.method == "GET" || request.
 bool is_within_topics(const config::ApiToken& token, const admin::Question& question) {
   const std::span<const admin::Message> messages = admin::messages_of(question);
   const auto is_within = [&token](const admin::Message& message) {
-    return std::ranges::any_of(
-        token.topics, [&](const auto& filter) { return topic::matches(filter, message.topic); });
+    return std::ranges::any_of(token.topics, [&](const auto& filter) {
+      return topic::matches(filter, message.topic) ||
+             topic::matches(filter, topic::destination_of(message.topic));
+    });
   };
   return (!messages.empty() || question.is<admin::PublishBatch>()) &&
          std::ranges::all_of(messages, is_within);
+}
+
+/// They run in a tenant, but belong to the operator. A tenant may deal with a sink's dead letters.
+bool changes_sink_or_bridge(const admin::Descriptor& operation, admin::Question& question) {
+  if (operation.role != config::Role::operate) return false;
+  const bool shapes_queue = std::string_view(operation.name).ends_with("declare");
+  return std::ranges::any_of(operation.parameters(question), [&](const admin::Parameter& one) {
+    constexpr std::string_view kNames[] = {"id", "client", "client_id", "name", "dead_letters"};
+    const auto* text = std::get_if<std::string*>(&one.value);
+    if (text == nullptr || std::ranges::count(kNames, std::string_view(one.name)) == 0)
+      return false;
+    const std::string_view name = **text;
+    const std::string_view queue = topic::is_shared(name) ? queue::name_in(name) : name;
+    return name.starts_with(auth::kOwnClientIds) || queue.starts_with(config::kSinkQueue) ||
+           (shapes_queue && queue.starts_with(config::kSinkDeadQueue));
+  });
 }
 
 /// Clears admin::kPayloadFields in an answer, at any depth. This is generic so that answer types
@@ -224,9 +248,15 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     }
     token.role = config::Role::read;
   }
+  const bool has_payloads =
+      operation->role == config::Role::publish || operation->question.is<admin::SendMessage>();
+  if (request.body.size() > admin::Socket::kQuestionMax && !has_payloads)
+    return now(error_response(413, "too_large", "this operation takes a body of at most 128 KiB"));
   Result<admin::Question> question = read(*operation, request);
   if (!question) return now(error_response(400, "bad_request", question.error().message));
   if (is_confined && !operation->confine(*question, token.tenant)) return now(beyond_tenant(token));
+  if (is_confined && changes_sink_or_bridge(*operation, *question))
+    return now(forbidden(token, "is that of a tenant, and may not change a sink or a bridge"));
   if (token.role == config::Role::publish && !is_within_topics(token, *question))
     return now(forbidden(token, "may not publish to this topic"));
   return {{}, std::move(*question), operation, std::move(token)};

@@ -91,6 +91,7 @@ Status read_json(json_t* from, const admin::FieldRef& to) {
     json_object_foreach(from, name, value) {
       const auto known = std::ranges::find(fields, std::string_view(name), &admin::FieldRef::name);
       if (known == fields.end()) return Error{" has the unknown member " + quoted(name)};
+      if (json_is_null(value)) continue;
       if (const Status field = read_json(value, *known); !field)
         return Error{"." + std::string(name) + field.error().message};
     }
@@ -143,6 +144,10 @@ Status add_json(std::string_view body, Arguments& to) {
       to.insert_or_assign(name, std::shared_ptr<json_t>(object, value));
       continue;
     }
+    if (json_is_null(value)) {
+      if (const auto [at, is_new] = to.try_emplace(name, ""); is_new) at->second.is_null = true;
+      continue;
+    }
     std::string text;
     if (json_is_string(value)) {
       text.assign(json_string_value(value), json_string_length(value));
@@ -177,6 +182,10 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
     }
     ++known;
     if (deletes_in_bulk && found->second.text.empty()) wrong = quoted(one.name) + " is empty";
+    if (found->second.is_null) {
+      if (one.required) wrong = quoted(one.name) + " is missing";
+      continue;
+    }
     const Status taken = std::visit([&](auto* to) { return take(found->second, *to); }, one.value);
     if (!taken) wrong = quoted(one.name) + taken.error().message;
   }

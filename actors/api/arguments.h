@@ -24,13 +24,14 @@ struct Argument {
 
   std::string text;
   std::shared_ptr<json_t> list;  ///< set instead of `text` if the body has an array
+  bool is_null = false;
 };
 using Arguments = std::map<std::string, Argument, std::less<>>;
 
 /// Adds the arguments of a query string such as "a=b&c=%20d".
 Status add_query(std::string_view query, Arguments& to);
 /// Adds each member of the JSON object in `body` as an argument. Values may be strings, numbers,
-/// booleans or arrays.
+/// booleans or arrays. A null counts as absent.
 Status add_json(std::string_view body, Arguments& to);
 
 /// Builds the operation's question from the arguments. The error names the invalid argument.

@@ -1,6 +1,8 @@
 #include "actors/backup/scheduled_backups.h"
 
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <chrono>
 #include <future>
@@ -21,6 +23,22 @@ constexpr std::chrono::milliseconds kStopNoticed{50};
 constexpr std::chrono::seconds kAdminTimeout{60};
 
 std::uint64_t wall_s() { return Clock::wall_ms() / 1000; }
+
+/// Fails if the bytes would leave the disk of the node's data less than twice its reserve. Tenants
+/// are refused well before the reserve itself.
+Status check_room(const std::string& directory, const config::NodeOptions& node,
+                  std::size_t bytes) {
+  struct stat own {
+  }, data{};
+  struct statvfs disk {};
+  if (stat(directory.c_str(), &own) != 0 || stat(node.data_dir.c_str(), &data) != 0 ||
+      own.st_dev != data.st_dev || statvfs(directory.c_str(), &disk) != 0 ||
+      disk.f_bavail * disk.f_frsize >= 2 * node.disk_reserve_bytes + bytes)
+    return {};
+  return Error{directory +
+               " is on the disk of the node's data, where a backup must leave twice "
+               "node.disk_reserve_bytes free; use another disk, or delete old backups"};
+}
 
 }  // namespace
 
@@ -80,10 +98,13 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
   const auto is_interrupted = [this] { return is_stopping_.load(); };
   NewFile file(path);
   if (Status created = file.create(); !created) return created;
+  const auto write = [&](std::string_view bytes) {
+    const Status fits = check_room(options_.directory, node_.options.node, bytes.size());
+    return fits ? file.write(bytes) : fits;
+  };
   const Result<BackupMade> made =
       make_backup({[this](const admin::Question& question) { return ask_and_wait(question); },
-                   [&file](std::string_view bytes) { return file.write(bytes); }, is_interrupted,
-                   options_.rate});
+                   write, is_interrupted, options_.rate});
   if (!made) return made.error();
   if (const auto read = verify_backup(file.temporary_path(), is_interrupted); !read)
     return read.error();

@@ -1,8 +1,20 @@
 #include "actors/bridge/bridges.h"
 
 #include "actors/bridge/bridge_actor.h"
+#include "config/queues.h"
 
 namespace skald::actors {
+
+static bridge::Settings::Retained retained_at(NodeState& node, std::string_view tenant,
+                                              std::string_view topic) {
+  std::uint64_t version = 0;
+  const auto snapshot = node.has_lease() ? node.retained.newer(version) : nullptr;
+  const mqtt::PublicationRef* message = snapshot ? snapshot->find(tenant, topic) : nullptr;
+  if (message == nullptr) return {};
+  const mqtt::TimeMs expiry_ms = (*message)->info().expiry_ms;
+  if (expiry_ms == 0) return {*message, std::nullopt};
+  return {*message, (expiry_ms - std::min(expiry_ms, node.clock.now_ms())) / 1000};
+}
 
 void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
   std::map<std::string, Running> gone = all_;
@@ -20,7 +32,10 @@ void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
     }
     bridge.options = wanted;
     const auto settings =
-        std::make_shared<const bridge::Settings>(bridge::Settings::of(wanted, options.mqtt));
+        std::make_shared<bridge::Settings>(bridge::Settings::of(wanted, options.mqtt));
+    settings->retained = [&node = node_,
+                          tenant = std::string(config::tenant_of({.tenant = wanted.tenant}))](
+                             std::string_view topic) { return retained_at(node, tenant, topic); };
     core_.send(bridge.actor, BridgeWanted{settings});
   }
   for (const auto& [name, bridge] : gone) {

@@ -243,6 +243,11 @@ void Server::read(Connection& connection) {
   const std::size_t used =
       connection.parser->put(boost::asio::const_buffer(evbuffer_pullup(input, -1), size), error);
   evbuffer_drain(input, used);
+  if (!admits_body(connection)) {
+    ++counters_.refused;
+    connection.keeps_alive = false;
+    return send(connection, plain(429, "too many large requests are under way; try again\n"));
+  }
   if (error == beast::error::need_more || (!error && !connection.parser->is_done())) {
     if (connection.stage == Stage::head && connection.parser->is_header_done())
       await_body(connection);
@@ -252,6 +257,15 @@ void Server::read(Connection& connection) {
   ++counters_.refused;
   connection.keeps_alive = false;
   send(connection, refusal(error));
+}
+
+bool Server::admits_body(const Connection& connection) {
+  const std::uint64_t number = connection.number;
+  if (connection.parser->get().body().size() <= kSmallBody || large_.contains(number)) return true;
+  const auto holder = trusted_.find(number);
+  return holder != trusted_.end() &&
+         auth::has_place_for(holder->second.tenant, large_, kLargeMax) &&
+         large_.insert(*holder).second;
 }
 
 void Server::await_body(Connection& connection) {
@@ -366,6 +380,7 @@ void Server::end_stream(std::uint64_t number) {
 void Server::written(Connection& connection) {
   if (connection.stream_ended) evtimer_add(connection.deadline, &kStreamTimeout);
   if (connection.stage != Connection::Stage::answered) return;
+  if (connection.keeps_alive) large_.erase(connection.number);
   connection.stage = connection.keeps_alive ? Connection::Stage::idle : Connection::Stage::closing;
   bufferevent_enable(connection.events, EV_READ);
   if (connection.sent) std::exchange(connection.sent, nullptr)();
@@ -382,6 +397,7 @@ void Server::written(Connection& connection) {
 /// server.
 void Server::close(std::uint64_t number) {
   trusted_.erase(number);
+  large_.erase(number);
   connections_.extract(number);
 }
 

@@ -11,7 +11,8 @@
 // responses to such requests keep the connection alive. Requests are served one after the other.
 //
 // Limits:
-// * kHeadMax bytes of headers and kBodyMax bytes of body for each request.
+// * kHeadMax bytes of headers and kBodyMax bytes of body for each request. Only kLargeMax requests
+//   at a time may have more than kSmallBody; further ones get 429.
 // * `connections_max` connections. A further one evicts the oldest untrusted connection of the
 //   address that has the most, so a flood does not lock operators out. One place in kUntrustedPart
 //   is never given to a trusted connection, so probes always find room.
@@ -40,7 +41,9 @@ class Server {
  public:
   static constexpr std::size_t kUntrustedPart = 8;
   static constexpr std::size_t kHeadMax = 8192;
-  static constexpr std::size_t kBodyMax = 128 << 10;
+  static constexpr std::size_t kBodyMax = 1 << 20;
+  static constexpr std::size_t kSmallBody = 128 << 10;
+  static constexpr std::size_t kLargeMax = 64;
   static constexpr int kAcceptsAtOnce = 8;
   static constexpr timeval kTimeout{10, 0};
   static constexpr timeval kAnswerTimeout{25, 0};
@@ -99,6 +102,7 @@ class Server {
   void begin(Connection& connection);
   void make_room();
   void read(Connection& connection);
+  bool admits_body(const Connection& connection);
   void await_body(Connection& connection);
   void requested(Connection& connection);
   std::optional<Response> refusal_in_clear(const Connection& connection);
@@ -117,6 +121,7 @@ class Server {
   std::uint64_t last_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;  // the oldest first
   std::map<std::uint64_t, Trusted> trusted_;
+  std::map<std::uint64_t, Trusted> large_;  // those whose present request has a large body
   Counters counters_;
 };
 

@@ -30,6 +30,9 @@ problem::Readings NodeReadings::take() {
                         .node_ms = node_.clock.now_ms(),
                         .state = node_.state(),
                         .waits_for = node_.waits_for.get(),
+                        .refusal = node_.state().has_loops() && node_.network != nullptr
+                                       ? node_.network->refusal()
+                                       : "",
                         .disk = disk_of(node_),
                         .budgets = node_.outlook.newest(),
                         .records = node_.records.newest(),
@@ -44,11 +47,9 @@ problem::Readings NodeReadings::take() {
     now.backup_due_ms = backups->next_ms;
   }
   for (const admin::SinkInfo& sink : node_.sinks.all())
-    now.sinks.push_back({sink.name, trouble_of(sink), sink.tenant, sink.dead_letters});
+    now.sinks.push_back({sink.name, trouble_of(sink)});
   for (const auto& [name, bridge] : node_.bridges.all()) {
-    now.bridges.push_back({name,
-                           bridge.troubles.empty() ? "" : bridge.troubles.front(),
-                           {},
+    now.bridges.push_back({name, bridge.troubles.empty() ? "" : bridge.troubles.front(),
                            bridge.sent_dropped + bridge.received_dropped});
   }
   return now;

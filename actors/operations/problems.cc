@@ -17,8 +17,9 @@ Status check_kind(const std::string& kind) {
 }
 
 std::string listed_text(problem::Threshold threshold) {
-  if (threshold.events > 1) return "after " + std::to_string(threshold.events) + " cases";
-  if (threshold.events == 1) return "with its first case";
+  if (threshold.events > 1 && threshold.lasts_s == 0)
+    return "after " + std::to_string(threshold.events) + " cases";
+  if (threshold.events == 1) return "as soon as it happens";
   return threshold.lasts_s == 0 ? "at once" : "after " + std::to_string(threshold.lasts_s) + " s";
 }
 
@@ -58,7 +59,7 @@ std::string ListProblems::view(const Problems& answer, const ClusterStatus& stat
   for (auto one = answer.problems.begin(); one != answer.problems.end(); ++one) {
     text += line_of(*one) + "\n  since " + time_text(one->since_ms) + " UTC";
     if (one->count > 1)
-      text += ", " + std::to_string(one->count) + " cases until " + time_text(one->last_ms);
+      text += ", " + std::to_string(one->count) + " cases, the last at " + time_text(one->last_ms);
     if (status.cluster) text += "; seen by " + names_of(status, one->nodes);
     if (one->muted_until_ms != 0) text += "; muted until " + time_text(one->muted_until_ms);
     text += "\n";

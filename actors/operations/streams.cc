@@ -28,7 +28,7 @@ void sum_up(StreamInfo& one) {
   one.parts.erase(std::unique(one.parts.begin(), one.parts.end(), same), one.parts.end());
   one.messages = one.bytes = one.oldest_age_s = one.appended = one.refused = one.dropped = 0;
   for (const PartitionInfo& part : one.parts) {
-    one.messages += part.next_offset - part.first_offset;
+    one.messages += part.next_offset - part.first_offset - part.skipped;
     one.bytes += part.bytes;
     one.oldest_age_s = std::max(one.oldest_age_s, part.oldest_age_s);
     one.appended += part.next_offset;

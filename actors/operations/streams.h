@@ -21,7 +21,9 @@ struct PartitionInfo {
   std::uint64_t oldest_age_s = 0;
   std::uint64_t refused = 0;  ///< for lack of room; their publishers were told
   std::uint64_t dropped = 0;  ///< QoS 0, for lack of room
-  SKALD_RECORD(index, node, first_offset, next_offset, bytes, oldest_age_s, refused, dropped)
+  std::uint64_t skipped = 0;  ///< offsets between those two that a restore has left out
+  SKALD_RECORD(index, node, first_offset, next_offset, bytes, oldest_age_s, refused, dropped,
+               skipped)
 };
 
 struct StreamInfo {

@@ -92,13 +92,38 @@ class PostgresqlTarget final : public Target {
                                                   : "the statement")};
     }
     note_sending();
-    const char* encoding = PQparameterStatus(link_, "server_encoding");
-    Outcome outcome = run(
-        statement(), arrays_of(batch, encoding != nullptr && std::string_view(encoding) == "UTF8"));
+    Outcome outcome = run(statement(), arrays_of(batch, has_unicode()));
     if (outcome.kind == Outcome::Kind::failed) outcome.blame = sink::blame_of_sqlstate(state_);
     const bool lacks_value = outcome.kind == Outcome::Kind::refused && state_ == "23502";
     return lacks_value && !is_ok(check_columns()) ? failed(outcome.why, outcome.remote_text)
                                                   : outcome;
+  }
+
+  bool has_unicode() const {
+    const char* encoding = PQparameterStatus(link_, "server_encoding");
+    return encoding != nullptr && std::string_view(encoding) == "UTF8";
+  }
+
+  /// Runs the statement for each message by itself, behind a savepoint, and commits the good ones.
+  /// That takes two round trips. An error skips the commands up to the next sync, so only then does
+  /// ROLLBACK TO undo something.
+  Outcome sort_out(const sink::Batch& batch, Outcome refusal) override {
+    bool is_sent = submit("BEGIN") && submit(settings()) && submit("SAVEPOINT skald");
+    for (const sink::Message* one : batch) {
+      is_sent = is_sent && submit(statement(), arrays_of(sink::rows_of({one}), has_unicode())) &&
+                submit("RELEASE skald") && submit("SAVEPOINT skald") &&
+                PQpipelineSync(link_) != 0 && submit("ROLLBACK TO skald");
+    }
+    if (!is_sent) return broken();
+    Outcome sorted = refusal;
+    for (const sink::Message* one : batch) {
+      const Outcome own = read_to_sync();
+      if (own.kind == Outcome::Kind::failed) return own;  // the connection ends, and undoes all
+      if (!is_ok(own)) sorted.bad_rows[sorted.taken.size()] = {own.why, own.remote_text};
+      sorted.taken.resize(sorted.taken.size() + one->row_count(), is_ok(own));
+    }
+    const Outcome commit = run("COMMIT");
+    return !is_ok(commit) || sorted.bad_rows.empty() ? commit : sorted;
   }
 
   /// Fails if the table has an extra NOT NULL column that no default or trigger fills, because it
@@ -207,15 +232,17 @@ class PostgresqlTarget final : public Target {
     return false;
   }
 
-  /// Sends a statement in one transaction with our settings. They make confirmed rows survive a
+  /// Each transaction begins with these settings. They make confirmed rows survive a
   /// crash of the server, and make it abort statements that we have given up on. Settings of the
   /// session would not do: behind a pooler, other programs would get them, and we might not.
-  bool send_with_settings(const std::string& sql, const std::vector<std::string>& arrays) {
-    const std::string settings =
-        "SELECT set_config('synchronous_commit', "
-        "replace(current_setting('synchronous_commit'), 'off', 'local'), true), "
-        "set_config('statement_timeout', '" +
-        std::to_string(options().timeout_ms) + "', true)";
+  std::string settings() const {
+    return "SELECT set_config('synchronous_commit', "
+           "replace(current_setting('synchronous_commit'), 'off', 'local'), true), "
+           "set_config('statement_timeout', '" +
+           std::to_string(options().timeout_ms) + "', true)";
+  }
+
+  bool submit(const std::string& sql, const std::vector<std::string>& arrays = {}) {
     std::vector<const char*> values;
     std::vector<int> sizes;
     for (const std::string& array : arrays) {
@@ -223,18 +250,23 @@ class PostgresqlTarget final : public Target {
       sizes.push_back(static_cast<int>(array.size()));
     }
     const std::vector<int> binary(arrays.size(), 1);
-    return PQsendQueryParams(link_, settings.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) !=
-               0 &&
-           PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
-                             values.data(), sizes.data(), binary.data(), 0) != 0 &&
-           PQpipelineSync(link_) != 0;
+    return PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
+                             values.data(), sizes.data(), binary.data(), 0) != 0;
   }
 
   /// Runs a statement and reads all its results, because only the last result confirms the commit.
   Outcome run(const std::string& sql, const std::vector<std::string>& arrays = {}) {
     state_.clear();
     value_.clear();
-    if (!send_with_settings(sql, arrays)) return broken();
+    if (!submit(settings()) || !submit(sql, arrays) || PQpipelineSync(link_) == 0) return broken();
+    const Outcome outcome = read_to_sync();
+    const bool is_over =
+        outcome.kind == Outcome::Kind::failed || PQtransactionStatus(link_) == PQTRANS_IDLE;
+    return is_over ? outcome : broken();
+  }
+
+  /// Returns the first error before the next sync, if any.
+  Outcome read_to_sync() {
     Outcome outcome;
     for (bool is_of_settings = true; PQstatus(link_) != CONNECTION_BAD;) {
       for (int unsent; (unsent = PQflush(link_)) != 0 || PQisBusy(link_) != 0;) {
@@ -248,8 +280,7 @@ class PostgresqlTarget final : public Target {
         continue;
       }
       const ExecStatusType status = PQresultStatus(result.get());
-      if (status == PGRES_PIPELINE_SYNC)
-        return PQtransactionStatus(link_) == PQTRANS_IDLE ? outcome : broken();
+      if (status == PGRES_PIPELINE_SYNC) return outcome;
       if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK && is_ok(outcome))
         outcome = outcome_of(result.get());
       if (!is_of_settings && PQntuples(result.get()) > 0 && PQnfields(result.get()) > 0)

@@ -100,7 +100,11 @@ Result<std::unique_ptr<Target>> Target::make(const config::SinkOptions& options,
 
 sink::Outcome Target::send(const sink::Batch& batch, std::uint64_t now_ms) {
   sent_ms_ = now_ms;
-  return in_time([&] { return deliver(sink::rows_of(batch)); });
+  return in_time([&] {
+    const Outcome outcome = deliver(sink::rows_of(batch));
+    return outcome.kind == Outcome::Kind::refused && batch.size() > 1 ? sort_out(batch, outcome)
+                                                                      : outcome;
+  });
 }
 
 sink::Outcome Target::test() {
@@ -114,6 +118,7 @@ sink::Outcome Target::in_time(const std::function<Outcome()>& work) {
   if (outcome.kind == Outcome::Kind::taken) return outcome;
   clean_up(outcome.why, options_);
   clean_up(outcome.remote_text, options_);
+  for (auto& [index, row] : outcome.bad_rows) clean_up(row.remote_text, options_);
   return outcome;
 }
 

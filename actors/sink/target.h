@@ -41,6 +41,9 @@ class Target {
   static constexpr int kSliceMs = 50;
 
   virtual Outcome deliver(const sink::Rows& rows) = 0;
+  /// Gets a batch of several messages that was refused. Returns an outcome that names its bad rows,
+  /// or else the `refusal`.
+  virtual Outcome sort_out(const sink::Batch&, Outcome refusal) { return refusal; }
   virtual Outcome examine() { return deliver({}); }
 
   std::uint64_t sent_ms() const { return sent_ms_; }

@@ -74,6 +74,10 @@ class TenantUsage final : public tenant::Totals {
     const std::lock_guard lock(mutex_);
     usage_.release(tenant, total, amount);
   }
+  std::uint64_t limit(std::string_view tenant, Total total) override {
+    const std::lock_guard lock(mutex_);
+    return usage_.limit(tenant, total);
+  }
   bool exhausted(std::string_view tenant, Total total, std::uint64_t amount = 1) override {
     const std::lock_guard lock(mutex_);
     return usage_.exhausted(tenant, total, amount);

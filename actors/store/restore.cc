@@ -142,7 +142,7 @@ class Restoring {
       const auto* records = std::get_if<range::BackupRecords>(&block);
       return records == nullptr ? Status{} : write_records(*records);
     });
-    if (written) written = write_restored(queues_.finish(stamp_us_));
+    if (written) written = write_restored(queues_.finish(stamp_us_, Clock::wall_ms() * 1000));
     if (written) written = write_replicas(**log);
     if (written && wall_.ahead_ms != 0) written = directory.write_clock(wall_);
     stores_.clear();  // close the stores before the directory

@@ -190,7 +190,7 @@ void StoreActor::query(PartWanted wanted) {
 StoreReport StoreActor::report() {
   StoreReport report = report_of(service_);
   report.failing = report.failing || setup_->log.failing();
-  report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options);
+  report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options, node_.usage);
   report.load.copies = backups_.size();
   report.load.tick_delay_us = ticker_->longest_delay_us();
   return report;

@@ -54,6 +54,10 @@ class StoreEnvironment final : public stores::Node {
   std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() override {
     return node_.expiry_limits.newest();
   }
+  Users users() override {
+    if (!node_.state().has_loops() || !node_.has_lease()) return {};
+    return {node_.tenant_rules.newest()->users, node_.records.newest()};
+  }
   inbox::InMemorySessions& in_memory_sessions() override { return node_.in_memory_sessions; }
   tenant::StorageBudgets& budgets() override { return node_.budgets; }
   void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {

@@ -23,7 +23,9 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
   const stream::Settings& settings = one.declaration().settings;
   const std::uint64_t now_ms = store.wall_ms();
   const std::uint64_t oldest_ms =
-      one.messages() == 0 ? now_ms : one.log().chunk_of(one.first()).first_ms;
+      one.messages() == 0
+          ? now_ms
+          : std::max(one.front().stamp_ms, one.log().chunk_from(one.first()).first_ms);
   return {tenant,
           one.stream(),
           settings.filter,
@@ -32,9 +34,9 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
           settings.limits.replay_rate,
           settings.partitions,
           settings.key_levels,
-          {{one.index(), store.node(), one.first(), one.log().end(), one.log().bytes(),
+          {{one.index(), store.node(), one.first(), one.log().end(), one.bytes(),
             (now_ms - std::min(now_ms, oldest_ms)) / 1000, one.header().refused,
-            one.header().dropped}}};
+            one.header().dropped, one.log().end() - one.first() - one.messages()}}};
 }
 
 }  // namespace
@@ -61,7 +63,7 @@ admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question
         if (!question.includes(tenant) || one.messages() == 0) return;
         // Its own limit does not count, because a full partition is the normal state.
         found.holders.push_back({"stream", tenant, one.stream() + "/" + std::to_string(one.index()),
-                                 one.messages(), one.log().bytes()});
+                                 one.messages(), one.bytes()});
       });
   return {std::move(found), std::move(next)};
 }

@@ -184,7 +184,7 @@ constexpr KindInfo kKinds[] = {
    "Several devices use one client id, and keep disconnecting each other.",
    "`skald ctl client ID` shows their addresses.",
    "Give each device an id of its own."},
-  {Kind::client_stalled, "client_stalled", Severity::warning, events(1),
+  {Kind::client_stalled, "client_stalled", Severity::error, events(1),
    "a client id",
    "The client gets no further messages, because it does not acknowledge one.",
    "`skald ctl queue ID` shows the message, which is often too large for the device.",
@@ -213,13 +213,21 @@ constexpr KindInfo kKinds[] = {
    "a client id, a queue or a limit",
    "This receiver never gets messages that their publishers may take for delivered.",
    "`skald ctl client ID` or `skald ctl peek QUEUE` shows its backlog.",
-   "Bring the receiver back, or raise its limit; end a session that nobody needs with `skald ctl"
-   " end ID`."},
+   "Bring the receiver back, or raise its limit. If it is a session that nobody needs, run "
+   "`skald ctl end ID`."},
   {Kind::messages_skipped, "messages_skipped", Severity::warning, events(1),
    "a client id, a queue or a bridge",
    "This receiver misses messages, mostly of QoS 0.",
    "`skald ctl trace client ID` shows each one with its reason; for a bridge, read the log.",
    "Make the receiver faster, narrow its filters, or use QoS 1."},
+  {Kind::subscribers_gone, "subscribers_gone", Severity::warning, {.lasts_s = 30, .events = 3},
+   "the first level of the topics",
+   "Messages of QoS 1 or 2 are acknowledged and reach nobody, although their topics had "
+   "receivers within the last hour.",
+   "`skald ctl route TOPIC` shows who subscribes without the right, and `skald ctl journal` who "
+   "has changed a role.",
+   "Start the subscriber, or correct its filter or its rights; a queue would keep these "
+   "messages."},
   {Kind::queue_fills, "queue_fills", Severity::warning, lasting(5),
    "a queue",
    "The queue is at least 80 % full; when it is full, it refuses or drops messages.",
@@ -240,6 +248,12 @@ constexpr KindInfo kKinds[] = {
    "One topic fills its partition, which erases the history of the other topics there early.",
    "`skald ctl busiest` names the client, and `skald ctl streams --json` shows the partitions.",
    "Stop or limit that client, or raise the stream's `max_bytes`."},
+  {Kind::stream_too_large, "stream_too_large", Severity::warning, lasting(5),
+   "a stream",
+   "The stream cannot roll over, so it will fill its tenant's total, and publishes to all the "
+   "tenant's queues and streams are then refused.",
+   "`skald ctl streams` and `skald ctl limits` show `max_bytes` and `TotalQueueBytes`.",
+   "Lower the `max_bytes` of the tenant's streams, or raise its `TotalQueueBytes`."},
   {Kind::sink_failing, "sink_failing", Severity::error, lasting(10),
    "a sink",
    "The target gets no messages; they wait, and publishes are refused once the sink's queue is "

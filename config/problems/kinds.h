@@ -57,10 +57,12 @@ enum class Kind : std::uint8_t {
   publishes_time_out,
   messages_dropped,
   messages_skipped,
+  subscribers_gone,
   queue_fills,
   queue_stands,
   dead_letters,
   stream_flooded,
+  stream_too_large,
   // sinks and bridges
   sink_failing,
   sink_lags,

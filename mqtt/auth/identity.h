@@ -37,7 +37,7 @@ enum class ClientKind : std::uint8_t {
   bridge,
   operator_,  ///< acts for an operator; may end the session of any user
   importer,   ///< `skald import`: begins the sessions of users, and fills their queues
-  sink,       ///< feeds a queue to an external system; publishes only dead letters
+  sink,       ///< feeds a queue to an external system
   rule,       ///< publishes the rows of a sink of type `mqtt`
 };
 

@@ -149,6 +149,7 @@ void Bridge::tick(std::uint64_t now_ms) {
     check_releasing(now_ms);
     check_backlog(now_ms);
     relay_.retained().tick(now_ms);
+    relay_.copies().tick(!relay_.subscriber(Side::remote).is_done(), now_ms);
     note_refusals(now_ms);
     go_on(now_ms);
     waits_ = {};
@@ -522,6 +523,9 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
       if (!pending.admits(request, now_ms)) return;
       pending.sent(std::move(request), now_ms);
       end(side).send(*packet);
+      const auto& [filter, options] = packet->entries.front();
+      if (side == Side::remote && options.retain_handling == codec::RetainHandling::send)
+        relay_.copies().asked(filter, now_ms);
     }
     subscriber.sent();
     if (aside) subscriber.answered(id, false);

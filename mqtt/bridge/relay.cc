@@ -55,6 +55,7 @@ std::string message_on(std::string_view topic) {
 
 Relay::Relay(const Settings& settings)
     : topics_(settings.topics),
+      stored_(settings.retained),
       state_topic_(settings.local_state_topic()),
       watches_(PendingRequests(settings.options.set_aside_after),
                PendingRequests(settings.options.set_aside_after)),
@@ -77,6 +78,7 @@ void Relay::begin(std::uint64_t now_ms) {
     received_[side].clear();
     watches_[side].begin(now_ms);
   }
+  copies_ = {};
   if (link_to(Side::remote).fresh) retained_.forget();
   retained_.begin(watches_[Side::remote].pongs(), now_ms);
 }
@@ -118,10 +120,27 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
     drop(from, message, message_on(message.topic) + " has no topic without its prefix");
   } else if (from == Side::remote && name->topic == state_topic_) {
     drop(from, message, message_on(message.topic) + " would replace the state of the bridge");
+  } else if (from == Side::remote && is_known_copy(message, name->topic)) {
+    copies_.seen(message.topic, arrival.now_ms);
+    acknowledge(from, message);
   } else {
     return pass_on(arrival, message, *name);
   }
   return {};
+}
+
+/// True for a copy that the node retains already, and for about as long. An old session may have
+/// queued live messages of QoS 1 and 2, which look the same.
+bool Relay::is_known_copy(const codec::PublishView& message, std::string_view local_topic) const {
+  constexpr std::uint64_t kRoundingS = 2;
+  if (!message.retain || !copies_.is_copy(message.topic) ||
+      (message.qos != QoS::at_most_once && !link_to(Side::remote).fresh))
+    return false;
+  const auto [stored, left_s] = stored_(local_topic);
+  return stored && stored->payload() == message.payload &&
+         stored->properties().starts_with(message.forward_properties) &&
+         left_s.has_value() == message.message_expiry_s.has_value() &&
+         (!left_s || (*left_s > 0 && *left_s + kRoundingS >= *message.message_expiry_s));
 }
 
 Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& message,
@@ -165,6 +184,7 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
   watches_[to].sent(std::move(request), arrival.now_ms);
   ++passages_[from].passed;
+  if (from == Side::remote && message.retain) copies_.seen(message.topic, arrival.now_ms);
   clients_[to].send(head, message.payload);
   of_qos_2_[to][message.packet_id] = message.qos == QoS::exactly_once;
   lowered_[to].reset(message.packet_id);

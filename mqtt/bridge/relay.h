@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "mqtt/bridge/pending_requests.h"
+#include "mqtt/bridge/retained_copies.h"
 #include "mqtt/bridge/retained_sync.h"
 #include "mqtt/bridge/settings.h"
 #include "mqtt/bridge/side.h"
@@ -83,6 +84,7 @@ class Relay {
   const PendingRequests& pending(Side side) const { return watches_[side]; }
   Subscriber& subscriber(Side side) { return subscribers_[side]; }
   const Subscriber& subscriber(Side side) const { return subscribers_[side]; }
+  RetainedCopies& copies() { return copies_; }
   RetainedSync& retained() { return retained_; }
 
  private:
@@ -97,6 +99,7 @@ class Relay {
   Outcome publish(const Arrival& arrival, const client::Event& event);
   Outcome pass_on(const Arrival& arrival, const codec::PublishView& message,
                   const TopicMap::Translation& name);
+  bool is_known_copy(const codec::PublishView& message, std::string_view local_topic) const;
   void remember_retained(Side from, const codec::PublishView& message,
                          const TopicMap::Translation& name);
   void drop(Side from, const codec::PublishView& message, std::string why);
@@ -106,10 +109,12 @@ class Relay {
   Outcome acked(Side from, const client::Event& ack);
 
   const TopicMap topics_;
+  const decltype(Settings::retained) stored_;
   const std::string state_topic_;  // the bridge's state topic at this node
   Both<PendingRequests> watches_;
   Both<Subscriber> subscribers_;
   RetainedSync retained_;
+  RetainedCopies copies_;  // of the other broker
   Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
   Both<DirectionCounters> passages_;
   std::string refusal_;

@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/bridges.h"
 #include "config/options.h"
+#include "mqtt/publication.h"
 
 namespace skald::bridge {
 
@@ -19,6 +22,11 @@ struct Settings {
   std::vector<config::BridgeTopic> topics;  // parsed from options.topics
   std::uint32_t max_packet_size = 0;        // the local node's Maximum Packet Size
   std::uint16_t receive_maximum = 65535;    // the local node's Receive Maximum
+  /// The local node's retained message of a topic, and the seconds that it has left, if it expires.
+  using Retained = std::pair<mqtt::PublicationRef, std::optional<std::uint64_t>>;
+  std::function<Retained(std::string_view topic)> retained = [](std::string_view) {
+    return Retained{};
+  };
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);

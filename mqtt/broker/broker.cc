@@ -63,7 +63,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
       feeds_(loop_, inbox_),
       departures_(loop_, inbox_),
       attachments_(loop_, inbox_, departures_),
-      sessions_(loop_, inbox_, feeds_, direct_),
+      sessions_(loop_, inbox_, feeds_, direct_, consumers_),
       held_(loop_, {.stored_limits = stored_limits_,
                     .inbox = inbox_,
                     .open = open_,

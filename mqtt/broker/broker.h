@@ -243,15 +243,15 @@ class Broker final : public ConnectionHost {
   Attachments attachments_;
   DirectMessages direct_{loop_, inbox_};
   ReceiptCalls receipts_{loop_, inbox_};
+  QueueCalls queues_{loop_, inbox_};
+  Consumers consumers_{loop_, queues_, departures_};
   PersistentSessions sessions_;
   OpenPublishes open_{loop_, departures_, sessions_};
   NodeDeliveries nodes_{loop_, open_};
   RemoteHolds remote_holds_{loop_};
   InboxInserts inserts_{loop_, {tenant_limits_, stored_limits_, inbox_, open_}};
-  QueueCalls queues_{loop_, inbox_};
   QueueAppends appends_{loop_, queues_, open_, stored_limits_};
   DeclaredQueues declared_{loop_, queues_};
-  Consumers consumers_{loop_, queues_, departures_};
   DeclaredStreams streams_{loop_, inbox_, queues_};
   StreamFetches fetches_{loop_};
   Histories histories_{loop_, fetches_};

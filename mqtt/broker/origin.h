@@ -13,20 +13,18 @@ enum class Origin : std::uint8_t {
   rule,     ///< a row of a sink of type `mqtt`
   delayed,  ///< a delayed message that is due
   will,
-  presence,     ///< also the start or end of a problem
-  birth_copy,   ///< the retained copy of a Sparkplug birth
-  dead_letter,  ///< of a sink
-  direct,       ///< an operator's message to one client
-  retained,     ///< the copy for a new subscription of a persistent session
+  presence,    ///< also the start or end of a problem
+  birth_copy,  ///< the retained copy of a Sparkplug birth
+  direct,      ///< an operator's message to one client
+  retained,    ///< the copy for a new subscription of a persistent session
 };
 
 struct OriginRules {
   /// Tells whether a message is delivered or stored after its tenant has used up its share.
   enum class Allowance : std::uint8_t {
     none,
-    passes,     ///< it may reach consumers that keep up
-    stores,     ///< it may also be stored for absent ones, until the allowance is used up
-    unlimited,  ///< only the limit of its receiver counts
+    passes,  ///< it may reach consumers that keep up
+    stores,  ///< it may also be stored for absent ones, until the allowance is used up
   };
   /// Which tenant::WritePace it keeps.
   enum class Pace : std::uint8_t { none, messages, requests };
@@ -55,7 +53,6 @@ constexpr OriginRules rules_of(Origin origin) {
     case Origin::will:        return {false, Allowance::stores,    Pace::none,     false, true};
     case Origin::presence:    return {false, Allowance::stores,    Pace::none,     false, true};
     case Origin::birth_copy:  return {false, Allowance::stores,    Pace::none,     false, false};
-    case Origin::dead_letter: return {false, Allowance::unlimited, Pace::none,     true,  false};
     case Origin::direct:      return {false, Allowance::none,      Pace::requests, false, false};
     case Origin::retained:    return {false, Allowance::passes,    Pace::messages, false, false};
   }

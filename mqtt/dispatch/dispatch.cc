@@ -6,6 +6,7 @@
 #include "config/base/assert.h"
 #include "config/base/random.h"
 #include "config/filters.h"
+#include "config/problems/kinds.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
 #include "mqtt/topic/topic.h"
@@ -294,6 +295,16 @@ void Dispatch::merge_local(MatchEntry& entry) {
   }
 }
 
+void Dispatch::note_no_receiver(const mqtt::PublicationView& publication, mqtt::TimeMs now_ms) {
+  const std::string_view topic = publication.topic;
+  if (publication.info.retain || topic.starts_with('$') ||
+      !received_.is_usually_received(group_hash(publication.tenant, topic), now_ms))
+    return;
+  workspace_.symptoms.add(problem::Kind::subscribers_gone, publication.tenant,
+                          topic.substr(0, topic.find('/', 1)),
+                          [&] { return "nobody gets " + problem::shown(topic) + " any more"; });
+}
+
 PublishResult Dispatch::publish(const MatchEntry& entry, mqtt::PublicationView& publication,
                                 Session* publisher, mqtt::TimeMs now_ms) {
   ++counters_.publications;
@@ -303,7 +314,12 @@ PublishResult Dispatch::publish(const MatchEntry& entry, mqtt::PublicationView& 
   const bool elsewhere = !entry.routes.nodes.empty();
   if (entry.receivers.empty() && entry.other_loops == 0 && !inboxes_or_groups && !elsewhere) {
     ++counters_.no_subscribers;
+    if (publication.info.qos != QoS::at_most_once) note_no_receiver(publication, now_ms);
     return {};
+  }
+  if (publication.info.qos != QoS::at_most_once && now_ms >= entry.next_note_ms) [[unlikely]] {
+    if (&entry != &uncached_) entry.next_note_ms = now_ms + ReceivedTopics::kStepMs;
+    received_.received(group_hash(publication.tenant, publication.topic), now_ms);
   }
   forms_.reset(publication, now_ms);
   deliver_local(entry, publication, publisher);

@@ -29,6 +29,7 @@
 #include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/inbox_rights.h"
 #include "mqtt/dispatch/match_cache.h"
+#include "mqtt/dispatch/received_topics.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dispatch/to_nodes.h"
 #include "mqtt/dist/route_snapshot.h"
@@ -161,11 +162,6 @@ class Dispatch {
   /// InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                          mqtt::PublicationView& publication);
-  /// The same for one queue, which must last until queues() is cleared.
-  PublishResult put_into(const dist::QueueReceiver& queue) {
-    queues_.push_back(&queue);
-    return {.matched = true, .pending = true, .only_stored = true};
-  }
   /// Delivers to `routes`, one slice of a large set of persistent subscribers (see
   /// InboxMatches::of). The deliveries appear in inserts() and take_unlogged().
   void deliver_slice(const mqtt::PublicationRef& publication,
@@ -285,6 +281,7 @@ class Dispatch {
   static void fill_delayed(MatchEntry& entry, std::string_view tenant);
   void find_receivers(MatchEntry& entry, std::string_view tenant, std::string_view topic);
   void limit_groups(MatchEntry& entry) const;
+  void note_no_receiver(const mqtt::PublicationView& publication, mqtt::TimeMs now_ms);
   void merge_local(MatchEntry& entry);
   void deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
                      const session::Session* publisher);
@@ -340,6 +337,7 @@ class Dispatch {
   std::vector<LocalSubscription> found_;  // local subscriptions in the current match
   MatchCache cache_;
   MatchEntry uncached_;
+  ReceivedTopics received_;
   LastTenant last_tenant_;
   std::string last_topic_;  // the topic whose matches last_entry_ holds
   MatchEntry* last_entry_ = nullptr;

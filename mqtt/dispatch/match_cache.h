@@ -62,6 +62,7 @@ struct MatchEntry {
   std::uint32_t groups_left_out = 0;  // matching groups skipped because of FanOut::max_groups
   dist::Matches routes;
   std::size_t weight = 0;  // bytes that this entry's lists added to the cache's size in weigh()
+  mutable std::uint64_t next_note_ms = 0;  // for ReceivedTopics
 
   bool has_inboxes_or_groups() const { return routes.inboxes != nullptr || !groups.empty(); }
 };

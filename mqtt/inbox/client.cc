@@ -28,6 +28,11 @@ std::size_t weight_of(const queue::Operation& operation) {
         if constexpr (requires { one.member; }) bytes += one.member.client_id.size();
         if constexpr (requires { one.settings; }) bytes += one.settings.dead_letters.size();
         if constexpr (requires { one.runs; }) bytes += 2 * kNumberBytes * one.runs.size();
+        if constexpr (requires { one.topics; })
+          bytes += one.topics.value_or("").size() + one.user.value_or("").size();
+        if constexpr (requires { one.words; }) {
+          for (const auto& [claim, words] : one.words) bytes += 2 * kNumberBytes + words.size();
+        }
         if constexpr (requires { one.block; }) {
           bytes += one.block.size() + 2 * kNumberBytes * one.heads.size() +
                    kOperationBytes * one.once.size();
@@ -246,7 +251,8 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
     if (!is_throttled(head)) return false;
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
     if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
-    InsertThrottle::Item item{publication, head, token};
+    InsertThrottle::Item item{publication, head, token,
+                              level_for(target.name) >= queue::kOutcomeLevel};
     item.insert.targets.push_back(target);
     if (!throttle_.keep(throttle_key, std::move(item))) {
       without_room.push_back(std::move(target));
@@ -279,6 +285,7 @@ void Client::route(const mqtt::PublicationRef& publication, const Insert& option
 /// Sends the inserts that the throttle has released; each has one target. spread_ needs no update,
 /// because insert() counted them as pending when it held them back.
 void Client::send_held() {
+  for (const Probe& probe : throttle_.take_probes()) submit(probe.name, probe, 0);
   for (auto& [throttle_key, item] : throttle_.take_ready()) {
     const std::string key = inbox_prefix(item.insert.targets.front().name);
     std::vector<Insert::Target> targets = std::exchange(item.insert.targets, {});
@@ -405,6 +412,11 @@ void Client::finish(Sent& sent, std::uint32_t operation, std::span<const Operati
   const std::uint64_t token = sent.batch.tokens[operation];
   if (!results.empty() && results.front().result == Result::wrong_range) {
     return keep_returned(sent, operation, {std::move(done), {}, token});
+  }
+  if (const auto* probe = std::get_if<Probe>(&done); probe != nullptr && probe->share) {
+    const bool pressed = !results.empty() && results.front().result == Result::pressed;
+    throttle_.answered(InsertThrottle::key_of(probe->name),
+                       pressed ? InsertThrottle::Answer::pressed : InsertThrottle::Answer::room, 0);
   }
   if (token == 0) return;
   Completion completion{.token = token, .result = {}, .failures = {}};

@@ -3,8 +3,8 @@
 //
 // * An inbox answers an insert with Result::pressed if its session is connected and its queue is
 //   more than half full. Offline sessions never hold messages up.
-// * Further messages then wait here, in order, until the inbox reports a shorter queue. Single
-//   messages are sent as probes, at growing intervals.
+// * Further messages then wait here, in order, until the inbox reports a shorter queue. A Probe
+//   asks it at growing intervals; below queue::kOutcomeLevel, a message has to.
 // * The inserts in flight to an inbox, from all loops of all nodes, fit into the other half of its
 //   queue, in messages and in bytes.
 // * A message waits at most `wait_us`. Then it is sent, and the inbox takes it or counts a drop.
@@ -43,6 +43,7 @@ class InsertThrottle {
     mqtt::PublicationRef publication;
     Insert insert;
     std::uint64_t token = 0;
+    bool may_probe = false;  ///< its range has queue::kOutcomeLevel
   };
   /// Call tick() at this interval while inserts are held back.
   static constexpr std::uint64_t kTickUs = 5000;
@@ -73,6 +74,8 @@ class InsertThrottle {
   void answered(Key inbox, Answer answer, std::size_t bytes);
   /// Removes and returns the held inserts that may now be sent. They already count as in flight.
   std::vector<std::pair<Key, Item>> take_ready() { return std::exchange(ready_, {}); }
+  /// The same for probes, each of which counts as a message of 0 bytes.
+  std::vector<Probe> take_probes() { return std::exchange(probes_, {}); }
   void tick(std::uint64_t now_us);
 
   /// True if an insert with this token waits here. Always false for token 0.
@@ -131,6 +134,7 @@ class InsertThrottle {
   std::vector<Key> watched_;
   absl::flat_hash_map<std::uint64_t, std::uint32_t> tokens_;  // number of waiting items, by token
   std::vector<std::pair<Key, Item>> ready_;
+  std::vector<Probe> probes_;
   std::size_t waiting_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t slow_total_ = 0;

@@ -47,6 +47,10 @@ bool is_half_full(const Inbox& inbox) {
          inbox.traffic().counted_bytes > inbox.quota->max_bytes / 2;
 }
 
+bool nears_share(const Session& session, const queue::Share& share) {
+  return session.online() && share != queue::kNoShare && !is_within(share, *session.inbox, 2);
+}
+
 }  // namespace
 
 void StateMachine::run(Work& work, const Insert& insert) {
@@ -105,17 +109,20 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   const Seq seq = enqueue(work, session, target, content, counts);
   if (insert.once) remember(work, session, publisher, info.sequence, insert.done_below);
   const Result result = deliver(work, session, seq, shared, target, insert.retained_feed);
-  const bool nears_share =
-      session.online() && insert.share != queue::kNoShare && !is_within(insert.share, inbox, 2);
-  return nears_share ? Result::pressed : result;
+  return nears_share(session, insert.share) ? Result::pressed : result;
 }
 
 void StateMachine::run(Work& work, const Probe& probe) {
   const Found found = find(probe.name);
   if (found.result != Result::done) return refuse(work, found.result);
-  if (found.session != nullptr && found.session->inbox != nullptr &&
-      !passes_through(*found.session, work.context.level))
-    refuse(work, Result::full);
+  const Session* session = found.session;
+  if (session == nullptr || session->inbox == nullptr) return;
+  if (!probe.share) {
+    if (!passes_through(*session, work.context.level)) refuse(work, Result::full);
+  } else if ((session->online() && is_half_full(*session->inbox)) ||
+             nears_share(*session, *probe.share)) {
+    refuse(work, Result::pressed);
+  }
 }
 
 void StateMachine::run(Work& work, const HandOver& hand_over) {

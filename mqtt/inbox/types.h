@@ -384,10 +384,13 @@ struct SetQuota {
 /// no. It changes nothing, and needs queue::kShareLevel.
 struct Probe {
   Name name;
+  /// If present, it asks instead whether an Insert with this share would get Result::pressed.
+  std::optional<queue::Share> share{};
 
   void fields(auto& f) {
     f.check(f.since(queue::kShareLevel));
     f(name);
+    if (f.since(queue::kOutcomeLevel)) f(share);
   }
 };
 

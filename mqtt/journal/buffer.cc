@@ -7,8 +7,14 @@
 
 namespace skald::journal {
 
+static std::string operation_of(const Event& event) {
+  return event.text.substr(0, event.text.find(' '));
+}
+
 void Buffer::add(Event event, std::uint64_t now_ms) {
-  const Event rest{event.kind, "further ones; the log has them all", event.by, event.tenant};
+  const std::string which = event.kind == Kind::command ? " of " + operation_of(event) : "";
+  const Event rest{event.kind, "further ones" + which + "; the log has them all", event.by,
+                   event.tenant};
   const bool has_place = added_.size() < kWaitingMax || added_.contains(rest);
   if (!has_place || ++added_[rest] > kEventsPerMinute) return void(sum(rest, now_ms));
   event.at_ms = now_ms;
@@ -20,9 +26,12 @@ Buffer::Summed Buffer::sum(Event event, std::uint64_t now_ms) {
   const auto is_alike = [&event](const auto& one) {
     return one.first.kind == event.kind && one.first.tenant.empty() == event.tenant.empty();
   };
-  const bool has_place =
-      sums_.contains(event) || std::cmp_less(std::ranges::count_if(sums_, is_alike), kSumsMax);
-  if (!has_place)
+  const auto fits = [&](std::size_t most) {
+    return sums_.contains(event) || std::cmp_less(std::ranges::count_if(sums_, is_alike), most);
+  };
+  const bool has_place = fits(event.kind == Kind::read ? kSumsMax / 2 : kSumsMax);
+  if (!has_place && event.kind == Kind::read) event.text = operation_of(event) + " ...";
+  if (!fits(kSumsMax))
     event = {event.kind, "further ones", {}, event.tenant.empty() ? "" : "(others)", 0};
   const auto [at, is_new] = sums_.try_emplace(event, event);
   if (is_new) at->second.at_ms = now_ms;

@@ -3,8 +3,9 @@
 // One for each process; a pure core. Times are wall time, in ms since 1970.
 //
 // Bounds: kWaitingMax events and as many minutes wait; further ones are dropped, and an event marks
-// the gap. In each minute, an operator or a tenant gets kEventsPerMinute events of one kind, and
-// the rest is one sum. Each kind has kSumsMax sums; further ones become one.
+// the gap. In each minute, an operator or a tenant gets kEventsPerMinute events of one kind or
+// command, and the rest is one sum. Each kind has kSumsMax sums; further ones become one. Beyond
+// half of them, reads keep only operation and author.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +22,7 @@ class Buffer {
   static constexpr std::size_t kWaitingMax = 4096;
   static constexpr std::size_t kBatchMax = 256;
   static constexpr std::uint64_t kEventsPerMinute = 100;
-  static constexpr std::size_t kSumsMax = 16;
+  static constexpr std::size_t kSumsMax = 32;
   static constexpr std::size_t kTextBytes = 1024;
 
   explicit Buffer(std::string node_name) : name_(std::move(node_name)) {}

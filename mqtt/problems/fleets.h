@@ -32,6 +32,9 @@ class Fleets {
   static std::string report_of(ClientCounts counts);
   /// Takes the report_of() each node, once a second. If one is unreadable, it judges nothing.
   void look(const std::vector<std::string_view>& reports, std::uint64_t now_ms, Symptoms& symptoms);
+  void forget_if(auto is_gone) {
+    std::erase_if(fleets_, [&is_gone](const auto& one) { return is_gone(one.first); });
+  }
 
  private:
   struct Fleet {

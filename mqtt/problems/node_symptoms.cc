@@ -26,7 +26,8 @@ void add_service(const std::string& name, const Readings& now, Symptoms& to) {
            now.waits_for.empty() ? "it is starting" : now.waits_for);
   } else if (!now.has_lease) {
     to.add(Kind::node_not_serving, {}, name,
-           "its copies of subscriptions and retained messages are not current");
+           "its copies of subscriptions and retained messages are not current" +
+               (now.refusal.empty() ? "" : ": " + now.refusal));
   } else if (state.readiness == node::Readiness::lacks_seats) {
     to.add(Kind::node_catching_up, {}, name, now.waits_for);
   }
@@ -36,11 +37,12 @@ void add_disk(const std::string& name, const Readings::Disk& before, const Readi
               Symptoms& to) {
   const Readings::Disk& disk = now.disk;
   const std::string which = "the disk of " + disk.path;
-  if (disk.writing_ms >= kHangsMs) {
+  const bool refuses = now.state.disk_full && now.state.cannot_commit;
+  if (disk.writing_ms >= kHangsMs && !refuses) {
     to.add(Kind::disk_hangs, {}, name,
            which + " has not finished a write for " + duration_text(disk.writing_ms / 1000));
   }
-  if (now.state.disk_full && now.state.cannot_commit) {
+  if (refuses) {
     to.add(Kind::disk_fails, {}, name, which + " refuses writes");
   } else if (now.state.disk_full && now.state.limits_room()) {
     to.add(Kind::disk_full, {}, name, which + " has less free space than node.disk_reserve_bytes");
@@ -99,23 +101,20 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
   }
 }
 
-/// The counter starts again when the sink or bridge does.
-std::uint64_t newly_given_up(const std::vector<Readings::Integration>& before,
-                             const Readings::Integration& now) {
+/// The counter starts again when the bridge does.
+std::uint64_t newly_dropped(const std::vector<Readings::Integration>& before,
+                            const Readings::Integration& now) {
   const auto old = std::ranges::find(before, now.name, &Readings::Integration::name);
-  return now.given_up - (old == before.end() || old->given_up > now.given_up ? 0 : old->given_up);
+  return now.dropped - (old == before.end() || old->dropped > now.dropped ? 0 : old->dropped);
 }
 
 void add_integrations(const Readings& before, const Readings& now, Symptoms& to) {
   for (const Readings::Integration& sink : now.sinks) {
     if (!sink.trouble.empty()) to.add(Kind::sink_failing, {}, sink.name, sink.trouble);
-    if (const std::uint64_t count = newly_given_up(before.sinks, sink))
-      to.add(Kind::dead_letters, sink.tenant, "dead:" + sink.name,
-             "they come from the sink " + sink.name, count);
   }
   for (const Readings::Integration& bridge : now.bridges) {
     if (!bridge.trouble.empty()) to.add(Kind::bridge_failing, {}, bridge.name, bridge.trouble);
-    if (const std::uint64_t count = newly_given_up(before.bridges, bridge)) {
+    if (const std::uint64_t count = newly_dropped(before.bridges, bridge)) {
       to.add(Kind::messages_skipped, {}, "bridge " + bridge.name,
              "it drops messages that are refused, too large, or of QoS 0 for a slow link", count);
     }

@@ -25,7 +25,7 @@ std::string text_of(const Change& change) {
   if (change.begins)
     return std::string(name_of(problem.info().severity)) + " " + title + ": " + problem.detail;
   const std::uint64_t end_ms = problem.count > 0 ? problem.last_ms : change.at_ms;
-  return title + " has ended after " +
+  return title + " has ended; it lasted " +
          duration_text((end_ms - std::min(end_ms, problem.since_ms)) / 1000) +
          (problem.count > 0 ? "; cases: " + std::to_string(problem.count) : "");
 }

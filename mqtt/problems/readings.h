@@ -30,9 +30,8 @@ struct Readings {
   /// A sink or a bridge that runs on this node.
   struct Integration {
     std::string name;
-    std::string trouble{};  ///< empty: it works
-    std::string tenant{};
-    std::uint64_t given_up = 0;  ///< dead letters of a sink; dropped messages of a bridge
+    std::string trouble{};      ///< empty: it works
+    std::uint64_t dropped = 0;  ///< by a bridge
   };
 
   Time now{};
@@ -40,6 +39,7 @@ struct Readings {
   node::State state{};
   bool has_lease = true;
   std::string waits_for{};  ///< why it does not serve, or is not ready
+  std::string refusal{};    ///< why other nodes refuse its connections
   /// The loops and stores that owe an answer, each with the time since it was asked, in ms.
   std::map<std::string, std::uint64_t> unanswered{};
   Disk disk{};

@@ -46,7 +46,10 @@ Key Tracker::place_for(const Key& key, std::uint64_t now_ms) {
   }
   const Key& wanted = of_tenant < kSubjectsMax ? key : others;
   if (of_kind < kTenantsMax || series_.contains(wanted)) return wanted;
-  if (ended == series_.end()) return {key.kind, {}, others.subject};
+  if (ended == series_.end()) {
+    const bool has_place = of_kind < 2 * kTenantsMax || series_.contains(others);
+    return has_place ? others : Key{key.kind, {}, others.subject};
+  }
   series_.erase(ended);
   return wanted;
 }
@@ -65,7 +68,8 @@ void Tracker::add(Symptom symptom, Time now) {
   const std::uint64_t pause_ms = is_new ? 0 : now.steady_ms - series.last_ms;
   if (is_new || pause_ms > 0) {
     series.quiet_ms =
-        counts ? std::clamp(2 * pause_ms, kEventsQuietMs, kQuietMaxMs) : kStateQuietMs;
+        counts ? std::clamp(std::max(2 * pause_ms, series.quiet_ms), kEventsQuietMs, kQuietMaxMs)
+               : kStateQuietMs;
     series.last_ms = now.steady_ms;
     series.problem.detail =
         key.subject == symptom.key.subject ? "" : for_example(symptom.key.subject);

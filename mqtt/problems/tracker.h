@@ -1,9 +1,9 @@
 // Turns the symptoms of one node into its problems, by the Threshold of their kind.
 //
 // A state ends once it has not been reported for kStateQuietMs, or for kEventsQuietMs if it has
-// just been a problem before. A series of events ends after kEventsQuietMs, or after twice its last
-// pause if that is longer. So a device that fails every five minutes is one lasting problem, and
-// not a new one each time.
+// just been a problem before. A series of events ends after kEventsQuietMs, or after twice its
+// longest pause if that is longer. So a device that fails every five minutes is one lasting
+// problem, and not a new one each time.
 //
 // Bounds: those of Symptoms, but a kind has at most kTenantsMax subjects over all its tenants.
 #pragma once

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/base/fields.h"
+#include "mqtt/auth/stored_user.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/problems/node_symptoms.h"
 
@@ -30,6 +31,11 @@ std::vector<std::string> differing_keys(std::string_view one, std::string_view o
   return keys;
 }
 
+/// A node that was cut off has seen these of a healthy cluster.
+bool blames_others(Kind kind) {
+  return kind == Kind::node_silent || kind == Kind::no_leader || kind == Kind::redundancy_low;
+}
+
 /// Adds what `node` sees to what others see of the same problem.
 void unite(std::map<Key, Problem>& all, NodeId node, const Problem& seen) {
   const auto [at, is_new] = all.try_emplace(seen.key, seen);
@@ -45,7 +51,7 @@ void unite(std::map<Key, Problem>& all, NodeId node, const Problem& seen) {
 
 /// Kinds travel by name. Those of a later release count as left out.
 void Watch::Report::fields(auto& f) {
-  f(name, started_ms, is_sound, left_out);
+  f(name, started_ms, is_sound, leased_ms, left_out);
   f.list(problems, [&f](Problem& one) {
     std::string_view kind = one.info().name;
     f(kind, one.key.tenant, one.key.subject, one.detail, one.since_ms, one.count, one.last_ms);
@@ -70,9 +76,17 @@ Watch::Ready Watch::look(Readings now) {
   add_shared_symptoms(now, symptoms);
   add(symptoms.take());
   const std::vector<Problem> own = tracker_.look(std::exchange(symptoms_, {}), now.now);
-  tell(own, now);
   ready.changes = merge(own, now);
-  report(ready, now);
+  if (!now.has_lease || leased_ms_ == 0) leased_ms_ = now.has_lease ? now.now.wall_ms : 0;
+  if (!now.has_lease && !ready.changes.empty() && doubted_ms_ == 0) doubted_ms_ = now.now.wall_ms;
+  while (!unreported_.empty() &&
+         (doubted_ms_ == 0 ? unreported_.front().first + kHandOverMs < now.now.steady_ms
+                           : unreported_.size() > kUnsentMax))
+    unreported_.pop_front();
+  const bool is_in_doubt = stays_in_doubt(now);
+  for (const Change& change : ready.changes) unreported_.emplace_back(now.now.steady_ms, change);
+  tell(own, now);
+  if (!is_in_doubt) report(ready, now);
   before_ = std::move(now);
   return ready;
 }
@@ -108,6 +122,13 @@ void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
   }
   for (const auto& [key, nodes] : differing)
     to.add(Kind::settings_differ, {}, key, name_ + " has another value than " + nodes.substr(2));
+  if (now.records && now.records != before_.records) {
+    fleets_.forget_if([&now](const std::string& tenant) {
+      const std::string_view state =
+          now.records->find(records::key_of(records::Kind::tenant, tenant));
+      return !state.empty() && state != auth::kTenantEnabled;
+    });
+  }
   // A node that is cut off would miss the clients of the others.
   if (now.has_lease) fleets_.look(clients, now.now.steady_ms, to);
 }
@@ -115,17 +136,29 @@ void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
 void Watch::tell(std::vector<Problem> own, const Readings& now) {
   constexpr std::size_t kFixedBytes = 48;
   std::ranges::sort(own, {}, &Problem::rank);
-  Report next{name_, started_ms_, is_sound(now)};
+  // No flood hides another kind, and the first problem of a tenant goes before any second one.
+  std::set<Key> seen;
+  std::vector<Problem> firsts, further;
+  for (Problem& one : own)
+    (seen.insert({one.key.kind, one.key.tenant}).second ? firsts : further)
+        .push_back(std::move(one));
+  std::ranges::move(further, std::back_inserter(firsts));
+  Report next{name_, started_ms_, is_sound(now) && doubted_ms_ == 0, leased_ms_};
+  std::set<Kind> kinds, told_kinds;
   std::size_t bytes = 0;
-  for (Problem& one : own) {
+  for (Problem& one : firsts) {
     bytes += kFixedBytes + one.key.tenant.size() + one.key.subject.size() + one.detail.size();
-    // The first of each kind always goes, so that no flood of one kind hides another.
-    const bool goes = bytes <= kReportBytes || next.problems.back().key.kind != one.key.kind;
+    const bool goes = kinds.insert(one.key.kind).second || bytes <= kReportBytes;
     goes ? next.problems.push_back(std::move(one)) : void(++next.left_out);
   }
+  for (const Problem& one : told_.problems) told_kinds.insert(one.key.kind);
+  const bool is_same =
+      std::ranges::equal(next.problems, told_.problems, {}, &Problem::key, &Problem::key);
+  const std::uint64_t pause_ms =
+      std::max<std::uint64_t>(own_[kProblems].size() / kBytesPerMs, is_same ? kRefreshMs : 0);
   if (told_.started_ms != 0 && next.is_sound == told_.is_sound &&
-      now.now.steady_ms < told_ms_ + kRefreshMs &&
-      std::ranges::equal(next.problems, told_.problems, {}, &Problem::key, &Problem::key))
+      next.leased_ms == told_.leased_ms && kinds == told_kinds &&
+      now.now.steady_ms < told_ms_ + pause_ms)
     return;
   told_ = std::move(next);
   told_ms_ = now.now.steady_ms;
@@ -154,7 +187,10 @@ std::vector<Change> Watch::merge(const std::vector<Problem>& own, const Readings
   std::map<Key, Problem> all;
   for (const Problem& one : own) unite(all, self_, one);
   for (const auto& [node, other] : others_) {
-    for (const Problem& one : other.report.problems) unite(all, node, one);
+    for (const Problem& one : other.report.problems) {
+      if (other.report.is_sound || !blames_others(one.key.kind) || all.contains(one.key))
+        unite(all, node, one);
+    }
   }
   std::vector<Change> changes;
   std::map<Key, bool> was_muted;
@@ -187,9 +223,22 @@ bool Watch::is_reporter() const {
   });
 }
 
+bool Watch::stays_in_doubt(const Readings& now) {
+  if (!now.has_lease) unleased_ms_ = now.now.steady_ms;
+  if (doubted_ms_ == 0) return false;
+  if (now.now.steady_ms < unleased_ms_ + kHandOverMs) return true;
+  const bool was_alone = std::ranges::any_of(others_, [this](const auto& one) {
+    return one.second.report.leased_ms != 0 && one.second.report.leased_ms < doubted_ms_;
+  });
+  if (was_alone) {
+    unreported_.clear();
+    reported_.clear();
+  }
+  doubted_ms_ = 0;
+  return false;
+}
+
 void Watch::report(Ready& ready, const Readings& now) {
-  while (!unreported_.empty() && unreported_.front().first + kHandOverMs < now.now.steady_ms)
-    unreported_.pop_front();
   const auto pass_on = [&](const Change& change) {
     const Key& key = change.problem.key;
     const bool is_muted = change.problem.muted_until_ms != 0;
@@ -198,15 +247,13 @@ void Watch::report(Ready& ready, const Readings& now) {
     ready.reported.push_back(change);
     if (!is_muted || is_owed) unsent_.push_back(change);
   };
-  for (const Change& change : ready.changes) {
-    const bool is_owed = !change.begins && reported_.contains(change.problem.key);
-    if (is_owed)
-      std::erase_if(unreported_,
-                    [&](const auto& one) { return one.second.problem.key == change.problem.key; });
-    is_owed ? pass_on(change) : void(unreported_.emplace_back(now.now.steady_ms, change));
-  }
-  if (is_reporter()) {
-    for (const auto& [at_ms, change] : std::exchange(unreported_, {})) pass_on(change);
+  const bool reports = is_reporter();
+  for (auto& [at_ms, change] : std::exchange(unreported_, {})) {
+    if (reports || reported_.contains(change.problem.key)) {
+      pass_on(change);
+    } else {
+      unreported_.emplace_back(at_ms, std::move(change));
+    }
   }
   for (; unsent_.size() > kUnsentMax; ++messages_dropped_) unsent_.pop_front();
   // A node alone can still tell its connected clients that its disk fails.

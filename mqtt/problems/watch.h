@@ -4,6 +4,10 @@
 // node. All nodes log its changes. Only the *reporter* writes them to the journal and publishes
 // them: that is the longest-running node among those that can store and publish.
 //
+// A node without a lease may be the one that is cut off, so it is *in doubt* until kHandOverMs
+// after the lease has returned. It reports the changes of that time only if no other node has kept
+// its lease.
+//
 // One for each process; a pure core. Bound: a node gossips kReportBytes of problems, errors first.
 #pragma once
 
@@ -22,7 +26,9 @@ namespace skald::problem {
 
 class Watch {
  public:
-  static constexpr std::size_t kReportBytes = 64 << 10;
+  static constexpr std::size_t kReportBytes = 32 << 10;
+  /// A report is gossiped whole, so it changes at this pace, unless it has another kind.
+  static constexpr std::size_t kBytesPerMs = 1;
   /// A report whose problems stay the same is gossiped this often, with their new details.
   static constexpr std::uint64_t kRefreshMs = 10'000;
   /// A new reporter repeats the changes of this time, which its predecessor may have missed.
@@ -69,6 +75,7 @@ class Watch {
     std::string name{};
     std::uint64_t started_ms = 0;  // 0: the node has not told, as Skald 1.1 never does
     bool is_sound = false;
+    std::uint64_t leased_ms = 0;  // since when it has had its lease; 0: it has none
     std::uint64_t left_out = 0;
     std::vector<Problem> problems{};
 
@@ -86,6 +93,7 @@ class Watch {
   void tell(std::vector<Problem> own, const Readings& now);
   std::vector<Change> merge(const std::vector<Problem>& own, const Readings& now);
   bool is_reporter() const;
+  bool stays_in_doubt(const Readings& now);
   void report(Ready& ready, const Readings& now);
 
   const NodeId self_;
@@ -98,6 +106,9 @@ class Watch {
   std::array<std::string, kEntries> own_;
   Report told_;
   std::uint64_t told_ms_ = 0;
+  std::uint64_t leased_ms_ = 0;     // see Report
+  std::uint64_t doubted_ms_ = 0;    // the wall time at which its doubt began, or 0
+  std::uint64_t unleased_ms_ = 0;   // the steady time at which it last had no lease
   std::map<NodeId, Other> others_;  // those that are not dead
   std::vector<Problem> problems_;
   std::deque<std::pair<std::uint64_t, Change>> unreported_;  // of the last kHandOverMs

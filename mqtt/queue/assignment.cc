@@ -29,8 +29,8 @@ class Assignment {
         consumers_(consumers),
         parks_(parks) {}
 
-  void run() {
-    assign_to_members();
+  void run(bool only_given_up) {
+    if (!only_given_up) assign_to_members();
     assign_given_up();
   }
 
@@ -371,8 +371,10 @@ class Assignment {
 
 }  // namespace
 
-void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level) {
-  if (backlog.waiting() > 0) Assignment(header, backlog, consumers, level >= kParkingLevel).run();
+void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
+            bool only_given_up) {
+  if (backlog.waiting() > 0)
+    Assignment(header, backlog, consumers, level >= kParkingLevel).run(only_given_up);
 }
 
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {

@@ -27,8 +27,9 @@ inline constexpr std::size_t kLookAhead = 16'384;
 /// many tries, and for its last one.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
-/// `level` is Step::level.
-void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level);
+/// `level` is Step::level. With `only_given_up`, members get nothing.
+void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
+            bool only_given_up = false);
 
 /// Takes the place of assign() in the queue of delayed messages: gives those that are due to the
 /// consumer of Stage::releases, the earliest first.

@@ -61,13 +61,15 @@ void Backlog::set_aside(Offset offset, Returned::Awaits awaits, std::uint64_t un
   aside_.add(offset, history, segments_.hash_of(offset));
 }
 
-void Backlog::give_up(Offset offset, Reason reason) {
+void Backlog::give_up(Offset offset, Reason reason, std::string_view words) {
   if (header_.settings.dead_letters.empty()) {
     return finish(offset, reason == Reason::rejected ? &Counters::dropped_rejected
                                                      : &Counters::dropped_deliveries);
   }
   take(offset);
-  give_back(offset).reason = reason;
+  Returned& history = give_back(offset);
+  history.reason = reason;
+  history.words = words;
   set_aside(offset, Returned::Awaits::dead_letters);
 }
 

@@ -60,7 +60,7 @@ class Backlog {
   }
   /// Ends the deliveries of a claimed or waiting message, which is not fresh. It is set aside for
   /// the dead letters, or dropped if the queue has none.
-  void give_up(Offset offset, Reason reason);
+  void give_up(Offset offset, Reason reason, std::string_view words = {});
   /// Marks a message as claimed, unless it is fresh.
   void take(Offset offset);
   /// Removes a message that is not fresh, and counts it under `reason`.

@@ -63,6 +63,10 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
                 .ack_timeout_s = settings.ack_timeout_s,
                 .prefetch = settings.prefetch,
                 .delays_retries = settings.retry_delay_s != 0};
+  if (consumer.member.is_persistent()) {
+    const auto member = queue.members().find(rest_of(consumer.member));
+    if (member != queue.members().end()) claims.topics = member->second.topics;
+  }
   auto next = std::ranges::lower_bound(open, from, {}, &Claim::number);
   for (; next != open.end() && claims.messages.size() < kClaimsBytes; ++next) {
     const std::string_view bytes = message(queue, next->offset);
@@ -72,7 +76,7 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
     // A sink would pass the number of tries on to its target, as a property of the message.
     const Returned* history = queue.backlog().history_of(next->offset);
     if (history != nullptr && (!is_sink || is_transfer(consumer.stage)))
-      claims.repeats.push_back({next->number, history->tries, history->reason});
+      claims.repeats.push_back({next->number, history->tries, history->reason, history->words});
   }
   claims.to = next == open.end() ? consumer.last + 1 : next->number;
   return claims;

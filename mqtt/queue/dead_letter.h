@@ -46,6 +46,12 @@ inline std::string as_dead_letter(std::string_view properties, std::string_view 
   return out;
 }
 
+/// Turns a message into a dead letter of the queue `name`. `properties` then holds its properties.
+void mark(auto& message, std::string& properties, std::string_view name, std::string_view reason) {
+  message.properties = properties = as_dead_letter(message.properties, name, reason);
+  if (message.info.marks != kMarksUnknown) ++message.info.marks;
+}
+
 struct Origin {
   std::string_view name;
   /// The message's properties, without the two that as_dead_letter() appended.

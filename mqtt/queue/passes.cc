@@ -47,7 +47,8 @@ std::vector<const Passed*> Passes::of_each_member() const {
     connected.emplace(rest_of(consumer.member), consumer.member.incarnation);
   }
   for (const auto& [rest, membership] : members_) {
-    if (connected.contains({rest, membership.incarnation}) || !SKALD_GUARD(Guard::kAbsentCounts))
+    if (membership.is_barred || connected.contains({rest, membership.incarnation}) ||
+        !SKALD_GUARD(Guard::kAbsentCounts))
       continue;
     if (membership.passed.empty()) return {};
     by_each.push_back(&membership.passed);

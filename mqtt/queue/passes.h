@@ -1,6 +1,6 @@
 // Judges the parked messages of a queue (backlog.h) by what its members have passed (passed.h). A
-// message that every member has passed, absent ones too, is *unreadable*. A group drops it. A
-// declared queue makes it a dead letter if it can, and otherwise keeps it.
+// message that every member has passed, absent ones too unless they are barred, is *unreadable*. A
+// group drops it. A declared queue makes it a dead letter if it can, and otherwise keeps it.
 //
 // A part of a Queue. It has no state of its own.
 #pragma once

@@ -158,8 +158,7 @@ Answer Queue::run(Step& step, const Join& join) {
       SKALD_GUARD(Guard::kResignedStays)) {
     return {.result = Answer::Result::resigned};
   }
-  const std::string rest = rest_of(member);
-  const bool is_known = member.is_persistent() && members_.contains(rest);
+  const bool is_known = member.is_persistent() && members_.contains(rest_of(member));
   const std::size_t most = join.max_members != 0 ? join.max_members : kMaxMembers;
   if ((!is_known && count_members() >= most) || (!is_alive() && !join.may_found)) {
     return {.result = Answer::Result::full};
@@ -169,10 +168,7 @@ Answer Queue::run(Step& step, const Join& join) {
     if (!is_alive()) return {.result = Answer::Result::invalid};
     header_.settings = group_settings();
   }
-  if (member.is_persistent() && members_[rest].incarnation < member.incarnation) {
-    members_[rest] = {member.incarnation};
-    put(step.writes, key_of(prefix_, Tag::member, rest), encoded(members_[rest], step.level));
-  }
+  if (member.is_persistent()) enrol(step, join);
   if (consumes) {
     if (!has_active()) header_.admission.progress_ms = step.now_ms;
     consumers_[join.consumer] = {.member = member,
@@ -184,6 +180,28 @@ Answer Queue::run(Step& step, const Join& join) {
       backlog_.resume(*kept.begin());
   }
   return {.route = header_.route};
+}
+
+void Queue::enrol(Step& step, const Join& join) {
+  const std::string rest = rest_of(join.member);
+  Membership& known = members_[rest];
+  const bool is_new = known.incarnation < join.member.incarnation;
+  const bool has_news =
+      (join.user && join.user != known.user) || (join.topics && join.topics != known.topics);
+  if (known.incarnation > join.member.incarnation || (!is_new && !has_news)) return;
+  if (is_new) known = {join.member.incarnation};
+  if (join.user) known.user = join.user;
+  if (join.topics) known.topics = *join.topics;
+  put(step.writes, key_of(prefix_, Tag::member, rest), encoded(known, step.level));
+}
+
+Answer Queue::run(Step& step, const Bar& bar) {
+  if (step.level < kOutcomeLevel) return {.result = Answer::Result::invalid};
+  const auto found = members_.find(rest_of(bar.member));
+  if (found == members_.end() || found->second.incarnation != bar.member.incarnation) return {};
+  found->second.is_barred = bar.is_barred;
+  put(step.writes, key_of(prefix_, Tag::member, found->first), encoded(found->second, step.level));
+  return {};
 }
 
 Answer Queue::run(Step& step, const Resign& resign) {
@@ -260,11 +278,13 @@ Answer Queue::run(Step& step, const Settle& settle) {
   if (found == consumers_.end()) return {};
   Consumer& consumer = found->second;
   const std::uint64_t bytes_before = backlog_.segments().bytes();
+  const std::map<std::uint64_t, std::string_view> words(settle.words.begin(), settle.words.end());
   for (const Settle::Run& run : settle.runs) {
     const auto first = std::ranges::lower_bound(consumer.claims, run.first, {}, &Claim::number);
     auto end = first;
     for (; end != consumer.claims.end() && end->number - run.first < run.count; ++end) {
-      settle_one(step, settle.consumer, consumer, end->offset, run.outcome);
+      settle_one(step, settle.consumer, consumer, end->offset, run.outcome,
+                 words.contains(end->number) ? words.at(end->number) : std::string_view());
       consumer.changed = true;
     }
     consumer.claims.erase(first, end);
@@ -285,7 +305,7 @@ Answer Queue::run(Step& step, const Settle& settle) {
 }
 
 void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
-                       Outcome outcome) {
+                       Outcome outcome, std::string_view words) {
   switch (outcome) {
     case Outcome::done:
       return backlog_.finish(offset, consumer.stage == Stage::dead_letters ? &Counters::dead_letters
@@ -298,7 +318,7 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
       return try_again(step, offset, false);
     case Outcome::discarded:
       if (step.level < kRetryLevel) return backlog_.finish(offset, &Counters::settled);
-      return backlog_.give_up(offset, Reason::rejected);
+      return backlog_.give_up(offset, Reason::rejected, words);
     case Outcome::unsent:
       backlog_.give_back(offset);
       return;
@@ -477,8 +497,11 @@ void Queue::end_command(Step& step) {
     backlog_.resume(backlog_.aside().next_due().second);
   passes_.drop_unreadable(Step::kWritesMax);
   passes_.compact();
+  // The words of dead letters take memory, so a sink stops while many of them find no room.
+  const bool stops = kind_ == Kind::sink && step.level >= kOutcomeLevel &&
+                     backlog_.aside().given_up().size() >= kMaxReturned;
   delays() ? assign_due(header_, backlog_, consumers_, step.now_ms)
-           : assign(header_, backlog_, consumers_, step.level);
+           : assign(header_, backlog_, consumers_, step.level, stops);
   backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
   write_consumers(step);
   std::string key = key_of(prefix_, Tag::header);
@@ -540,7 +563,7 @@ std::optional<std::uint64_t> Queue::next_due_ms() const {
 
 bool Queue::load(Tag tag, std::string_view rest, std::string_view value) {
   if (tag == Tag::header) return rest.empty() && decode(value, header_);
-  if (tag == Tag::member) return decode(value, members_[std::string(rest)]);
+  if (tag == Tag::member) return !rest.empty() && decode(value, members_[std::string(rest)]);
   Reader key(rest);
   const std::uint64_t first = key.be64();
   if (Segment segment; tag == Tag::segment) {

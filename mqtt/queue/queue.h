@@ -86,6 +86,7 @@ class Queue {
   Answer run(Step& step, const Purge& purge);
   Answer run(Step& step, const MoveBack& move_back);
   Answer run(Step& step, const Remove& remove);
+  Answer run(Step& step, const Bar& bar);
 
   Settings group_settings() const;
   bool has_active() const;
@@ -96,7 +97,8 @@ class Queue {
   void store(Step& step, const std::vector<Append::Head>& heads, std::string block);
   std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
   void settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
-                  Outcome outcome);
+                  Outcome outcome, std::string_view words);
+  void enrol(Step& step, const Join& join);
   void try_again(const Step& step, Offset offset, bool has_ended);
   void blame(const Step& step, const Consumer& consumer, const Claim& claim, Leave::Blame blame);
   void end_consumer(const Step& step, Consumer& consumer, const Leave& leave);

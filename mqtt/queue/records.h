@@ -48,6 +48,9 @@ inline std::string rest_of(LivenessEpoch epoch, std::uint64_t number) {
 inline std::string rest_of(const Member& member) {
   return static_cast<char>(member.by_name) + member.client_id;
 }
+inline Member member_at(std::string_view rest, std::uint64_t incarnation) {
+  return {std::string(rest.substr(1)), rest.front() != 0, incarnation};
+}
 
 using Writes = std::vector<range::Write>;
 inline void put(Writes& writes, std::string key, std::string value) {
@@ -91,10 +94,17 @@ struct Header {
 struct Membership {
   std::uint64_t incarnation = 0;  ///< of its subscription
   Passed passed{};  ///< taken from its last consumer; counts only while it has no active one
+  std::optional<std::string> user{};  ///< absent if it has last joined below kOutcomeLevel
+  /// For a queue of dead letters, the filter that the client has named. It passes other topics,
+  /// because its library would discard them. Empty: all.
+  std::string topics{};
+  /// Its user is deleted, or may no longer consume. So no message waits for it alone.
+  bool is_barred = false;
 
   void fields(auto& f) {
     f(incarnation);
     if (f.since(kParkingLevel)) f(passed);
+    if (f.since(kOutcomeLevel)) f(user, topics, is_barred);
   }
 };
 
@@ -140,10 +150,12 @@ struct Returned {
   Awaits awaits = Awaits::nothing;
   std::uint64_t until_ms = 0;
   Reason reason = Reason::none;
+  std::string words{};  ///< see Settle
 
   void fields(auto& f) {
     f(tries, is_suspect, passed_by);
     if (f.since(kRetryLevel)) f(ends, awaits, until_ms, reason);
+    if (reason == Reason::rejected && f.since(kOutcomeLevel)) f(words);
   }
 };
 

@@ -9,7 +9,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -44,6 +46,9 @@ inline constexpr std::uint32_t kShareLevel = 2;
 /// From this level on, tries are charged only on evidence and are followed by a pause, operators
 /// handle single messages, and messages can be delayed.
 inline constexpr std::uint32_t kRetryLevel = 2;
+/// From this level on, a sink gives its reasons to its queue, a queue knows the users and filters
+/// of its members, and sessions are asked for room without a message.
+inline constexpr std::uint32_t kOutcomeLevel = 3;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
@@ -186,8 +191,14 @@ struct Join {
   std::uint32_t credit = 1;
   std::uint32_t max_members = 0;  ///< member limit of the queue; 0 means kMaxMembers
   bool may_found = true;          ///< false: do not create the queue, as the tenant is at its limit
+  // For the Membership (records.h). If absent, it keeps what it has.
+  std::optional<std::string> user{};
+  std::optional<std::string> topics{};
 
-  void fields(auto& f) { f(consumer, member, qos, credit, max_members, may_found); }
+  void fields(auto& f) {
+    f(consumer, member, qos, credit, max_members, may_found);
+    if (f.since(kOutcomeLevel)) f(user, topics);
+  }
 };
 
 enum class Outcome : std::uint8_t {
@@ -199,8 +210,8 @@ enum class Outcome : std::uint8_t {
   rejected,  ///< a negative ack under `$queue/`, or none in time: requeued, and charged a try
   unsent,    ///< requeued without counting a try
   in_doubt,  ///< dropped, because it may have reached a session that has since ended
-  /// A negative ack under `$share/`. The message leaves the group [MQTT-4.8.2-6]. From kRetryLevel
-  /// on; `done` below.
+  /// A negative ack under `$share/`, or by a sink. The message leaves the group [MQTT-4.8.2-6].
+  /// From kRetryLevel on; `done` below.
   discarded,
 };
 constexpr Outcome highest(Outcome) { return Outcome::discarded; }
@@ -218,6 +229,8 @@ struct Settle {
   ConsumerId consumer;
   std::vector<Run> runs{};
   std::uint32_t credit = 0;  ///< the new credit; 0: unchanged
+  /// Why a sink has discarded a claim, by its number, in words for the dead letter.
+  std::vector<std::pair<std::uint64_t, std::string>> words{};
 
   void add(std::uint64_t claim, Outcome outcome) {
     if (!runs.empty() && runs.back().outcome == outcome &&
@@ -227,7 +240,10 @@ struct Settle {
       runs.push_back({claim, 1, outcome});
     }
   }
-  void fields(auto& f) { f(consumer, runs, credit); }
+  void fields(auto& f) {
+    f(consumer, runs, credit);
+    if (f.since(kOutcomeLevel)) f(words);
+  }
 };
 
 /// The consumer takes no further claims. Its claims above `sent_up_to` are requeued.
@@ -287,9 +303,17 @@ struct Remove {
   void fields(auto& f) { f(offset, to); }
 };
 
+/// Sets Membership::is_barred. The range's leader proposes it, from kOutcomeLevel on.
+struct Bar {
+  Member member;
+  bool is_barred = true;
+
+  void fields(auto& f) { f(member, is_barred); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation =
-    std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge, MoveBack, Remove>;
+using Operation = std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge,
+                               MoveBack, Remove, Bar>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -413,6 +437,7 @@ struct Claims {
     std::uint64_t number = 0;
     std::uint32_t tries = 0;
     Reason reason = Reason::none;
+    std::string words{};  ///< see Settle; only in a Transfer, which never leaves its node
 
     void fields(auto& f) { f(number, tries, reason); }
   };
@@ -422,10 +447,12 @@ struct Claims {
   std::uint32_t ack_timeout_s = Settings{}.ack_timeout_s;
   std::uint32_t prefetch = 0;
   bool delays_retries = false;
+  std::string topics{};  ///< see Membership
 
   void fields(auto& f) {
     f(consumer, from, to, lowest, last, ordered, numbers, messages);
     if (f.since(kRetryLevel)) f(repeats, alone, revoked, ack_timeout_s, prefetch, delays_retries);
+    if (f.since(kOutcomeLevel)) f(topics);
   }
 };
 

@@ -260,7 +260,9 @@ Session::Step Session::on_control(const codec::Frame& frame, mqtt::TimeMs now_ms
   }
   if (state_ != State::connected) return fail(ReasonCode::protocol_error, "unexpected packet");
   if (const auto* ack = std::get_if<codec::Ack>(&packet)) {
+    if (ack->reason_string) workspace_->ack_words = *ack->reason_string;
     on_ack(ack->type, ack->packet_id, ack->reason, now_ms);
+    workspace_->ack_words = {};
     return {Event::handled, 0};
   }
   if (const auto* disconnect = std::get_if<codec::Disconnect>(&packet)) {

@@ -86,6 +86,7 @@ class ClaimAcks {
 struct Workspace {
   Limits limits;                            // apply until the client's tenant is known
   ReceiveRights* receive_rights = nullptr;  // set before a session is restricted
+  std::string_view ack_words;               // the Reason String, while `claim_acks` is called
   ClaimAcks* claim_acks = nullptr;          // set before a claim is sent
   trace::Tracer* tracer = nullptr;          // null: nobody traces anything on this loop
   BufferPool pool;

@@ -84,7 +84,7 @@ void Batcher::pace(const Outcome& outcome, std::uint64_t now_ms) {
     retry_ms_ = now_ms + std::max(random_.between(pause_ms_ / 2, pause_ms_),
                                   std::min(outcome.retry_after_ms, kRetryAfterMaxMs));
   }
-  if (is_resend_) return;
+  if (is_resend_ || !outcome.bad_rows.empty()) return;
   if (!sent_.empty() && !is_taken) size_ = (sent_.size() + 1) / 2;
   // Double the batch size after a success. If the answer was slow, add only a sixteenth, because a
   // doubled batch could time out. Growing is still worthwhile then, because some targets take the
@@ -97,13 +97,14 @@ void Batcher::pace(const Outcome& outcome, std::uint64_t now_ms) {
 Batcher::Settled Batcher::settle(const Outcome& outcome) {
   std::size_t row = 0;
   const auto has_next_arrived = [&] {
-    return outcome.kind == Outcome::Kind::taken ||
-           (row < outcome.taken.size() && outcome.taken[row++]);
+    return (++row <= outcome.taken.size() && outcome.taken[row - 1]) ||
+           outcome.kind == Outcome::Kind::taken;
   };
   Settled settled;
   for (std::size_t i = 0; i < sent_.size(); ++i) {
     std::unique_ptr<Message>& message = waiting_[i];
     bytes_ -= message->size();
+    const auto bad = outcome.bad_rows.lower_bound(row);
     if (message->rows) {
       for (MadeRow& one : std::exchange(*message->rows, {})) {
         if (!has_next_arrived()) message->rows->push_back(std::move(one));
@@ -112,12 +113,18 @@ Batcher::Settled Batcher::settle(const Outcome& outcome) {
     if (message->rows ? message->rows->empty() : has_next_arrived()) {
       settled.taken.push_back(message->packet_id);
       message.reset();
+    } else if (bad != outcome.bad_rows.end() && bad->first < row) {
+      settled.sorted_out.emplace_back(std::move(message), bad->second);
     } else if (outcome.kind == Outcome::Kind::refused && sent_.size() == 1) {
       settled.dead = std::move(message);
     } else {
       bytes_ += message->size();
     }
   }
+  settled.has_others = settled.sorted_out.size() < sent_.size();
+  // The others go again at once, and without new messages, among which would be the next bad one.
+  const std::size_t left = sent_.size() - settled.sorted_out.size() - settled.taken.size();
+  if (!settled.sorted_out.empty()) size_ = left > 0 ? left : std::min(2 * size_, most_);
   const auto end = waiting_.begin() + std::ssize(sent_);
   waiting_.erase(std::remove(waiting_.begin(), end, nullptr), end);
   return settled;

@@ -6,7 +6,8 @@
 //
 // After a failed batch the batch size is halved, and after a success it grows again. This isolates
 // a bad message, and also finds a size that the target can handle. A message that still fails when
-// it is sent alone blocks the sink, if the target may have failed because of it.
+// it is sent alone blocks the sink, if the target may have failed because of it. Halving takes
+// about 15 requests for each bad message, so it is left out if the target names the bad rows.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +40,9 @@ class Batcher {
     std::unique_ptr<Message> dead;     ///< a message that the target refused even when sent alone
     bool is_out_of_tries = false;      ///< `dead` was not refused, but has reached `max_tries`
     std::size_t resent = 0;            ///< messages of the ResendLog that the target accepted
+    /// The messages of Outcome::bad_rows, and whether their batch had others.
+    std::vector<std::pair<std::unique_ptr<Message>, Outcome::BadRow>> sorted_out;
+    bool has_others = false;
   };
 
   /// `options` must outlive this object.

@@ -6,11 +6,14 @@
 #include "config/base/text.h"
 #include "config/sinks.h"
 #include "mqtt/sink/json.h"
+#include "mqtt/sink/partial_write.h"
 #include "mqtt/sink/shaper.h"
 #include "mqtt/sink/times.h"
 
 namespace skald::sink {
 namespace {
+
+constexpr std::size_t kBadRowBytes = 1024;
 
 bool writes_lines(const config::SinkOptions& options) {
   return options.type == config::SinkType::influxdb;
@@ -144,6 +147,9 @@ Outcome outcome_of(const HttpAnswer& answer, const Rows& rows, const config::Sin
   if (is_about_all(status)) return outcome;
   if (status < 500) {
     outcome.kind = Outcome::Kind::refused;
+    if (!writes_lines(options)) return outcome;
+    for (const std::size_t i : refused_lines(answer.body, rows))
+      outcome.bad_rows[i] = {outcome.why, answer.body.substr(0, kBadRowBytes)};
   } else {
     outcome.blame = status == 500 ? Outcome::Blame::batch : Outcome::Blame::unclear;
   }

@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/publication_codec.h"
-#include "mqtt/queue/dead_letter.h"
+#include "config/base/coding.h"
 
 namespace skald::sink {
 
@@ -17,17 +16,16 @@ Message::Message(std::string_view body, std::uint64_t now_ms) : bytes_(body) {
   Reader packet(bytes_);
   topic = packet.raw(packet.be16());
   packet_id = packet.be16();
-  encoded_ = packet.bytes();
+  std::string_view rest = packet.bytes();
   payload = packet.rest();
   // The id of the Message Expiry Interval property. The encoder writes it before the publisher's
   // own properties.
   constexpr char kExpiry = 0x02;
   constexpr std::size_t kExpiryBytes = 5;
-  if (encoded_.starts_with(kExpiry)) {
-    expiry_ms = now_ms + std::uint64_t{1000} * Reader(encoded_.substr(1)).be32();
-    encoded_.remove_prefix(std::min(kExpiryBytes, encoded_.size()));
+  if (rest.starts_with(kExpiry)) {
+    expiry_ms = now_ms + std::uint64_t{1000} * Reader(rest.substr(1)).be32();
+    rest.remove_prefix(std::min(kExpiryBytes, rest.size()));
   }
-  std::string_view rest = encoded_;
   queue::take_envelope(rest, *this);
   properties = read_properties(rest);
 }
@@ -37,17 +35,6 @@ std::size_t Message::size() const {
   if (!rows) return size;
   for (const MadeRow& row : *rows) size += row.size();
   return size;
-}
-
-std::string Message::as_dead_letter(std::string_view queue, std::string_view reason) const {
-  const std::string marked = queue::as_dead_letter(encoded_, queue, reason);
-  mqtt::PublicationView letter;
-  letter.topic = topic;
-  letter.properties = marked;
-  letter.payload = payload;
-  std::string out;
-  mqtt::put_publication(out, letter);
-  return out;
 }
 
 Rows rows_of(const Batch& batch) {

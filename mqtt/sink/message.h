@@ -53,9 +53,6 @@ class Message : public Row {
   /// In bytes, with its rows.
   std::size_t size() const;
   std::size_t row_count() const { return rows ? rows->size() : 1; }
-  /// Encodes this message as a dead letter (mqtt/publication_codec.h). The sink publishes the
-  /// result as a payload, to a topic that names the queue of dead letters.
-  std::string as_dead_letter(std::string_view queue, std::string_view reason) const;
 
   std::uint16_t packet_id = 0;
   /// The rows that the target has not taken yet. Absent: the message is its own single row.
@@ -63,7 +60,6 @@ class Message : public Row {
 
  private:
   const std::string bytes_;
-  std::string_view encoded_;  // the envelope and the properties
 };
 
 /// Messages that go to the target together, in their order.

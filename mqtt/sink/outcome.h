@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,12 @@ struct Outcome {
   bool is_new_connection = false;
   /// True if the target is known to confirm a batch before it has written it.
   bool confirms_early = false;
+  struct BadRow {
+    std::string why;
+    std::string remote_text;
+  };
+  /// After a refusal: the rows that are to blame, by their index, if the target has named them.
+  std::map<std::size_t, BadRow> bad_rows{};
 
   std::string full_text() const { return remote_text.empty() ? why : why + ": " + remote_text; }
 };

@@ -5,6 +5,7 @@
 #include "config/sinks.h"
 #include "mqtt/auth/authority.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/codec/utf8.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::sink {
@@ -20,7 +21,6 @@ std::string printable_reason(std::string_view text) {
 }  // namespace
 
 std::string Sink::queue() const { return std::string(config::kSinkQueue) + options_.name; }
-std::string Sink::dead_queue() const { return std::string(config::kSinkDeadQueue) + options_.name; }
 
 // -- the node
 
@@ -35,11 +35,10 @@ void Sink::connected() {
 void Sink::close(const std::string& why, std::uint64_t now_ms) {
   client_.disconnect();
   batcher_.clear();
-  open_dead_letters_ = 0;
   is_connected_ = is_subscribed_ = false;
   const bool lasts = ++tries_ > kQuietTries;
   if (lasts) note_error(why, now_ms);
-  connect_ms_ = now_ms + (lasts || is_dead_queue_full_ ? 8 * kReconnectMs : kReconnectMs);
+  connect_ms_ = now_ms + (lasts ? 8 * kReconnectMs : kReconnectMs);
 }
 
 std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
@@ -56,8 +55,6 @@ std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
 void Sink::on_event(const Event& event, std::uint64_t now_ms) {
   if (event.kind == Event::Kind::message) {
     on_message(std::make_unique<Message>(event.frame.body, now_ms), now_ms);
-  } else if (event.kind == Event::Kind::ack) {
-    on_dead_letter_ack(event, now_ms);
   } else if (event.kind == Event::Kind::accepted) {
     if (!shaper_) return close("`select` cannot run: " + shaper_.error().message, now_ms);
     codec::Subscribe subscribe;
@@ -84,12 +81,12 @@ void Sink::on_message(std::unique_ptr<Message> message, std::uint64_t now_ms) {
   Outcome refusal{Outcome::Kind::refused};
   if (message->id.empty()) {
     refusal.why = "it was published at a node of a release without sinks";
-    return send_dead_letter(*message, refusal, now_ms);
+    return refuse(*message, refusal, now_ms);
   }
   if (const Status shaped = shaper_->shape(*message); !shaped) {
     refusal.why = options_.select.empty() ? "it cannot be encoded" : "`select` fails for it";
     refusal.remote_text = shaped.error().message;
-    return send_dead_letter(*message, refusal, now_ms);
+    return refuse(*message, refusal, now_ms);
   }
   if (message->row_count() > 0) return batcher_.add(std::move(message));
   if (shaper_->lacked_fields()) {
@@ -102,17 +99,16 @@ void Sink::on_message(std::unique_ptr<Message> message, std::uint64_t now_ms) {
   client_.send(codec::PacketType::puback, message->packet_id);
 }
 
-/// Publishes the dead letter under the packet id of the original message. Its PUBACK then tells
-/// which original to acknowledge.
-void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std::uint64_t now_ms) {
-  const std::string to = dead_queue();
-  codec::PublishHead head;
-  head.topic = to;
-  head.packet_id = message.packet_id;
-  head.qos = codec::QoS::at_least_once;
-  client_.send(head, message.as_dead_letter(queue(), printable_reason(refusal.full_text())));
-  ++open_dead_letters_;
-  if (is_dead_queue_full_) return;
+void Sink::refuse(const Message& message, const Outcome& refusal, std::uint64_t now_ms) {
+  codec::Ack ack;
+  ack.type = codec::PacketType::puback;
+  ack.packet_id = message.packet_id;
+  ack.reason = codec::ReasonCode::implementation_specific_error;
+  ack.reason_string = printable_reason(refusal.full_text());
+  if (!codec::is_mqtt_string(*ack.reason_string)) ack.reason_string.reset();
+  client_.send(ack);
+  ++stats_.dead_letters;
+  const std::string to = std::string(config::kSinkDeadQueue) + options_.name;
   const std::string why = printable_reason(refusal.why);
   note_error(++refused_ < kSuspiciousRun ? "a message goes to " + to + ": " + why
                                          : "every message is refused, and goes to " + to +
@@ -120,26 +116,9 @@ void Sink::send_dead_letter(const Message& message, const Outcome& refusal, std:
              now_ms, printable_reason(refusal.remote_text));
 }
 
-void Sink::on_dead_letter_ack(const Event& ack, std::uint64_t now_ms) {
-  --open_dead_letters_;
-  if (ack.is_final) {  // its queue has counted the refusal
-    note_error("a dead letter is dropped: " + ack.remote_text, now_ms);
-    return client_.send(codec::PacketType::puback, ack.id);
-  }
-  is_dead_queue_full_ = ack.reason != codec::ReasonCode::success;
-  if (!is_dead_queue_full_) {
-    ++stats_.dead_letters;
-    return client_.send(codec::PacketType::puback, ack.id);
-  }
-  note_error("it waits, because " + dead_queue() +
-                 " takes no more dead letters; read, `requeue` or `purge` that queue",
-             now_ms);
-  close(stats_.last_error, now_ms);  // the message returns to its queue
-}
-
 // -- the target
 
-/// Batches wait until all pending acks and dead letters have been written to the node. The caller
+/// Batches wait until all pending acks have been written to the node. The caller
 /// is blocked while it sends a batch, so they would otherwise be delayed.
 std::uint64_t Sink::due_ms() const {
   const bool may_send = is_subscribed_ ? client_.output().empty() : keeps_lines();
@@ -155,10 +134,7 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   for (const std::uint16_t id : settled.taken) client_.send(codec::PacketType::puback, id);
   stats_.delivered += settled.taken.size();
   stats_.resent += settled.resent;
-  if (!settled.taken.empty()) {
-    refused_ = 0;
-    is_dead_queue_full_ = false;
-  }
+  if (!settled.taken.empty()) refused_ = 0;
   target_fails_ = !batcher_.has_target();
   if (target_fails_) {
     ++stats_.failures;
@@ -170,11 +146,15 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   } else if (std::exchange(has_warned_, false)) {
     notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
   }
+  for (const auto& [message, refusal] : settled.sorted_out) {
+    if (settled.has_others) refused_ = 0;
+    refuse(*message, {.why = refusal.why, .remote_text = refusal.remote_text}, now_ms);
+  }
   if (!settled.dead) return;
   Outcome refusal = outcome;
   if (settled.is_out_of_tries)
     refusal.why = "after " + std::to_string(options_.max_tries) + " tries, " + outcome.why;
-  send_dead_letter(*settled.dead, refusal, now_ms);
+  refuse(*settled.dead, refusal, now_ms);
 }
 
 // -- operators
@@ -183,7 +163,7 @@ void Sink::skip(std::string_view id, std::uint64_t now_ms) {
   if (blocking() == nullptr || blocking()->id != id) return;
   Outcome refusal = last_failure_;
   refusal.why = "an operator has skipped it; " + refusal.why;
-  send_dead_letter(*batcher_.take_blocking(), refusal, now_ms);
+  refuse(*batcher_.take_blocking(), refusal, now_ms);
 }
 
 void Sink::note_error(std::string text, std::uint64_t now_ms, std::string remote_text) {
@@ -199,8 +179,7 @@ void Sink::note_error(std::string text, std::uint64_t now_ms, std::string remote
 }
 
 const char* Sink::state() const {
-  if (target_fails_ || is_dead_queue_full_ || tries_ > kQuietTries || refused_ >= kSuspiciousRun)
-    return "failing";
+  if (target_fails_ || tries_ > kQuietTries || refused_ >= kSuspiciousRun) return "failing";
   return is_subscribed_ && batcher_.has_target() ? "running" : "starting";
 }
 

@@ -1,16 +1,16 @@
 // One sink (docs/guides/sinks.md): a client of its own node that consumes the sink's queue.
 //
-// The sink acknowledges a message when the target has confirmed it, or when the queue of dead
-// letters has it, or at once if it has no rows (shaper.h). It stores nothing: the queue redelivers
-// unacknowledged messages to its next connection. Its client id is the same on all nodes, so a node
-// that takes over closes the previous connection.
+// The sink acknowledges a message when the target has confirmed it, or at once if it has no rows
+// (shaper.h). A negative ack makes it a dead letter, with the Reason String as its reason. It
+// stores nothing: the queue redelivers unacknowledged messages to its next connection. Its client
+// id is the same on all nodes, so a node that takes over closes the previous connection.
 //
 // This class does no I/O. Its owner (the shell) connects to the node when wants_node() is true,
 // passes bytes in both directions, and sends each batch to the target. Times are Unix times in
 // milliseconds, and must never decrease.
 //
 // The sink holds at most queue::kMaxCredit messages, and stops reading while their size is at least
-// twice `batch_bytes`, or kAckRoomBytes more while it awaits the ack of a dead letter.
+// twice `batch_bytes`.
 #pragma once
 
 #include <cstdint>
@@ -52,8 +52,6 @@ class Sink {
   static constexpr std::uint32_t kSuspiciousRun = 10;
   static constexpr std::uint64_t kLogEveryMs = 10'000;
   static constexpr std::size_t kReasonBytes = 500;
-  /// The node's ack comes behind the messages that it has already sent.
-  static constexpr std::size_t kAckRoomBytes = 8 << 20;
 
   /// `options` must outlive this object.
   Sink(const config::SinkOptions& options, std::uint64_t seed)
@@ -66,8 +64,7 @@ class Sink {
   void close(const std::string& why, std::uint64_t now_ms);
   bool is_connected() const { return is_connected_; }
   bool reads() const {
-    return batcher_.bytes() + client_.output().size() <
-           2 * std::size_t{options_.batch_bytes} + (open_dead_letters_ > 0 ? kAckRoomBytes : 0);
+    return batcher_.bytes() + client_.output().size() < 2 * std::size_t{options_.batch_bytes};
   }
   /// Returns the number of bytes consumed. It leaves whole packets while reads() is false, so pass
   /// the rest again later.
@@ -96,11 +93,9 @@ class Sink {
  private:
   void on_event(const client::Event& event, std::uint64_t now_ms);
   void on_message(std::unique_ptr<Message> message, std::uint64_t now_ms);
-  void send_dead_letter(const Message& message, const Outcome& refusal, std::uint64_t now_ms);
-  void on_dead_letter_ack(const client::Event& ack, std::uint64_t now_ms);
+  void refuse(const Message& message, const Outcome& refusal, std::uint64_t now_ms);
   void note_error(std::string text, std::uint64_t now_ms, std::string remote_text = {});
   std::string queue() const;
-  std::string dead_queue() const;
 
   const config::SinkOptions& options_;
   Result<Shaper> shaper_;  // with valid options, it fails only for lack of memory
@@ -110,8 +105,6 @@ class Sink {
   bool is_connected_ = false;
   bool is_subscribed_ = false;
   bool target_fails_ = false;
-  bool is_dead_queue_full_ = false;
-  std::size_t open_dead_letters_ = 0;  // without the node's ack
   std::uint32_t tries_ = 0;       // connections that have ended since the last successful SUBACK
   std::uint32_t refused_ = 0;     // dead letters since the last delivery
   std::uint64_t connect_ms_ = 0;  // earliest time to reconnect

@@ -11,6 +11,7 @@
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/guards.h"
+#include "mqtt/stream/read.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::stores {
@@ -87,6 +88,21 @@ std::uint64_t InboxReplica::next_sweep_us() {
   return inbox_of(range()).next_sweep_us(range().descriptor().level).value_or(UINT64_MAX);
 }
 
+/// Only the leader can find the cuts, because a state machine cannot read its store.
+void InboxReplica::add_trim(inbox::Command& command) {
+  const std::uint64_t now_ms = service_.store().wall_ms();
+  const auto get = [this](const std::string& key) {
+    return value_of(key, range(), service_.store().data());
+  };
+  std::size_t cost_bytes = 0;
+  for (const auto& [due_ms, prefix] : inbox_of(range()).streams().trims()) {
+    if (due_ms > now_ms || cost_bytes >= stream::kTrimBytes) return;
+    if (const auto trim =
+            stream::find_trim(*inbox_of(range()).streams().find(prefix), now_ms, get, cost_bytes))
+      command.operations.emplace_back(inbox::StreamCall{inbox::name_of(prefix), *trim});
+  }
+}
+
 void InboxReplica::tick() {
   if (!is_replaying()) applied();  // the leader may have changed without a command
   usage_.tell_all(inbox_of(range()));
@@ -97,14 +113,17 @@ void InboxReplica::tick() {
   if (!range().leads_up_to_date()) {
     leads_ = false;
     expiry_search_ = {};
-    limited_.clear();
+    members_ = {};
+    found_.clear();
     // This replica no longer leads, so it cannot mark further presence events as published. Keep
     // only the events already proposed; the next leader publishes the rest again.
     events_done_.resize(events_proposed_);
     return;
   }
-  if (Node& node = service_.node(); limited_.empty() && must_limit_expiries())
-    limited_ = expiry_search_.step(inbox_of(range()), node.expiry_limits(), node.now_us());
+  if (Node& node = service_.node(); found_.empty() && must_limit_expiries())
+    found_ = expiry_search_.step(inbox_of(range()), node.expiry_limits(), node.now_us());
+  if (found_.empty() && !proposing_)
+    found_ = members_.step(inbox_of(range()).queues(), service_.node());
   const auto due_ms = next_due_ms();
   propose_some(due_ms && *due_ms <= service_.store().wall_ms(), !events_done_.empty());
   repeat();
@@ -120,15 +139,20 @@ bool InboxReplica::must_limit_expiries() {
 bool InboxReplica::is_busy() {
   return !done_.empty() || !events_done_.empty() || inbox_of(range()).has_split_off() ||
          !inbox_of(range()).evictions().empty() ||
-         !inbox_of(range()).queues().transferring().empty() || must_limit_expiries();
+         !inbox_of(range()).queues().transferring().empty() || must_limit_expiries() ||
+         members_.is_busy(inbox_of(range()).queues(), service_.node()) || !found_.empty();
 }
 
 /// Proposes a command that triggers due timers (such as expiries and wills), and removes finished
 /// work from the outbox. Only one such command is in flight at a time.
 void InboxReplica::propose_some(bool due, bool with_events) {
-  if (proposing_ || (!due && !with_events && done_.empty() && limited_.empty())) return;
+  if (proposing_ || (!due && !with_events && done_.empty() && found_.empty())) return;
   inbox::Command command;
-  command.operations = std::exchange(limited_, {});
+  const auto end =
+      found_.begin() + std::min<std::ptrdiff_t>(std::ssize(found_), inbox::kMaxLifecycleOperations);
+  command.operations.assign(found_.begin(), end);
+  found_.erase(found_.begin(), end);
+  if (due) add_trim(command);
   if (due) command.operations.emplace_back(inbox::Tick{});
   events_proposed_ = std::min<std::size_t>(events_done_.size(), inbox::kMaxTick);
   if (!done_.empty() || events_proposed_ > 0) {
@@ -145,6 +169,7 @@ void InboxReplica::propose_some(bool due, bool with_events) {
 void InboxReplica::proposed(const range::Reply& reply) {
   proposing_ = false;
   if (reply.outcome != range::Outcome::kDone) {
+    members_ = {};
     done_.insert(done_.end(), done_proposed_.begin(), done_proposed_.end());
   } else {
     events_done_.erase(events_done_.begin(), events_done_.begin() + events_proposed_);

@@ -24,6 +24,7 @@
 #include "mqtt/queue/block.h"
 #include "mqtt/stores/backup_pause.h"
 #include "mqtt/stores/expiry_search.h"
+#include "mqtt/stores/member_review.h"
 #include "mqtt/stores/service.h"
 #include "mqtt/stores/stored_usage.h"
 
@@ -102,6 +103,7 @@ class InboxReplica final : public host::Replica {
 
   std::uint64_t next_sweep_us();
   void propose_some(bool due, bool with_events = false);
+  void add_trim(inbox::Command& command);
   bool must_limit_expiries();
   void repeat();
   void repeat_evictions(bool to_all);
@@ -114,12 +116,13 @@ class InboxReplica final : public host::Replica {
   StoredUsage usage_;
   BackupPause pause_;
   ExpirySearch expiry_search_;
+  MemberReview members_;
   range::LoadMeter load_{Random(id().value)};
   bool proposing_ = false;
-  std::vector<inbox::Operation> limited_;  // found by expiry_search_, for the next proposal
-  bool leads_ = false;                     // whether this replica led at the last repeat()
-  std::set<NodeId> lost_;                  // nodes whose sessions may have missed deliveries
-  std::uint64_t evicted_us_ = 0;           // when evictions and transfers were last repeated
+  std::vector<inbox::Operation> found_;  // by those two, for the next proposals
+  bool leads_ = false;                   // whether this replica led at the last repeat()
+  std::set<NodeId> lost_;                // nodes whose sessions may have missed deliveries
+  std::uint64_t evicted_us_ = 0;         // when evictions and transfers were last repeated
   /// Ids of finished intents. Those in `done_` have yet to be reported to the range in an
   /// OutboxDone. Those in `done_proposed_` are in the command that is in flight.
   std::vector<std::uint64_t> done_, done_proposed_;

@@ -20,6 +20,10 @@
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/storage_budgets.h"
 
+namespace skald::auth {
+class Directory;
+}
+
 namespace skald::stores {
 
 class Node : public host::Environment {
@@ -51,6 +55,12 @@ class Node : public host::Environment {
 
   /// Null until the node knows its operators' changes. A change of the limits changes the pointer.
   virtual std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() = 0;
+  struct Users {
+    std::shared_ptr<const auth::Directory> files;  ///< a reload changes the pointer
+    records::TableRef records;
+  };
+  /// Both are null unless the records are current.
+  virtual Users users() = 0;
   virtual inbox::InMemorySessions& in_memory_sessions() = 0;
   // For these functions, see tenant::Usage.
   virtual void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) = 0;

@@ -9,6 +9,7 @@
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/cost.h"
 #include "mqtt/queue/envelope.h"
+#include "mqtt/stream/quota.h"
 #include "mqtt/tenant/outlook.h"
 
 namespace skald::stores {
@@ -52,7 +53,8 @@ std::string who_fills(queue::BlockReader blocks, const queue::Queue& queue) {
 
 }  // namespace
 
-std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options) {
+std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options,
+                                                  tenant::Totals& totals) {
   host::Store& store = service_.store();
   has_sampled_ = false;
   std::erase_if(samples_, [&](const auto& one) {
@@ -66,12 +68,29 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
     if (service_.kind() == StoreKind::inbox && replica->has_machine())
       look_at(static_cast<InboxReplica&>(*replica), options);
   }
+  add_sizes(totals);
   return symptoms_.take();
+}
+
+void StoreSymptoms::add_sizes(tenant::Totals& totals) {
+  for (const auto& [tenant, streams] : std::exchange(sizes_, {})) {
+    std::uint64_t sum = 0;
+    for (const auto& [bytes, name] : streams) sum += bytes;
+    const std::string why =
+        stream::excess_over_total(sum, totals.limit(tenant, config::TenantKey::total_queue_bytes));
+    if (!why.empty())
+      symptoms_.add(problem::Kind::stream_too_large, tenant, std::ranges::max(streams).second, why);
+  }
 }
 
 void StoreSymptoms::look_at(InboxReplica& replica, const config::Options& options) {
   inbox::StateMachine& machine = inbox_of(replica.range());
   const queue::LossesByQueue losses = machine.take_queue_losses();
+  machine.streams().visit({}, [this](const std::string& tenant, const stream::Partition& one) {
+    if (one.index() == 0)
+      sizes_[tenant].emplace_back(one.declaration().settings.limits.max_bytes, one.stream());
+    return true;
+  });
   if (!replica.range().leads_up_to_date()) return;
   add_losses(losses);
   machine.queues().visit({}, [&](const std::string& tenant, const queue::Queue& queue) {
@@ -84,7 +103,7 @@ void StoreSymptoms::look_at(InboxReplica& replica, const config::Options& option
   machine.streams().visit({}, [&](const std::string& tenant, const stream::Partition& one) {
     const std::string_view topic = one.flood().topic(now_ms);
     if (topic.empty() || one.messages() == 0) return true;
-    const std::uint64_t kept_ms = now_ms - std::min(now_ms, one.log().chunks().front().first_ms);
+    const std::uint64_t kept_ms = now_ms - std::min(now_ms, one.front().stamp_ms);
     symptoms_.add(problem::Kind::stream_flooded, tenant, one.stream(),
                   "the topic " + problem::shown(topic) + " fills partition " +
                       std::to_string(one.index()) + ", whose " + size_text(one.max_bytes()) +
@@ -125,8 +144,14 @@ void StoreSymptoms::add_age(const std::string& tenant, const queue::Queue& queue
   if (queue.kind() == queue::Kind::delayed) return;
   const std::uint64_t age_ms = queue.oldest_age_ms(service_.store().wall_ms());
   const auto detail = [&] {
+    const bool has_dead = std::ranges::any_of(queue.consumers(), [&](const auto& one) {
+      return one.second.stage == queue::Stage::dead_letters &&
+             queue.backlog().segments().appended_ms(one.second.claims.front().offset) + age_ms <=
+                 service_.store().wall_ms();
+    });
     return "messages: " + std::to_string(queue.backlog().segments().present()) +
-           "; the oldest has waited for " + duration_text(age_ms / 1000);
+           "; the oldest has waited for " + duration_text(age_ms / 1000) +
+           (has_dead ? ", and needs room in " + queue.header().settings.dead_letters : "");
   };
   std::string_view name = queue::name_in(queue.id());
   if (queue.kind() != queue::Kind::sink || !queue.header().route.declared) {

@@ -13,6 +13,7 @@
 #include "config/problems/symptoms.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/service.h"
+#include "mqtt/tenant/totals.h"
 
 namespace skald::stores {
 
@@ -21,7 +22,7 @@ class StoreSymptoms {
   explicit StoreSymptoms(Service& service) : service_(service) {}
 
   /// Call it once a second. `options` are those in force.
-  std::vector<problem::Symptom> look(const config::Options& options);
+  std::vector<problem::Symptom> look(const config::Options& options, tenant::Totals& totals);
 
  private:
   struct Sample {
@@ -30,6 +31,7 @@ class StoreSymptoms {
   };
 
   void look_at(InboxReplica& replica, const config::Options& options);
+  void add_sizes(tenant::Totals& totals);
   void add_losses(const queue::LossesByQueue& all);
   void add_age(const std::string& tenant, const queue::Queue& queue,
                const config::Options& options);
@@ -38,7 +40,9 @@ class StoreSymptoms {
   Service& service_;
   problem::Symptoms symptoms_;
   std::map<std::string, Sample> samples_;  // by the queue's prefix
-  bool has_sampled_ = false;               // in this look
+  // The max_bytes of the streams that begin here, by tenant and name; only during a look.
+  std::map<std::string_view, std::vector<std::pair<std::uint64_t, std::string_view>>> sizes_;
+  bool has_sampled_ = false;  // in this look
 };
 
 }  // namespace skald::stores

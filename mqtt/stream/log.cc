@@ -9,8 +9,6 @@ namespace skald::stream {
 namespace {
 
 constexpr std::size_t kPageBytes = kPageEntries * kEntryBytes;
-/// What a block needs beside its messages, as neighbouring keys share their prefix.
-constexpr std::size_t kRecordBytes = 28;
 /// Smaller blocks are left to the store, which compresses several together.
 constexpr std::size_t kCompressFromBytes = 1024;
 
@@ -51,6 +49,7 @@ void Log::append(Step& step, std::string_view messages, std::span<const std::uin
   chunk.entries = static_cast<std::uint32_t>(entries_.size() / kEntryBytes);
   chunk.bytes += bytes;
   bytes_ += bytes;
+  messages_ += count;
   write_tail(step);
 }
 
@@ -80,15 +79,21 @@ void Log::close(Step& step) {
   write_tail(step);
 }
 
-void Log::erase_oldest(Step& step) {
+void Log::skip_to(Step& step, Offset offset) {
+  if (open().messages > 0) close(step);
+  chunks_.back().first = offset;
+}
+
+void Log::erase_oldest(Step& step, const Cut& cut) {
   if (chunks_.size() == 1) close(step);
   const Chunk& chunk = chunks_.front();
-  for (std::uint64_t block = chunk.first_block; block < chunk.end_block(); ++block)
+  for (std::uint64_t block = cut.block; block < chunk.end_block(); ++block)
     queue::erase(step.writes, record_key(prefix_, Tag::block, block));
   for (std::uint64_t bucket = 0; bucket < chunk.buckets(); ++bucket)
     queue::erase(step.writes, record_key(prefix_, Tag::index, chunk.first + bucket));
   queue::erase(step.writes, record_key(prefix_, Tag::chunk, chunk.first));
-  step.expired_bytes += chunk.bytes;
+  step.expired_bytes += chunk.bytes - cut.bytes;
+  messages_ -= chunk.messages;
   bytes_ -= chunk.bytes;
   chunks_.pop_front();
 }
@@ -102,7 +107,7 @@ bool Log::load(Tag tag, std::string_view value) {
   if (!(tag == Tag::chunk ? kFormat.read(value, tail.open) : kFormat.read(value, tail)))
     return false;
   const Chunk& chunk = tail.open;
-  const bool follows = chunk.first == open().first && chunk.first_block == open().first_block;
+  const bool follows = chunk.first >= open().first && chunk.first_block == open().first_block;
   const bool is_sound = chunk.blocks <= chunk.entries && chunk.entries <= chunk.messages &&
                         chunk.blocks <= kChunkBlocks &&
                         (chunk.blocks > 0) == (chunk.messages > 0) &&
@@ -110,6 +115,7 @@ bool Log::load(Tag tag, std::string_view value) {
   if (!is_sound || (chunks_.size() > 1 && !follows)) return false;
   chunks_.back() = chunk;
   bytes_ += chunk.bytes;
+  messages_ += chunk.messages;
   if (tag == Tag::tail) return entries_.append(tail.entries).size() == chunk.entries * kEntryBytes;
   begin_chunk();
   return chunk.messages > 0;
@@ -117,6 +123,17 @@ bool Log::load(Tag tag, std::string_view value) {
 
 const Chunk& Log::chunk_of(Offset offset) const {
   return *std::prev(std::ranges::upper_bound(chunks_, offset, {}, &Chunk::first));
+}
+
+const Chunk& Log::chunk_from(Offset offset) const {
+  return *std::ranges::upper_bound(chunks_, offset, {}, &Chunk::end);
+}
+
+std::uint64_t Log::messages_from(Offset offset) const {
+  std::uint64_t messages = messages_;
+  for (auto chunk = chunks_.begin(); chunk != chunks_.end() && chunk->first < offset; ++chunk)
+    messages -= std::min(offset, chunk->end()) - chunk->first;
+  return messages;
 }
 
 std::string_view Log::open_entries(std::uint64_t from_block) const {

@@ -29,16 +29,22 @@ class Log {
   void append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys);
   /// Writes the index of the open chunk, and begins another one. Requires: it has messages.
   void close(Step& step);
-  /// Erases the oldest chunk. Requires: !empty().
-  void erase_oldest(Step& step);
+  /// The next block begins at this higher offset. Call append() next.
+  void skip_to(Step& step, Offset offset);
+  /// Erases the oldest chunk, whose blocks before `cut` are gone. Requires: !empty().
+  void erase_oldest(Step& step, const Cut& cut);
   /// Loads one record during a rebuild, in key order. False: the record is malformed.
   bool load(Tag tag, std::string_view value);
 
   /// All chunks, oldest first. The last is the open one, and the only one that may be empty.
   const std::deque<Chunk>& chunks() const { return chunks_; }
   const Chunk& open() const { return chunks_.back(); }
-  /// Requires: the log has this offset.
+  /// The chunk that has the offset. For one in a gap, the first returns the chunk before, and the
+  /// second the one after. Requires: the offset lies within the log.
   const Chunk& chunk_of(Offset offset) const;
+  const Chunk& chunk_from(Offset offset) const;
+  /// The number of messages from this offset on.
+  std::uint64_t messages_from(Offset offset) const;
   /// The entries of the open chunk, from this block on.
   std::string_view open_entries(std::uint64_t from_block) const;
   bool empty() const { return chunks_.front().messages == 0; }
@@ -54,6 +60,7 @@ class Log {
   std::deque<Chunk> chunks_;
   std::string entries_;  // of the open chunk, in the order of their blocks
   std::uint64_t bytes_ = 0;
+  std::uint64_t messages_ = 0;
 };
 
 }  // namespace skald::stream

@@ -64,7 +64,7 @@ void Machine::count(Entry& entry, bool stays) {
   const Partition& partition = entry.partition;
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
   const Usage now =
-      stays ? Usage{is_stream, 1, partition.log().bytes(), partition.log().memory()} : Usage{};
+      stays ? Usage{is_stream, 1, partition.bytes(), partition.log().memory()} : Usage{};
   if (!entry.is_journal) {
     Usage& usage = usages_[entry.tenant];
     for (const auto part : {&Usage::streams, &Usage::partitions, &Usage::bytes, &Usage::memory})
@@ -72,15 +72,23 @@ void Machine::count(Entry& entry, bool stays) {
     changed_.insert(entry.tenant);
   }
   entry.counted = now;
-  const std::optional<std::uint64_t> due_ms = stays ? partition.next_due_ms() : std::nullopt;
-  if (due_ms == entry.due_ms) return;
-  if (entry.due_ms) due_.erase({*entry.due_ms, partition.prefix()});
-  if ((entry.due_ms = due_ms)) due_.emplace(*due_ms, partition.prefix());
+  const auto plan = [&](Schedule& all, std::optional<std::uint64_t>& planned_ms,
+                        std::optional<std::uint64_t> due_ms) {
+    if (!stays) due_ms.reset();
+    if (due_ms == planned_ms) return;
+    if (planned_ms) all.erase({*planned_ms, partition.prefix()});
+    if ((planned_ms = due_ms)) all.emplace(*due_ms, partition.prefix());
+  };
+  plan(due_, entry.due_ms, partition.next_due_ms());
+  plan(trims_, entry.trim_ms, partition.next_trim_ms());
 }
 
 std::optional<std::uint64_t> Machine::next_due_ms() const {
-  if (due_.empty()) return recent_.next_due_ms();
-  return std::min(due_.begin()->first, recent_.next_due_ms().value_or(UINT64_MAX));
+  std::optional<std::uint64_t> due_ms = recent_.next_due_ms();
+  for (const Schedule* all : {&due_, &trims_}) {
+    if (!all->empty()) due_ms = std::min(all->begin()->first, due_ms.value_or(UINT64_MAX));
+  }
+  return due_ms;
 }
 
 void Machine::clear() {

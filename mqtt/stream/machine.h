@@ -32,8 +32,12 @@ class Machine {
   queue::Answer append(Step& step, const Address& address, const queue::Append& append);
   Answer apply(Step& step, const Address& address, const Operation& operation);
   void tick(Step& step);
-  /// The time at which the leader must propose a Tick.
+  /// The time at which the leader must propose a Tick, with the Trims that are due.
   std::optional<std::uint64_t> next_due_ms() const;
+  /// The prefixes of partitions, by time.
+  using Schedule = std::set<std::pair<std::uint64_t, std::string_view>>;
+  /// By Partition::next_trim_ms().
+  const Schedule& trims() const { return trims_; }
 
   // To rebuild, call clear(), then load() for each record in key order, then loaded(). Blocks and
   // indexes may be left out. load() returns false if the record is malformed.
@@ -70,8 +74,9 @@ class Machine {
     const std::string tenant;
     const bool is_journal = tenant == kJournalTenant;
     Partition partition;
-    Usage counted;                        // its contribution to usages_
-    std::optional<std::uint64_t> due_ms;  // its key in due_
+    Usage counted;                         // its contribution to usages_
+    std::optional<std::uint64_t> due_ms;   // its key in due_
+    std::optional<std::uint64_t> trim_ms;  // the same for trims_
   };
 
   Entry* entry_of(const Address& address);
@@ -81,7 +86,8 @@ class Machine {
   queue::RecentNumbers recent_;
   // The string_views point into Partition::prefix().
   std::map<std::string_view, std::unique_ptr<Entry>> entries_;
-  std::set<std::pair<std::uint64_t, std::string_view>> due_;
+  Schedule due_;
+  Schedule trims_;
   std::map<std::string, Usage, std::less<>> usages_;
   std::set<std::string> changed_;
   std::set<std::string> grown_;

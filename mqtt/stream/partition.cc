@@ -6,11 +6,6 @@
 #include "mqtt/publication_codec.h"
 
 namespace skald::stream {
-namespace {
-
-constexpr std::uint64_t kLeastChunks = 16;
-
-}  // namespace
 
 queue::Answer Partition::append(Step& step, const queue::Append& append,
                                 queue::RecentNumbers& recent) {
@@ -31,10 +26,11 @@ queue::Answer Partition::append(Step& step, const queue::Append& append,
   return {.amount = UINT64_MAX,
           .left_out = std::move(intake.left_out),
           .refuses = true,
-          .fill = queue::Fill{.bytes = log_.bytes(), .max_bytes = UINT64_MAX}};
+          .fill = queue::Fill{.bytes = bytes(), .max_bytes = UINT64_MAX}};
 }
 
 void Partition::store(Step& step, const queue::Intake& intake) {
+  if (log_.end() < header_.gap_to) log_.skip_to(step, header_.gap_to);
   const Chunk& open = log_.open();
   const bool is_over =
       open.first < header_.kept_from ||
@@ -55,6 +51,10 @@ void Partition::store(Step& step, const queue::Intake& intake) {
 }
 
 Answer Partition::apply(Step& step, const Operation& operation) {
+  if (const auto* cut = std::get_if<Trim>(&operation)) {
+    trim(step, *cut);
+    return {};
+  }
   const auto* told = std::get_if<Follow>(&operation);
   if (step.level < kStreamLevel || (told == nullptr) != (index_ == 0))
     return {Answer::Result::invalid};
@@ -92,12 +92,51 @@ Answer::Result Partition::decide(Step& step, const Operation& operation) {
 }
 
 void Partition::follow(Step& step, const Declaration& next) {
+  if (step.level >= kTrimLevel && next.settings.limits != declaration().settings.limits)
+    header_.resized_at = log_.end();
   header_.follow(next, log_.end(), step.now_ms);
   write_header(step);
 }
 
 void Partition::write_header(Step& step) const {
-  queue::put(step.writes, record_key(prefix_, Tag::header), kFormat.encode(kNoLevel, header_));
+  queue::put(step.writes, record_key(prefix_, Tag::header), kFormat.encode(step.level, header_));
+}
+
+// -- retention
+
+Cut Partition::front() const {
+  const Chunk& oldest = log_.chunks().front();
+  return header_.cut.block > oldest.first_block
+             ? header_.cut
+             : Cut{oldest.first, oldest.first_block, 0, oldest.first_ms};
+}
+
+bool Partition::may_trim() const {
+  const Chunk& oldest = log_.chunks().front();
+  return oldest.first < header_.resized_at && oldest.end() > header_.kept_from &&
+         front().block + 1 < oldest.end_block();
+}
+
+std::optional<std::uint64_t> Partition::next_trim_ms() const {
+  if (!may_trim()) return std::nullopt;
+  if (bytes() > max_bytes()) return 0;
+  if (max_age_ms() == 0) return std::nullopt;
+  return front().stamp_ms + max_age_ms() + max_age_ms() / kLeastChunks;
+}
+
+void Partition::trim(Step& step, const Trim& trim) {
+  const Chunk& oldest = log_.chunks().front();
+  const Cut before = front();
+  const Cut& cut = trim.cut;
+  if (!may_trim() || trim.version != declaration().version || cut.block <= before.block ||
+      cut.block >= oldest.end_block() || cut.offset <= before.offset ||
+      cut.offset >= oldest.end() || cut.bytes < before.bytes || cut.bytes >= oldest.bytes)
+    return;
+  for (std::uint64_t block = before.block; block < cut.block; ++block)
+    queue::erase(step.writes, record_key(prefix_, Tag::block, block));
+  step.expired_bytes += cut.bytes - before.bytes;
+  header_.cut = cut;
+  write_header(step);
 }
 
 std::optional<std::uint64_t> Partition::next_due_ms() const {
@@ -107,8 +146,10 @@ std::optional<std::uint64_t> Partition::next_due_ms() const {
   }
   const Chunk& oldest = log_.chunks().front();
   // The newest chunk stays, even if one message alone exceeds the limit.
-  const bool is_too_large = log_.bytes() > max_bytes() && oldest.end() < log_.end();
-  if (is_too_large || oldest.end() <= header_.kept_from) return 0;
+  const bool is_too_large = bytes() > max_bytes() && oldest.end() < log_.end();
+  const bool is_needed =
+      may_trim() && log_.bytes() - oldest.bytes < max_bytes() - max_bytes() / kLeastChunks;
+  if ((is_too_large && !is_needed) || oldest.end() <= header_.kept_from) return 0;
   if (max_age_ms() == 0) return std::nullopt;
   return oldest.last_ms + max_age_ms();
 }
@@ -122,8 +163,8 @@ bool Partition::retain(Step& step) {
         queue::erase(step.writes, record_key(prefix_, tag));
       return false;
     }
-    if (log_.bytes() > max_bytes()) flood_.erased(log_.chunks().front().first_ms, step.now_ms);
-    log_.erase_oldest(step);
+    if (bytes() > max_bytes()) flood_.erased(front().stamp_ms, step.now_ms);
+    log_.erase_oldest(step, front());
   }
   return true;
 }

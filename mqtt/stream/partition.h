@@ -2,7 +2,8 @@
 //
 // Owned by the stream machine (machine.h). Retention erases whole chunks. A chunk holds at most a
 // sixteenth of the partition's bytes and of its time. So a full partition has 15/16 of its size,
-// and a message may outlast max_age_s by a sixteenth.
+// and a message may outlast max_age_s by a sixteenth. A chunk that was made for higher limits is
+// too large for that, so the leader cuts it by Trims.
 #pragma once
 
 #include <optional>
@@ -19,6 +20,7 @@ class Partition {
  public:
   /// A deleted partition keeps its header for this long, so that a late Follow cannot revive it.
   static constexpr std::uint64_t kKeepDeletedMs = queue::RecentNumbers::kKeepMs;
+  static constexpr std::uint64_t kLeastChunks = 16;
 
   Partition(std::string_view prefix, const PartitionName& name)
       : prefix_(prefix), stream_(name.stream), index_(name.index) {}
@@ -33,6 +35,8 @@ class Partition {
   bool retain(Step& step);
   /// The time from which retain() has work; 0 means at once.
   std::optional<std::uint64_t> next_due_ms() const;
+  /// The same for a Trim.
+  std::optional<std::uint64_t> next_trim_ms() const;
   /// Loads one record during a rebuild, in key order. False: the record is malformed.
   bool load(Tag tag, std::string_view value);
 
@@ -43,9 +47,13 @@ class Partition {
   const Declaration& declaration() const { return header_.declaration; }
   const Log& log() const { return log_; }
   const FloodWatch& flood() const { return flood_; }
+  /// The beginning of the oldest block that is stored.
+  Cut front() const;
   /// The oldest offset that is kept.
-  Offset first() const { return std::max(header_.kept_from, log_.chunks().front().first); }
-  std::uint64_t messages() const { return log_.end() - first(); }
+  Offset first() const { return std::max(header_.kept_from, front().offset); }
+  std::uint64_t messages() const { return log_.messages_from(first()); }
+  std::uint64_t bytes() const { return log_.bytes() - front().bytes; }
+  std::uint64_t max_age_ms() const { return 1000ULL * declaration().settings.limits.max_age_s; }
   /// Its part of the stream's max_bytes.
   std::uint64_t max_bytes() const {
     return declaration().settings.limits.max_bytes / declaration().settings.partitions;
@@ -55,7 +63,8 @@ class Partition {
   Answer::Result decide(Step& step, const Operation& operation);
   void store(Step& step, const queue::Intake& intake);
   void write_header(Step& step) const;
-  std::uint64_t max_age_ms() const { return 1000ULL * declaration().settings.limits.max_age_s; }
+  void trim(Step& step, const Trim& trim);
+  bool may_trim() const;
 
   const std::string prefix_;
   const std::string stream_;

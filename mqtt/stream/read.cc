@@ -23,6 +23,9 @@ class Reading {
       : partition_(partition), log_(partition.log()), fetch_(fetch), get_(get) {}
 
   Fetched run() {
+    if (const Header& header = partition_.header();
+        from_.offset >= header.gap_from && from_.offset < header.gap_to)
+      from_ = {std::min(header.gap_to, end_.offset)};
     if (from_.offset > end_.offset) return {.result = Fetched::Result::beyond, .rest = {end_}};
     narrow();
     if (fetch_.max_bytes > 0) scan();
@@ -60,7 +63,8 @@ class Reading {
     if (from_.block == 0) from_.block = block_of(from_.offset);
     if (to_.block == 0) to_.block = block_of(to_.offset - 1) + 1;
     while (from_.offset < to_.offset && may_go_on()) {
-      const Chunk& chunk = log_.chunk_of(fetch_.backward ? to_.offset - 1 : from_.offset);
+      const Chunk& chunk =
+          fetch_.backward ? log_.chunk_of(to_.offset - 1) : log_.chunk_from(from_.offset);
       std::vector<std::uint64_t> blocks = blocks_of(chunk);
       if (fetch_.backward) std::ranges::reverse(blocks);
       for (const std::uint64_t number : blocks) {
@@ -91,7 +95,8 @@ class Reading {
   /// The first block of the chunk for which `is_late` holds, as it does for all later ones.
   Bound first_block(const Chunk& chunk, auto is_late) {
     Bound found{chunk.end(), chunk.end_block()};
-    for (std::uint64_t low = chunk.first_block; low < found.block && !has_failed_;) {
+    for (std::uint64_t low = std::max(chunk.first_block, partition_.front().block);
+         low < found.block && !has_failed_;) {
       const std::uint64_t middle = low + (found.block - low) / 2;
       const Block one = block(middle);
       is_late(one) ? void(found = {one.first, middle}) : void(low = middle + 1);
@@ -203,6 +208,33 @@ Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_
   Fetched fetched = reading.run();
   cost_bytes += reading.cost_bytes();
   return fetched;
+}
+
+std::optional<Trim> find_trim(const Partition& partition, std::uint64_t now_ms, Get get,
+                              std::size_t& cost_bytes) {
+  const Chunk& chunk = partition.log().chunks().front();
+  const std::uint64_t most = partition.max_bytes(), age_ms = partition.max_age_ms();
+  const std::uint64_t kept =
+      partition.bytes() > most ? most - most / Partition::kLeastChunks : most;
+  for (Cut cut = partition.front();; ++cut.block) {
+    const auto value = get(record_key(partition.prefix(), Tag::block, cut.block));
+    cost_bytes += kLookupBytes + (value ? value->size() : 0);
+    Block block;
+    if (!value || !kFormat.read(*value, block)) return std::nullopt;
+    std::size_t size = block.messages.size();
+    if (block.is_compressed && !snappy::GetUncompressedLength(block.messages.data(), size, &size))
+      return std::nullopt;
+    size += kRecordBytes + kEntryBytes * chunk.entries * block.count / chunk.messages;
+    cut.offset = block.first;
+    cut.stamp_ms = block.stamp_ms;
+    const std::uint64_t left = partition.log().bytes() - cut.bytes;
+    const bool goes =
+        left > most || left - size >= kept || (age_ms != 0 && block.stamp_ms + age_ms <= now_ms);
+    const bool has_enough = cost_bytes >= kTrimBytes && cut.block > partition.front().block;
+    if (!goes || has_enough || cut.block + 1 == chunk.end_block())
+      return Trim{partition.declaration().version, cut};
+    cut.bytes += size;
+  }
 }
 
 }  // namespace skald::stream

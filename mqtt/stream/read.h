@@ -22,4 +22,11 @@ using Get = absl::FunctionRef<std::optional<std::string>(const std::string& key)
 /// Adds its cost to `cost_bytes`: the size of the records read, and a little for each.
 Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes);
 
+/// The Trims of one command read about this much.
+inline constexpr std::size_t kTrimBytes = 8 << 20;
+
+/// Finds the next Trim of a partition whose next_trim_ms() has come; nullopt if a read fails.
+std::optional<Trim> find_trim(const Partition& partition, std::uint64_t now_ms, Get get,
+                              std::size_t& cost_bytes);
+
 }  // namespace skald::stream

@@ -35,6 +35,8 @@ std::string record_key(std::string_view prefix, Tag tag, Number... number) {
   return queue::key_of(prefix, static_cast<queue::Tag>(tag), Offset{number}...);
 }
 
+/// The bytes that a block needs beside its messages, as neighbouring keys share their prefix.
+inline constexpr std::size_t kRecordBytes = 28;
 inline constexpr std::size_t kEntryBytes = 6;
 inline constexpr std::size_t kPageEntries = 128;
 
@@ -92,6 +94,11 @@ struct Header {
   // Messages for which there was no room:
   std::uint64_t refused = 0;  ///< their publishers got an error
   std::uint64_t dropped = 0;  ///< QoS 0
+  Offset resized_at = 0;      ///< earlier chunks were made for other limits
+  Cut cut{};                  ///< of the last Trim
+  /// The offsets that the last restore has skipped, because lost messages may have had them.
+  Offset gap_from = 0;
+  Offset gap_to = 0;
 
   /// Takes a newer version. `end` is the end of the partition's log.
   void follow(const Declaration& next, Offset end, std::uint64_t now_ms) {
@@ -101,7 +108,10 @@ struct Header {
     declaration = next;
     changed_ms = now_ms;
   }
-  void fields(auto& f) { f(declaration, kept_from, changed_ms, refused, dropped); }
+  void fields(auto& f) {
+    f(declaration, kept_from, changed_ms, refused, dropped);
+    if (f.since(kTrimLevel)) f(resized_at, cut, gap_from, gap_to);
+  }
 };
 
 }  // namespace skald::stream

@@ -24,6 +24,8 @@ using queue::Offset;
 
 /// The level that streams need. No format of this folder exists below it.
 inline constexpr std::uint32_t kStreamLevel = 2;
+/// From this level on, lowered limits cut a chunk, and a restore leaves a gap in the offsets.
+inline constexpr std::uint32_t kTrimLevel = 3;
 
 /// The settings that an operator can change.
 struct Limits {
@@ -62,7 +64,7 @@ struct Declaration {
   void fields(auto& f) { f(birth, version, purges, is_deleted, settings); }
 };
 
-// -- operations. All but Follow go to partition 0.
+// -- operations. All but Follow and Trim go to partition 0.
 
 struct Declare {
   Settings settings;
@@ -88,8 +90,26 @@ struct Follow {
   void fields(auto& f) { f(declaration); }
 };
 
+/// A place between two blocks of a chunk (records.h).
+struct Cut {
+  Offset offset = 0;
+  std::uint64_t block = 0;
+  std::uint64_t bytes = 0;     ///< of the chunk's earlier blocks
+  std::uint64_t stamp_ms = 0;  ///< of the block that follows
+
+  void fields(auto& f) { f(offset, block, bytes, stamp_ms); }
+};
+/// Erases the oldest chunk up to the cut, unless the stream has changed since `version`. The
+/// partition's leader proposes it.
+struct Trim {
+  std::uint64_t version = 0;
+  Cut cut;
+
+  void fields(auto& f) { f(version, cut); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation = std::variant<Declare, Change, Purge, Delete, Follow>;
+using Operation = std::variant<Declare, Change, Purge, Delete, Follow, Trim>;
 
 struct Answer {
   enum class Result : std::uint8_t {

@@ -29,6 +29,7 @@ class Totals {
   virtual bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
                        std::uint64_t beyond = 0) = 0;
   virtual void release(std::string_view tenant, Total total, std::uint64_t amount = 1) = 0;
+  virtual std::uint64_t limit(std::string_view tenant, Total total) = 0;
   virtual bool exhausted(std::string_view tenant, Total total, std::uint64_t amount = 1) = 0;
 
  protected:

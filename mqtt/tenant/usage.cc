@@ -131,6 +131,11 @@ void Usage::release(std::string_view tenant, Total total, std::uint64_t amount) 
   one.reserved -= amount;
 }
 
+std::uint64_t Usage::limit(std::string_view tenant, Total total) const {
+  const Meter* const one = find(tenant, total);
+  return one == nullptr ? 0 : one->limit;
+}
+
 bool Usage::exhausted(std::string_view tenant, Total total, std::uint64_t amount) {
   Meter& one = meter(tenant, total);
   if (fits(one, amount)) return false;

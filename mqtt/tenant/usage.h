@@ -66,6 +66,8 @@ class Usage {
   bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
                std::uint64_t beyond = 0);
   void release(std::string_view tenant, Total total, std::uint64_t amount = 1);
+  /// 0: none.
+  std::uint64_t limit(std::string_view tenant, Total total) const;
   /// Returns true, and counts a refusal, if `amount` would exceed the limit. Pending reservations
   /// are ignored.
   bool exhausted(std::string_view tenant, Total total, std::uint64_t amount = 1);

@@ -79,6 +79,8 @@ const std::vector<Case> kGroupCases = {
     {"a drop is named", "", group(kPlain, "1", kSecond1 + kStays + kDrop)},
     {"that of another message", "I9", group(kPlain, "1", kStays + kDrop)},
     {"that of another group", "I9", group(kOrdered, "1", kSecond1 + kStays + kDrop)},
+    {"drops of a member are not those of its group", "I9",
+     group(kPlain, "1", kSecond1 + kStays + "52 drops id=t n=1\n")},
     {"named, and delivered", "I1b", group(kPlain, "1", kSecond1 + kFirst1 + kDrop)},
     {"lost while one member relieves another", "I9", relieved("63")},
     {"the group may have ended in between", "", relieved("5010")},

@@ -6,7 +6,7 @@
 // * sim --deaths N: measures how long a Raft group is unavailable after its leader dies. Exits with
 //   1 if the p99 is higher than promised.
 // Further options:
-// * --world group|stores|mqtt|splits|kills|members|room|workers|streams|receipts|problems selects
+// * --world NAME (see README.md) selects
 //   the simulation. By default, even seeds use `group` and odd seeds use `stores`.
 // * --nodes N sets the number of nodes in the MQTT simulations (default 1).
 // * --without FAULT, --skip STRIKE, --strikes N and --until MS replay a run that --shrink has
@@ -116,7 +116,7 @@ bool sane(const BatchResult& batch) {
     enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
-  for (const World world : {World::kWorkers, World::kReceipts}) {
+  for (const World world : {World::kWorkers, World::kReceipts, World::kMixed}) {
     if (batch.of(world)[Count::kSeeds] >= 100)
       enough = sane(batch.of(world), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
   }

@@ -9,8 +9,9 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
   'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
-  'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc',
-  'nodes/problems_world.cc')
+  'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc')
+# A unit of their own, so that a change of one world compiles quickly.
+sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc',
@@ -24,10 +25,13 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
+coroutine_args = get_option('fuzz') ? ['-fno-sanitize=function'] : []
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
-  cpp_args: get_option('fuzz') ? ['-fno-sanitize=function'] : [], dependencies: sim_dependencies)
-sim_lib = static_library('sim', sim_sources, include_directories: root, link_with: sim_mqtt_lib,
-  dependencies: sim_dependencies)
+  cpp_args: coroutine_args, dependencies: sim_dependencies)
+sim_worlds_lib = static_library('sim_worlds', sim_world_sources, include_directories: root,
+  cpp_args: coroutine_args, link_with: sim_mqtt_lib, dependencies: sim_dependencies)
+sim_lib = static_library('sim', sim_sources, include_directories: root,
+  link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies)
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
   dependencies: sim_dependencies)
 test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sources,
@@ -42,6 +46,7 @@ sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
 sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery_channel.cc'),
   queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources,
+  sim_world_sources,
   raft_script_sources, budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
   include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
@@ -69,6 +74,8 @@ sim_runs = {
   'receipts of three': ['--world receipts --nodes 3', 1, 20],
   'problems': ['--world problems', 1, 8],
   'problems of three': ['--world problems --nodes 3', 1, 16],
+  'mixed': ['--world mixed', 1, 30],
+  'mixed of three': ['--world mixed --nodes 3', 1, 30],
 }
 # Simulated time can wait, so these runs yield the CPU to tests with real nodes.
 nice = find_program('nice')

@@ -431,7 +431,7 @@ void pin_others_at_level_2() {
 void pin_streams() {
   using namespace stream;
   const auto pin_value = []<class T>(const std::string& name, const T& value) {
-    pin("stream." + name, kFormat.encode(kNoLevel, value));
+    pin("stream." + name, kFormat.encode(2, value));
   };
   const Declaration declaration{201, 202, 203, flag(1), {"f/+", 8, 2, {204, 205, 206}}};
   const Chunk chunk{201, 202, 203, 204, 205, 206, 207, 208};
@@ -456,6 +456,28 @@ void pin_streams() {
   pin_value("fetch", Fetch{207, "f/+", window, 208, flag(1), flag(2)});
   pin_value("fetched", Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, 208,
                                "messages"});
+}
+
+void pin_level_3() {
+  using namespace queue;
+  for (const Operation& one :
+       std::vector<Operation>{Join{kConsumer, member(), qos(), 1, 2, true, "user", "topics"},
+                              Settle{kConsumer, {}, 1, {{301, "words"}}}, Bar{member(), flag(1)}})
+    pin_fields("level3.operation", one, 3);
+  pin_fields("level3.member", Membership{1, {}, "user", "topics", flag(1)}, 3);
+  pin_fields(
+      "level3.returned",
+      Returned{1, false, {}, 2, Returned::Awaits::dead_letters, 3, Reason::rejected, "words"}, 3);
+  Claims pushed = claims();
+  pushed.topics = "topics";
+  pin_fields("level3.claims", pushed, 3);
+  const stream::Cut cut{301, 302, 303, 304};
+  pin("level3.command", inbox::encode_command({{},
+                                               {inbox::StreamCall{kName, stream::Trim{305, cut}},
+                                                inbox::Probe{.name = kName, .share = kNoShare}}},
+                                              3));
+  pin("level3.stream.header",
+      stream::kFormat.encode(3, stream::Header{{}, 1, 2, 3, 4, 305, cut, 306, 307}));
 }
 
 void pin_journal() {
@@ -689,7 +711,8 @@ BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
     for (const auto samples :
          {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
           pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
-          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_journal})
+          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_journal,
+          pin_level_3})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -3,6 +3,7 @@
 # cluster. The last rule is for a node that cannot tell.
 groups:
   - name: skald
+    interval: 15s  # a problem may last only 30 s
     rules:
       - alert: SkaldError
         expr: max without (instance, pod) (skald_problem{severity="error"}) > 0

@@ -30,6 +30,7 @@
 #include "gossip/hello.h"
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/session/configured_limits.h"
+#include "mqtt/sink/rule_chains.h"
 #include "mqtt/sink/shaper.h"
 #include "tools/bench/cli.h"
 #include "tools/skald/cert.h"
@@ -98,6 +99,8 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
   auto loaded = skald::config::load(request);
   if (!loaded) return loaded;
   if (const skald::Status sound = skald::sink::check_selects(*loaded); !sound) return sound.error();
+  for (std::string& line : skald::sink::warnings_of_chains(loaded->options))
+    loaded->warnings.push_back(std::move(line));
   for (std::string& line : skald::session::ignored_settings(loaded->options)) {
     loaded->warnings.push_back(std::move(line));
   }

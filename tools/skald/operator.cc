@@ -354,7 +354,7 @@ Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const 
   };
   for (auto before = call.status.ranges; std::chrono::steady_clock::now() < deadline;) {
     auto found = admin::expect<admin::QueueDetail>(
-        call.ask(admin::PeekQueue{declare.tenant, declare.name, 1}));
+        call.ask(admin::PeekQueue{declare.tenant, declare.name, 1, UINT64_MAX}));
     if (!found || !found->queue.empty()) return found;
     auto after = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     if (!after) return after.error();

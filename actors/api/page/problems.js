@@ -21,7 +21,7 @@ function muteButton({kind, tenant, subject, muted_until_ms: until}) {
 }
 
 function subjectLine(one) {
-  const when = [`since ${time(one.since_ms)}`, one.count > 1 && `${plural(one.count, "case")} until ${time(one.last_ms)}`,
+  const when = [`since ${time(one.since_ms)}`, one.count > 1 && `${plural(one.count, "case")}, the last at ${time(one.last_ms)}`,
     one.muted_until_ms && `muted until ${time(one.muted_until_ms)}`].filter(Boolean).join(", ");
   const name = clientName({tenant: ownTenant() ? "" : one.tenant, id: one.subject});
   return el("div.subject", el("span", el("strong", name), `: ${one.detail} `, el("small", when)), muteButton(one));

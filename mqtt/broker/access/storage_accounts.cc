@@ -212,7 +212,6 @@ struct StorageAccounts::Cost {
 
 Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers receivers) {
   const OriginRules& rules = demand.rules;
-  if (rules.allowance == Allowance::unlimited) return {};
   StorageAccount& account = of(demand.publication.tenant);
   const Cost cost(demand, node_.all_loops());
   // A clear goes through the log, though nothing stays.

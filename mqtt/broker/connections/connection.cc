@@ -350,13 +350,25 @@ void Connection::writable() {
   flush();
 }
 
+void Connection::hold_output() {
+  holds_output_ = true;
+  ++owed.asked;
+}
+
+void Connection::release_output() {
+  holds_output_ = false;
+  ++owed.answered;
+  loop().dispatch.mark_dirty(session_);
+}
+
 inline void Connection::count_output() {
   if (SKALD_GUARD(budget::Guard::kOutputCounted)) session_.count_output();
 }
 
 void Connection::flush() {
   if (phase_ == Phase::ended || phase_ == Phase::detaching) return;
-  if (writing_) return count_output();
+  if (writing_ || (holds_output_ && session_.state() == Session::State::connected))
+    return count_output();
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
   while (owed_ || !session_.output().empty()) {
     const ClientTransport::Written written = write_some(rate);

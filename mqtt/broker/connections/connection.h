@@ -90,6 +90,9 @@ class Connection : public TimingWheel::Timer {
   /// Called when the HTTP permission service has answered. Resumes the work that waited for the
   /// answer: the will's check, the next packet, or deliveries.
   void rights_known();
+  /// Nothing is written to the client between these two calls, unless the session ends.
+  void hold_output();
+  void release_output();
   /// Sends the last bytes that ConnectionHost::delays_goodbye() has held back.
   void say_goodbye();
   /// Unregisters the connection and tells the transport, which may destroy this object. Called
@@ -240,6 +243,7 @@ class Connection : public TimingWheel::Timer {
   bool postponed_ : 1 = false;
   // True if the client has used up its OutBoundBandWidth. Writing pauses until rested() resumes it.
   bool sent_enough_ : 1 = false;
+  bool holds_output_ : 1 = false;
   bool kept_out_ : 1 = false;        // refused for now: CONNECT is retried when the timer fires
   bool ended_early_ : 1 = false;     // the client has closed while its input still waits
   bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service

@@ -132,7 +132,8 @@ void DirectMessages::await_answer(Connection& connection, const mqtt::Publicatio
   if (!topic) return;
   std::deque<Awaited>& awaited = enter(connection).awaited;
   if (awaited.size() == kOpenMax) awaited.pop_front();
-  awaited.push_back({message.info().sequence, std::string(*topic), loop_.now_ms + kAnswerMs});
+  awaited.push_back({message.info().sequence, std::string(*topic), loop_.now_ms + kAnswerMs,
+                     message.info().expiry_ms});
 }
 
 void DirectMessages::published(Connection& connection, const mqtt::PublicationView& publish) {
@@ -140,7 +141,8 @@ void DirectMessages::published(Connection& connection, const mqtt::PublicationVi
   const auto id = find_property(publish.properties, Property::correlation_data);
   const std::uint64_t number = id ? inbox::receipt_number(*id) : 0;
   const auto found = std::ranges::find_if(awaited, [&](const Awaited& one) {
-    return one.topic == publish.topic && (!id || one.number == number);
+    return one.topic == publish.topic &&
+           (id ? one.number == number : one.expiry_ms == 0 || loop_.now_ms < one.expiry_ms);
   });
   if (found == awaited.end()) return;
   std::string_view kept = publish.payload.substr(0, inbox::Receipt::kMaxAnswerBytes);

@@ -50,6 +50,7 @@ class DirectMessages final : public MessageSource {
     std::uint64_t number = 0;
     std::string topic;
     mqtt::TimeMs until_ms = 0;
+    mqtt::TimeMs expiry_ms = 0;  // of the message; from then on, an answer must name it
   };
   struct Client {
     Connection* connection = nullptr;

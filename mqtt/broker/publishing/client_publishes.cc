@@ -6,7 +6,6 @@
 #include "mqtt/broker/publishing/sparkplug.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/dispatch/stored_receivers.h"
-#include "mqtt/publication_codec.h"
 
 namespace skald::broker {
 
@@ -27,7 +26,6 @@ Origin origin_of(auth::ClientKind kind) {
     case auth::ClientKind::rule:
       return Origin::rule;
     case auth::ClientKind::sink:
-      return Origin::dead_letter;
     case auth::ClientKind::network:
     case auth::ClientKind::operator_:
     case auth::ClientKind::importer:
@@ -160,8 +158,6 @@ bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publ
 }
 
 void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publication) {
-  if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
-    return receive_dead_letter(from, publication);
   Session& session = from.session();
   ++parts_.connections.counts(from.position).received;
   parts_.traffic.published(publication.tenant, session.client_id(), publication);
@@ -178,25 +174,6 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
     return;
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
   parts_.nodes.burst_done(from);
-}
-
-/// The publishes of a sink carry its dead letters (mqtt/sink/message.h).
-void ClientPublishes::receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier) {
-  const dist::QueueReceiver* queue = loop_.dispatch.declared(carrier.tenant, carrier.topic);
-  Reader reader(carrier.payload);
-  mqtt::PublicationView letter;
-  if (queue == nullptr || !mqtt::read_publication(reader, letter)) {
-    refuse(sink, carrier,
-           PublishOutcome::refused(
-               refusal("the queue " + std::string(carrier.topic) + " is missing")));
-    return;
-  }
-  letter.info = carrier.info;
-  letter.tenant = carrier.tenant;
-  Publish publish = begin(sink, letter);
-  publish.author = {};  // the letter's envelope has its author
-  publish.only_queue = queue;
-  parts_.ingress.submit(std::move(publish), &sink.session());
 }
 
 }  // namespace skald::broker

@@ -42,7 +42,6 @@ class ClientPublishes {
   bool pass_on(Connection& from, mqtt::PublicationView& publication);
   bool submit(Connection& from, const mqtt::PublicationView& publication,
               const dispatch::MatchEntry* match);
-  void receive_dead_letter(Connection& sink, const mqtt::PublicationView& carrier);
   Publish begin(Connection& from, const mqtt::PublicationView& publication);
   bool refuse(Connection& from, const mqtt::PublicationView& publication,
               const PublishOutcome& outcome);

@@ -78,10 +78,8 @@ struct Publish {
   // For deduplication; see the same fields of inbox::Insert.
   bool once = false;
   std::uint64_t done_below = 0;
-  // Its only receiver, whatever its topic: for an import, and for a dead letter. The latter is
-  // never kept, because the pointer lasts only until the next match.
+  // Its only receiver, whatever its topic: for an import.
   std::shared_ptr<const dist::InboxMatches> only_inbox{};
-  const dist::QueueReceiver* only_queue = nullptr;
   /// The receivers of its topic, if they were matched just now. keep() forgets them.
   const dispatch::MatchEntry* match = nullptr;
   Grant grant{};                         ///< set by PublishAdmission

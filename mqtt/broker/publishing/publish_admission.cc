@@ -25,9 +25,7 @@ constexpr std::size_t kMostAsked = 256;
                 .is_resent = publish.is_resent};
   queues_.clear();
   inboxes_ = qos == codec::QoS::at_most_once ? nullptr : publish.only_inbox.get();
-  if (publish.only_queue != nullptr) {
-    queues_.push_back(&parts_.appends.pipeline_of(publication, *publish.only_queue));
-  } else if (!publish.only_inbox) {
+  if (!publish.only_inbox) {
     const dispatch::MatchEntry& entry =
         publish.match != nullptr ? *publish.match
                                  : loop_.dispatch.match(publication.tenant, publication.topic);

@@ -8,8 +8,7 @@ using session::Session;
 void Publishes::hand_out(Publish& publish, Session* publisher) {
   dispatch::Dispatch& dispatch = loop_.dispatch;
   const dispatch::PublishResult result =
-      publish.only_queue != nullptr ? dispatch.put_into(*publish.only_queue)
-      : publish.only_inbox          ? dispatch.put_into(publish.only_inbox, publish.publication)
+      publish.only_inbox ? dispatch.put_into(publish.only_inbox, publish.publication)
       : publish.match != nullptr
           ? dispatch.publish(*publish.match, publish.publication, publisher, loop_.now_ms)
           : dispatch.publish(publish.publication, publisher, loop_.now_ms);

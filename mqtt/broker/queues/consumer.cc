@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/problems/kinds.h"
 #include "kv/timing.h"
 #include "mqtt/broker/connections/timing_wheel.h"
 #include "mqtt/queue/block.h"
@@ -37,6 +38,7 @@ void Consumer::hear(const queue::Claims& claims, bool has_room) {
   ack_timeout_s_ = claims.ack_timeout_s;
   prefetch_ = claims.prefetch;
   delays_retries_ = claims.delays_retries;
+  if (!subscription_.topics) topics_ = claims.topics;
   alone_ = std::max(alone_, claims.alone);
   revoked_ = std::max(revoked_, claims.revoked);
   buffer_.hear(claims);
@@ -62,7 +64,8 @@ void Consumer::fetch() {
 }
 
 void Consumer::send(session::WireForms& forms) {
-  for (; !handed_.empty(); handed_.erase(handed_.begin())) {
+  // While the session has finished messages, left_inbox() may still tell of one.
+  for (; !handed_.empty() && !session_.has_finished(); handed_.erase(handed_.begin())) {
     const auto [claim, seq] = *handed_.begin();
     if (seq == 0 || !session_.has_received(seq)) break;
     finish(claim, Outcome::done);
@@ -79,6 +82,13 @@ void Consumer::send(session::WireForms& forms) {
 /// that makes it too large for the client.
 Session::Offer Consumer::judge(std::uint64_t claim, mqtt::PublicationView& publication,
                                const session::Delivery& delivery) {
+  if (!topics_.empty() && !topic::matches(topics_, publication.topic)) [[unlikely]] {
+    loop_.workspace.symptoms.add(
+        problem::Kind::access_denied, session_.tenant(), session_.client_id(),
+        "its filter does not cover a dead letter on " + problem::shown(publication.topic) +
+            ", which stays in " + group_);
+    return Session::Offer::unwanted;
+  }
   const Session::Offer offer = session_.judge_claim(publication, delivery, loop_.now_ms);
   if (tries_.empty() || offer != Session::Offer::taken || !tries_.contains(claim)) return offer;
   properties_ = publication.properties;
@@ -155,6 +165,8 @@ void Consumer::handed_over(std::uint64_t claim, const inbox::OperationResult& re
   loop_.dispatch.mark_dirty(session_);  // leads to a call of send()
   if (result.incarnation != 0) {
     handed_[claim] = result.incarnation;
+    if (const auto left = early_.extract(result.incarnation)) left_inbox(left.key(), left.mapped());
+    early_.erase(early_.begin(), early_.upper_bound(result.incarnation));
     return;
   }
   handed_.erase(claim);
@@ -167,8 +179,35 @@ void Consumer::handed_over(std::uint64_t claim, const inbox::OperationResult& re
 
 void Consumer::acknowledged(std::uint64_t claim, bool negatively) {
   if (!sent_.remove(claim)) return;  // it has timed out
-  if (!negatively) return finish(claim, Outcome::done);
+  negatively ? refused(claim) : finish(claim, Outcome::done);
+}
+
+/// It settles at once, so that the queue hears of it before the inbox forgets the message.
+void Consumer::left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome) {
+  using Fate = inbox::Receipt::Outcome;
+  const auto found = std::ranges::find(handed_, seq, &decltype(handed_)::value_type::second);
+  if (found == handed_.end()) {
+    if (handing_bytes_ > 0) early_[seq] = outcome;
+    return;
+  }
+  const std::uint64_t claim = handed_.extract(found).key();
+  if (outcome == Fate::rejected) {
+    refused(claim);
+  } else if (outcome == Fate::not_authorized || outcome == Fate::too_large) {
+    finish(claim, Outcome::passed);
+  } else {
+    finish(claim, outcome == Fate::expired ? Outcome::expired : Outcome::in_doubt);
+  }
+  if (finished_ > 0) settle();
+}
+
+/// The client has sent a negative ack. That of a sink has a Reason String.
+void Consumer::refused(std::uint64_t claim) {
   const bool has_level = calls_.level_of(session_.tenant(), queue_) >= queue::kRetryLevel;
+  if (has_level && queue::kind_of(queue_) == queue::Kind::sink) {
+    settle_.words.emplace_back(claim, loop_.workspace.ack_words);
+    return finish(claim, Outcome::discarded);
+  }
   if (subscription_.filter.starts_with(topic::kQueue))
     return has_level && delays_retries_ ? finish(claim, Outcome::rejected)
                                         : rejected_.push_back(claim);

@@ -34,7 +34,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     /// The filter from the SUBSCRIBE. `$queue/NAME` is expanded to `$queue/NAME/FILTER`.
     std::string filter;
     session::Session::Subscription granted;
-    inbox::Incarnation incarnation = 0;  ///< 0: the session is transient
+    inbox::Incarnation incarnation = 0;   ///< 0: the session is transient
+    std::optional<std::string> topics{};  ///< see queue::Membership; absent after a resume
   };
 
   /// `siblings` must outlive this object. `replaced` is the subscription's earlier consumer, if
@@ -50,6 +51,9 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Requests messages that the queue has assigned to this consumer, but that have not arrived.
   void fetch();
   void acknowledged(std::uint64_t claim, bool negatively);
+  /// Takes a message that has left the session's inbox without a positive ack. If it was handed
+  /// over by this consumer, its claim ends with that outcome.
+  void left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome);
   /// Sets the maximum number of unfinished messages that the queue may assign to this consumer, and
   /// notifies the queue. Set `is_told` to skip the notification if the Join request already carries
   /// the value.
@@ -96,6 +100,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   std::uint64_t oldest_claim() const;
   void hand_over(std::uint64_t claim, mqtt::PublicationView& publication);
   void handed_over(std::uint64_t claim, const inbox::OperationResult& result);
+  void refused(std::uint64_t claim);
   void finish(std::uint64_t claim, queue::Outcome outcome);
   void settle();
   void settle_all();
@@ -106,6 +111,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   const Subscription subscription_;
   const std::string queue_;  // the queue's id
   const std::string group_;
+  std::string topics_ = subscription_.topics.value_or("");
   queue::ClaimBuffer buffer_;
   Siblings& siblings_;
   // The last message that was in the session's inbox when this consumer was created. Until the
@@ -118,6 +124,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   // Maps each claim that was handed over to the session's inbox to its sequence number there. The
   // number is 0 until the inbox answers.
   std::map<std::uint64_t, inbox::Seq> handed_;
+  // The calls of left_inbox() while a sequence number in handed_ is not known yet.
+  std::map<inbox::Seq, inbox::Receipt::Outcome> early_;
   std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
   queue::Settle settle_;           // the next Settle to send
   std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_

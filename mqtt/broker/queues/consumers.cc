@@ -43,7 +43,8 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
       .consumer = {},
       .member = queue::member_of(name.client_id, subscription.filter, subscription.incarnation),
       .qos = subscription.granted.options.qos,
-      .max_members = max_members};
+      .max_members = max_members,
+      .topics = subscription.topics};
   Session* const session = loop_.dispatch.find(session_number);
   Consumer* const replaced = find(session_number, subscription.filter);
   if (session != nullptr) {
@@ -54,6 +55,7 @@ void Consumers::join(std::uint64_t session_number, const inbox::Name& name,
     client.all.insert(number);
     client.denied.erase(subscription.filter);
     join.consumer = {loop_.node.epoch, number};
+    if (join.member.is_persistent()) join.user = Connection::of(*session).identity()->user;
     // A consumer that replaces another starts with no credit, so it gets no messages yet. The old
     // consumer's unsent messages must return to the queue first; otherwise newer ones would
     // overtake them.
@@ -124,16 +126,28 @@ void Consumers::on_joined(std::uint64_t number, const Answer& answer) {
 
 void Consumers::resume(Connection& connection) {
   const inbox::Name name{connection.identity()->tenant, connection.session().client_id()};
+  std::vector<Consumer*> awaited;
   for (const auto& [filter, stored] : connection.persistent->subscriptions) {
     if (!topic::is_shared(filter) || !topic::parse_filter(filter).ok()) continue;
     const Consumer::Subscription subscription{
         filter, {stored.options, stored.id}, stored.incarnation};
     if (leave_if_denied(connection, subscription)) continue;
     join(connection.session_id, name, subscription, 0, [](SubscribeOutcome) {});
-    // Add the route for QoS 0 messages without waiting for join(), because the session is already a
-    // member of the group.
-    route_member(*find(connection.session_id, filter), RouteRequest::Kind::add);
+    clients_.at(connection.session_id).inherited = connection.session().last_stored();
+    const auto* declared = loop_.dispatch.declared(name.tenant, queue::name_in(filter));
+    if (filter.starts_with(topic::kShare) && (declared == nullptr || declared->queue != filter))
+      awaited.push_back(find(connection.session_id, filter));
   }
+  if (awaited.empty()) return;
+  // Add the routes for QoS 0 messages without waiting for join(), because the session is already a
+  // member of these groups.
+  connection.hold_output();
+  const QueueCalls::Done one =
+      QueueCalls::after(awaited.size(), [this, number = connection.session_id] {
+        if (Session* session = loop_.dispatch.find(number))
+          Connection::of(*session).release_output();
+      });
+  for (Consumer* consumer : awaited) route_member(*consumer, RouteRequest::Kind::add, one);
 }
 
 bool Consumers::leave_if_denied(Connection& connection, Consumer::Subscription subscription) {
@@ -267,6 +281,21 @@ void Consumers::acknowledged(Connection&, const session::Claim& claim, bool nega
   touch(consumer);
 }
 
+void Consumers::sent_from_inbox(const Connection& client, const inbox::Message& message) {
+  if (serves(client) && message.seq <= clients_.at(client.session_id).inherited)
+    inherited_.sent(client, message);
+}
+
+void Consumers::left_inbox(const Connection& client, inbox::Seq seq,
+                           inbox::Receipt::Outcome outcome) {
+  if (!serves(client)) return;
+  if (outcome == inbox::Receipt::Outcome::rejected) inherited_.refused(client, seq);
+  for (const std::uint64_t number : clients_.at(client.session_id).working) {
+    find(number)->left_inbox(seq, outcome);
+    touch(*find(number));
+  }
+}
+
 /// Sends queue messages to the client, taking its consumers in turn. Nothing is sent before SUBACK.
 /// Sending also requires the node's lease, because without it the queue may have reassigned the
 /// messages to other members.
@@ -308,6 +337,7 @@ void Consumers::end_round() {
 }
 
 void Consumers::tick() {
+  inherited_.tick();
   std::set<std::uint64_t> working;  // sessions whose consumers have work
   for (const std::uint64_t number : std::exchange(watched_, {})) {
     Consumer* const consumer = find(number);

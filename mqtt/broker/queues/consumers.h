@@ -21,6 +21,7 @@
 
 #include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/queues/consumer.h"
+#include "mqtt/broker/queues/inherited_jobs.h"
 #include "mqtt/broker/sessions/departures.h"
 
 namespace skald::broker {
@@ -42,7 +43,8 @@ class Consumers final : public MessageSource {
   /// joins even if that connection has closed. For `max_members`, see queue::Join.
   void join(std::uint64_t session, const inbox::Name& name,
             const Consumer::Subscription& subscription, std::uint32_t max_members, Joined joined);
-  /// Rejoins the queues of a persistent session that has reconnected.
+  /// Rejoins the queues of a persistent session that has reconnected. Its CONNACK waits for its
+  /// routes, so that it gets each QoS 0 message that is published afterwards.
   void resume(Connection& connection) override;
   /// Call this when the client's rights may have changed. It replaces the consumers that have acted
   /// on the old rights, so that their queues offer passed messages again.
@@ -58,6 +60,10 @@ class Consumers final : public MessageSource {
   void hear(const queue::Claims& claims);
   void send(Connection& client) override { serve(client.session(), kTriesInVain); }
   void acknowledged(Connection& client, const session::Claim& claim, bool negatively) override;
+  // For a persistent session: a message of a group was read from its inbox and sent; any message
+  // has left its inbox without a positive ack.
+  void sent_from_inbox(const Connection& client, const inbox::Message& message);
+  void left_inbox(const Connection& client, inbox::Seq seq, inbox::Receipt::Outcome outcome);
   void end_round();
   void tick() override;
 
@@ -77,6 +83,7 @@ class Consumers final : public MessageSource {
     std::set<std::uint64_t> working;  // consumers that have pending messages (Consumer::has_work())
     std::uint64_t served = 0;         // the next round robin in serve() starts after this consumer
     std::uint32_t credit = 0;         // limit on unfinished messages for each consumer
+    inbox::Seq inherited = 0;         // the last message of its inbox when it resumed
     Consumer::Siblings siblings;
 
     bool has_room() const { return siblings.buffered_bytes < kBufferedBytes; }
@@ -97,6 +104,7 @@ class Consumers final : public MessageSource {
   LoopState& loop_;
   QueueCalls& calls_;
   Departures& departures_;
+  InheritedJobs inherited_{loop_, calls_};
   absl::flat_hash_map<std::uint64_t, std::shared_ptr<Consumer>> consumers_;
   std::unordered_map<std::uint64_t, Client> clients_;  // by session
   std::vector<std::uint64_t> touched_;                 // consumers that were active in this round

@@ -223,8 +223,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   }
   const bool is_admitted = publish.grant.kind == Grant::Kind::admitted;
   // Admission has spent the fan-out of a queue that refuses. A dead letter has none.
-  const bool spends =
-      !limits_.empty() && !(is_admitted && pipeline.refuses) && publish.only_queue == nullptr;
+  const bool spends = !limits_.empty() && !(is_admitted && pipeline.refuses);
   RefusalRef over;
   if (!is_admitted && !publish.grant.queues_fit) {
     over = refusal_by("total of queued bytes", tenant_holder(pipeline.tenant));
@@ -256,7 +255,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   message.bytes = pipeline.append.heads.back().bytes;
   message.qos = info.qos;
   message.over = std::move(over);
-  message.is_told = is_admitted || publish.origin == Origin::dead_letter;
+  message.is_told = is_admitted;
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.id);
   if (loop_.is_traced()) [[unlikely]] {
     message.traced = publish.publication.share();
@@ -280,15 +279,6 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
     kept.properties = all.properties;
     kept.payload = all.payload;
     return queue::add_message(pipeline.append, kept);
-  }
-  if (publish.origin == Origin::dead_letter) {
-    // It needs an envelope, so that it can be requeued.
-    mqtt::PublicationView letter = publish.publication;
-    queue::Envelope envelope;
-    if (auto rest = letter.properties; !queue::take_envelope(rest, envelope))
-      letter = with_envelope(publish, pipeline.stamps);
-    letter.info.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked + 1);
-    return queue::add_message(pipeline.append, letter);
   }
   const bool is_delayed = pipeline.kind == queue::Kind::delayed;
   if (!queue::has_envelopes(pipeline.kind)) {

@@ -125,13 +125,10 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
     if (target == nullptr) return;
     const auto repeat =
         std::ranges::find(transfer.claims.repeats, claim, &queue::Claims::Repeat::number);
-    const queue::Reason reason =
-        repeat == transfer.claims.repeats.end() ? queue::Reason::none : repeat->reason;
-    properties =
-        queue::as_dead_letter(message.properties, topic::parse_filter(transfer.queue).group,
-                              queue::kReasons[static_cast<std::size_t>(reason)]);
-    message.properties = properties;
-    if (marks != queue::kMarksUnknown) ++marks;
+    const auto why = repeat == transfer.claims.repeats.end() ? queue::Claims::Repeat{} : *repeat;
+    queue::mark(
+        message, properties, queue::name_in(transfer.queue),
+        why.words.empty() ? queue::kReasons[static_cast<std::size_t>(why.reason)] : why.words);
   } else {
     if (const auto origin = queue::unmark(message.properties, marks))
       target = loop_.dispatch.declared(transfer.tenant, origin->name);

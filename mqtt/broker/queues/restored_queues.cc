@@ -26,6 +26,9 @@ Status RestoredQueues::take(const inbox::ParsedKey& key, const range::Record& re
   // former members, which may be newer than the backed-up sessions. Tombstones only block delayed
   // Join requests, and none of those can reach the new cluster.
   const bool is_tombstone = tag == queue::Tag::recent && key.rest.starts_with('\0');
+  if (tag == queue::Tag::member &&
+      !queue::decode(record.value, queues_[std::string(key.prefix)].before[std::string(key.rest)]))
+    return unreadable();
   if (tag == queue::Tag::member || is_tombstone) return {};
   std::string value(record.value);
   if (queue::Consumer consumer; tag == queue::Tag::consumer) {
@@ -44,7 +47,7 @@ void RestoredQueues::subscribed(const inbox::Name& session, std::string_view fil
       queue::member_of(session.client_id, filter, incarnation));
 }
 
-RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
+RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clock_us) const {
   RestoredRecords out;
   const auto birth = [stamp_us] { return stamp_us << inbox::kIncarnationBits; };
   queue::Step step{stamp_us / 1000, out.inbox, birth, level};
@@ -54,7 +57,13 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
     queue::Queue one(prefix, queue::id_of_inbox(name.client_id), no_tombstones);
     SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(found.header, level)));
     for (const queue::Member& member : found.members) {
-      one.apply(step, queue::Join{.consumer = {}, .member = member, .max_members = UINT32_MAX});
+      queue::Join join{.consumer = {}, .member = member, .max_members = UINT32_MAX};
+      const auto known = found.before.find(queue::rest_of(member));
+      if (known != found.before.end() && known->second.incarnation == member.incarnation) {
+        join.user = known->second.user;
+        join.topics = known->second.topics;
+      }
+      one.apply(step, join);
     }
     queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header),
                queue::encoded(one.header(), level));
@@ -70,7 +79,7 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us) const {
     receiver.dead_letters = one.header().route.dead_letters;
     if (receiver.declared) route_from(queue::alias_of(parsed.group));
   }
-  streams.finish(stamp_us / 1000, level, out);
+  streams.finish(stamp_us / 1000, clock_us, level, out);
   return out;
 }
 

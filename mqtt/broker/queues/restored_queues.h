@@ -36,12 +36,13 @@ class RestoredQueues {
                   inbox::Incarnation incarnation);
   /// Call after the last record. Returns the headers, members and routes for all ranges.
   /// `stamp_us`: the start time of the new cluster.
-  RestoredRecords finish(std::uint64_t stamp_us) const;
+  RestoredRecords finish(std::uint64_t stamp_us, std::uint64_t clock_us) const;
 
  private:
   struct Found {
     queue::Header header;
     std::vector<queue::Member> members;
+    std::map<std::string, queue::Membership> before;  // for their users and topics
   };
 
   std::map<std::string, Found> queues_;  // by the queue's key prefix in the inbox store

@@ -7,6 +7,7 @@
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/queues/consumers.h"
 
 namespace skald::broker {
 
@@ -109,7 +110,9 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
                           !feeds_.takes_stored(*session, publication, message.retain)},
         message.seq);
     if (stored == session::Stored::no_room) break;
-    if (stored == session::Stored::sent) direct_.sent(connection, *message.publication);
+    if (stored != session::Stored::sent) continue;
+    direct_.sent(connection, *message.publication);
+    if (!message.shared_group.empty()) consumers_.sent_from_inbox(connection, message);
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
   loop_.dispatch.mark_dirty(*session);
@@ -161,8 +164,10 @@ void PersistentSessions::collect(Connection& connection) {
     const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
     for (const inbox::Seq seq : session.take_finished())
       connection.persistent->finished.push_back(seq);
-    for (const inbox::Unacknowledged& one : session.take_unacknowledged())
+    for (const inbox::Unacknowledged& one : session.take_unacknowledged()) {
       connection.persistent->unacknowledged.push_back(one);
+      consumers_.left_inbox(connection, one.first, one.second);
+    }
     // Report sooner if the queue's limit is low. Otherwise finished messages would make the queue
     // look full.
     const std::size_t part = session.limits().max_queued_messages / 8;

@@ -20,12 +20,13 @@
 namespace skald::broker {
 
 class Connection;
+class Consumers;
 
 class PersistentSessions {
  public:
   PersistentSessions(LoopState& loop, InboxCalls& inbox, RetainedFeeds& feeds,
-                     DirectMessages& direct)
-      : loop_(loop), inbox_(inbox), feeds_(feeds), direct_(direct) {}
+                     DirectMessages& direct, Consumers& consumers)
+      : loop_(loop), inbox_(inbox), feeds_(feeds), direct_(direct), consumers_(consumers) {}
 
   void deliver(const inbox::Deliver& delivery);
   void heard_of(const inbox::Waiting& waiting);
@@ -61,6 +62,7 @@ class PersistentSessions {
   InboxCalls& inbox_;
   RetainedFeeds& feeds_;
   DirectMessages& direct_;
+  Consumers& consumers_;
   std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick
   std::vector<Connection*> behind_;  // connections that try to read their queues on the next tick
   session::WireForms forms_;

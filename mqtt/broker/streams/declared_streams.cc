@@ -6,6 +6,7 @@
 #include "config/keys.h"
 #include "config/streams.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/stream/quota.h"
 #include "mqtt/stream/records.h"
 
 namespace skald::broker {
@@ -175,6 +176,37 @@ bool DeclaredStreams::is_in_file(const Name& name) const {
 
 // -- commands
 
+/// Calls `then`, or tells why the stream may not have this size. A stream that is too large
+/// together with others may shrink, because they can only do so one by one.
+void DeclaredStreams::if_it_fits(const Name& name, std::uint64_t max_bytes, const Told& told,
+                                 QueueCalls::Done then) {
+  const std::uint64_t total =
+      loop_.node.usage.limit(name.tenant, config::TenantKey::total_queue_bytes);
+  if (total == 0 || max_bytes == 0) return then();
+  const auto sizes = std::make_shared<std::map<std::string, std::uint64_t>>();
+  for (const dist::QueueReceiver* one : loop_.dispatch.streams(name.tenant))
+    sizes->emplace(queue::name_in(one->queue), 0);
+  const auto one =
+      QueueCalls::after(sizes->size() + 1, [sizes, name, max_bytes, total, told, then] {
+        const bool grows = std::exchange((*sizes)[name.stream], 0) < max_bytes;
+        std::uint64_t sum = max_bytes;
+        for (const auto& [other, bytes] : *sizes) sum += grows ? bytes : 0;
+        const std::string why = stream::excess_over_total(sum, total);
+        why.empty() ? then()
+                    : told(Error{"the stream " + name.stream + " would never roll over: " + why +
+                                 "; choose a lower max_bytes"});
+      });
+  for (auto& size : *sizes) {
+    call({name.tenant, size.first}, 0, stream::Change{},
+         [&size, one](const stream::Answer& answer) {
+           if (answer.declaration.is_alive())
+             size.second = answer.declaration.settings.limits.max_bytes;
+           one();
+         });
+  }
+  one();
+}
+
 void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   constexpr auto kTotal = config::TenantKey::total_queues;
   if (!declarations_.admit(told)) return;
@@ -183,12 +215,15 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   const Name name{std::string(config::tenant_of(wanted)), wanted.name};
   if (!has_level(name, wanted.partitions))
     return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel});
-  const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
-  call(name, 0, stream::Declare{stream_settings(wanted), is_reserved},
-       [this, name, is_reserved, told, words = added_words(wanted)](const stream::Answer& answer) {
-         if (is_reserved) loop_.node.usage.release(name.tenant, kTotal);
-         finish(name, answer, words, told);
-       });
+  if_it_fits(name, wanted.max_bytes, told, [this, name, wanted, told] {
+    const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
+    call(
+        name, 0, stream::Declare{stream_settings(wanted), is_reserved},
+        [this, name, is_reserved, told, words = added_words(wanted)](const stream::Answer& answer) {
+          if (is_reserved) loop_.node.usage.release(name.tenant, kTotal);
+          finish(name, answer, words, told);
+        });
+  });
 }
 
 void DeclaredStreams::command(const std::string& tenant, const std::string& stream,
@@ -207,9 +242,13 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
       (purges                                              ? " is empty"
        : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
                                                            : " has these limits now");
-  call(name, 0, std::move(operation), [this, name, words, told](const stream::Answer& answer) {
-    finish(name, answer, words, told);
-  });
+  const auto* change = std::get_if<stream::Change>(&operation);
+  if_it_fits(name, change != nullptr ? change->max_bytes.value_or(0) : 0, told,
+             [this, name, operation, words, told] {
+               call(name, 0, operation, [this, name, words, told](const stream::Answer& answer) {
+                 finish(name, answer, words, told);
+               });
+             });
 }
 
 }  // namespace skald::broker

@@ -46,6 +46,8 @@ class DeclaredStreams {
   using Answered = std::function<void(const stream::Answer&)>;
 
   void declare_of_file(const config::StreamOptions& wanted, const Told& told);
+  void if_it_fits(const Name& name, std::uint64_t max_bytes, const Told& told,
+                  QueueCalls::Done then);
   bool has_level(const Name& name, std::uint32_t partitions) const;
   bool is_in_file(const Name& name) const;
   void call(const Name& name, std::uint32_t partition, stream::Operation operation,

@@ -40,8 +40,9 @@ Status RestoredStreams::take(const inbox::ParsedKey& key, const range::Record& r
   return {};
 }
 
-void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level,
+void RestoredStreams::finish(std::uint64_t now_ms, std::uint64_t clock_us, std::uint32_t level,
                              RestoredRecords& out) const {
+  constexpr stream::Offset kLeastGap = 1ULL << 32;  // for a clock that is far behind
   for (const auto& [name, found] : streams_) {
     const auto& [tenant, stream] = name;
     const stream::Declaration& newest = found.newest;
@@ -51,10 +52,12 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint32_t level,
       stream::Declaration next = newest;
       next.is_deleted |= index >= newest.settings.partitions;
       part.header.follow(next, part.end, now_ms);
+      part.header.gap_from = part.end;
+      part.header.gap_to = clock_us > part.end ? clock_us : part.end + kLeastGap;
       const std::string prefix =
           inbox::inbox_prefix({tenant, queue::inbox_of(stream::partition_id(stream, index))});
       queue::put(out.inbox, stream::record_key(prefix, stream::Tag::header),
-                 stream::kFormat.encode(kNoLevel, part.header));
+                 stream::kFormat.encode(level, part.header));
     }
     if (!newest.is_alive() || tenant == stream::kJournalTenant) continue;
     const dist::QueueReceiver receiver{

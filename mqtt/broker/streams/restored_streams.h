@@ -5,6 +5,9 @@
 // reader's position may lie beyond the copy of a partition; it is moved to the end, so that it
 // misses no new message.
 //
+// New offsets begin at the time of the restore in microseconds. So they repeat none of a lost
+// message, even if the same backup is restored twice.
+//
 // A pure value, one for the whole backup. It keeps all headers and positions in memory.
 #pragma once
 
@@ -27,7 +30,9 @@ class RestoredStreams {
   /// Requires: `key` is the parsed key of `record`.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);
   /// Call after the last record. Adds the headers, positions and routes for all ranges.
-  void finish(std::uint64_t now_ms, std::uint32_t level, RestoredRecords& out) const;
+  /// `clock_us` is the wall time. `now_ms` is the stamp of the restore, which may be ahead of it.
+  void finish(std::uint64_t now_ms, std::uint64_t clock_us, std::uint32_t level,
+              RestoredRecords& out) const;
 
  private:
   using Name = std::pair<std::string, std::string>;  // tenant and stream

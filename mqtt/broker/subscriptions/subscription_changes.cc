@@ -160,7 +160,8 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   const topic::Filter parsed = parsed_again(wait.filter);
   if (parsed.shared()) {
     return parts_.consumers.join(
-        pending.session, pending.name, {wait.filter, wait.subscription, result.incarnation},
+        pending.session, pending.name,
+        {wait.filter, wait.subscription, result.incarnation, pending.topics[wait.filter]},
         pending.max_group_members, [this, token](auto outcome) { routed(token, outcome); });
   }
   if (topic::is_stream(wait.filter)) {

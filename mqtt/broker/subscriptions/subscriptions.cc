@@ -290,11 +290,15 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
     return ReasonCode::topic_filter_invalid;
   }
   if (topic::is_shared(entry.filter) && session.limits().shared_available) {
+    const std::string named(topic::parse_filter(entry.filter).filter);
     const auto [reason, why] =
         loop_.rights.check_queue(from.access(), session.client_id(), entry.filter);
     if (why != nullptr)
       loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, why);
     if (codec::is_error(reason)) return reason;
+    if (const std::string_view kept = topic::topics_of(entry.filter);
+        kept.starts_with(config::kDeadLetters))
+      pending.topics[entry.filter] = named == kept ? "" : named;
   }
   const bool reads = topic::is_stream(entry.filter);
   if (reads) {
@@ -353,7 +357,8 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
     ++pending.waiting;
     parts_.consumers.join(
         session.number, {std::string(session.tenant()), session.client_id()},
-        {filter, change.subscription}, session.limits().max_group_members,
+        {filter, change.subscription, 0, pending.topics[filter]},
+        session.limits().max_group_members,
         [this, token = Token{change.ack, filter}](auto outcome) { routed(token, outcome); });
     return ReasonCode::success;
   }

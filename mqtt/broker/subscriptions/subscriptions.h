@@ -102,8 +102,9 @@ class Subscriptions {
     // Set if an operator made the change. It gets the result, and the client gets no ack.
     std::function<void(codec::ReasonCode)> to_operator{};
     Reservation routes{};
-    std::string stream_start{};  // see StreamReaders::kStartProperty
-    std::string why{};           // the Reason String for a refused subscription to a stream
+    std::map<std::string, std::string> topics{};  // queue::Membership::topics, by stored filter
+    std::string stream_start{};                   // see StreamReaders::kStartProperty
+    std::string why{};  // the Reason String for a refused subscription to a stream
   };
   /// The context of a pending change of a route or a queue membership. It identifies one filter of
   /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.

@@ -133,7 +133,7 @@ class Order {
     if (only_shared(model_, m.topic, session)) return;
     const bool by_another_node = m.sends > 1 && is_loose(e, m);
     // This may be the publisher's resent copy. A QoS 0 delivery bypasses the Raft log, so a kill
-    // may have lost the first copy (docs/known-gaps.md, principle 3).
+    // may have lost the first copy (docs/reference/principles.md, principle 3).
     const bool may_be_second =
         m.sends > 1 && i > m.last_sent && e.qos() == 0 &&
         model_.history.connections[e.connection].expiry_s > 0 &&

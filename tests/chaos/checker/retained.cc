@@ -114,9 +114,9 @@ class Registers {
   }
 
   /// True if `m` may have been stored after `newest`. When a QoS 1 publish is resent, the first
-  /// attempt may be stuck on an unreachable node and take effect later (docs/known-gaps.md,
-  /// principle 1). It can then overwrite a newer message, but only one from another client.
-  /// search() allows for this, too.
+  /// attempt may be stuck on an unreachable node and take effect later
+  /// (docs/reference/principles.md, principle 1). It can then overwrite a newer message, but only
+  /// one from another client. search() allows for this, too.
   bool may_land_behind(const Message& m, const Write& newest) const {
     const auto session = [this](const Message& of) {
       return model_.session_of(model_.event(of.first).connection);

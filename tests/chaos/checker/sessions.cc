@@ -125,8 +125,8 @@ class Walk {
     const std::uint64_t close = model_.time(info.close);
     std::uint64_t killed = info.ended_by_kill;
     // If the node is killed just after the close, treat the connection as ended by the kill. The
-    // node may not have committed the disconnect yet (docs/known-gaps.md, principle 1). request_us
-    // allows extra time for a slow disk.
+    // node may not have committed the disconnect yet (docs/reference/principles.md, principle 1).
+    // request_us allows extra time for a slow disk.
     const std::uint32_t node = model_.history.connections[model_.event(info.close).connection].node;
     const BrokerEvent* down = model_.next_down(close, node);
     if (down != nullptr && down->kind == Kind::kKill &&

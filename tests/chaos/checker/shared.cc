@@ -183,9 +183,8 @@ class Shared {
           all.empty() || all.back().from < model_.time(m.ack) ? nullptr : &all.back();
       // A loss cannot be proved if any of these holds for the member:
       // * It has no `drained` event after the ack.
-      // * The broker has reported drops for it.
       // * It subscribed with QoS 0.
-      const bool is_unknown = last == nullptr || session.reported_drops > 0 || sub.qos == 0;
+      const bool is_unknown = last == nullptr || sub.qos == 0;
       if (is_unknown && sub.may_until >= model_.time(m.first))
         return report_.excuse(Invariant::kShared);
       if (!is_unknown && sub.accepted && sub.sure_from < last->from &&

@@ -23,7 +23,6 @@ const char* row_of(Origin origin) {
     case Origin::will:        return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-CDL- ------";
     case Origin::presence:    return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-DDL- ------";
     case Origin::birth_copy:  return "DLCDCG DLCLGG DLCLCG DLCLLG DLCL-G DLLLLG D-CDL- ------";
-    case Origin::dead_letter: return "------ ------ ------ DLRLLG ------ ------ ------ ------";
     case Origin::direct:      return "DLLRRR DLRRRR ------ ------ ------ ------ ------ ------";
     case Origin::retained:    return "DLLDGG DLLDGG ------ ------ ------ ------ ------ ------";
   }

@@ -1,7 +1,6 @@
 #include "tests/mqtt/broker/matrix_world.h"
 
 #include "mqtt/auth/mosquitto_files.h"
-#include "mqtt/publication_codec.h"
 #include "tests/sim/nodes/queue_checks.h"
 
 namespace skald::broker::matrix {
@@ -66,7 +65,6 @@ sim::MqttNodeOptions options_of(const Cell& cell) {
 }  // namespace
 
 bool Cell::can_happen() const {
-  if (origin == Origin::dead_letter) return receiver == Receiver::queue;
   if (origin == Origin::direct || origin == Origin::retained) return is_session(receiver);
   switch (receiver) {
     case Receiver::sink:  // it has all rights
@@ -83,18 +81,17 @@ bool Cell::can_happen() const {
 
 MatrixWorld::MatrixWorld(const Cell& cell) : World(options_of(cell)), cell_(cell) {
   allow(true);
-  const bool has_one_receiver = cell.origin == Origin::dead_letter ||
-                                cell.origin == Origin::direct || cell.origin == Origin::retained ||
+  const bool has_one_receiver = cell.origin == Origin::direct || cell.origin == Origin::retained ||
                                 cell.receiver == Receiver::delayed;
   if (!has_one_receiver) {
     witness_ = &client({.id = "witness", .has_all_rights = true});
     witness_->subscribe(filter_of(cell));
   }
   sender_ = &client({.id = "sender",
-                     .kind = cell.origin == Origin::bridge        ? ClientKind::bridge
-                             : cell.origin == Origin::rule        ? ClientKind::rule
-                             : cell.origin == Origin::dead_letter ? ClientKind::sink
-                                                                  : ClientKind::network,
+                     .kind = cell.origin == Origin::bridge ? ClientKind::bridge
+                             : cell.origin == Origin::rule ? ClientKind::rule
+
+                                                           : ClientKind::network,
                      .loop = 1});
   // These two are stored before the state begins.
   if (cell.origin == Origin::retained)
@@ -165,11 +162,6 @@ void MatrixWorld::send(const std::string& name) {
       return void(clients_.emplace_back(node, PlainClient::Options{name}));
     case Origin::birth_copy:
       return publish("spBv1.0/g/NBIRTH/" + name, kPayload, false);
-    case Origin::dead_letter: {
-      std::string letter;
-      mqtt::put_publication(letter, *mqtt::Publication::make({}, {}, topic, {}, kPayload));
-      return publish("q", letter, false);
-    }
     case Origin::direct:
       return node.call_broker([this, topic](Broker& broker) {
         broker.receipts().send(

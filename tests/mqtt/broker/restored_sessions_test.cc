@@ -38,7 +38,7 @@ struct Restored {
       }
     }
     persistent = sessions.persistent();
-    const RestoredRecords derived = queues.finish(stamp_us);
+    const RestoredRecords derived = queues.finish(stamp_us, stamp_us);
     inbox::store(range.records, derived.inbox);
     inbox::store(route_records, derived.dist);
     inbox::store(range.records, out.inbox);

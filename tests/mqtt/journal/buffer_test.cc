@@ -34,14 +34,14 @@ BOOST_AUTO_TEST_CASE(a_full_buffer_marks_its_gap) {
   BOOST_TEST(gap.at_ms == Buffer::kWaitingMax);
 }
 
-BOOST_AUTO_TEST_CASE(floods_are_summed_and_hide_no_other_author) {
+BOOST_AUTO_TEST_CASE(floods_are_summed_and_hide_no_other_command) {
   Buffer buffer("n1");
   buffer.tick({}, kMinuteMs);
   for (int i = 0; i < 10'000; ++i) {
-    buffer.add({Kind::command, std::to_string(i), "script"}, kMinuteMs);
+    buffer.add({Kind::command, "user-add " + std::to_string(i), "script"}, kMinuteMs);
     buffer.sum({Kind::refusal, "401", std::to_string(i)}, kMinuteMs);
   }
-  buffer.add({Kind::command, "role set", "ann"}, kMinuteMs);
+  buffer.add({Kind::command, "role set", "script"}, kMinuteMs);
   buffer.tick({}, 2 * kMinuteMs);
   const std::vector<Event> events = write_all(buffer).events;
   BOOST_TEST(events.size() == Buffer::kEventsPerMinute + Buffer::kSumsMax + 3);

@@ -117,10 +117,47 @@ BOOST_FIXTURE_TEST_CASE(a_flood_of_subjects_is_bounded_and_hides_no_other_kind, 
     }
     slow_viewer(to);
   });
-  BOOST_TEST(nodes[2].watch.problems().size() <= kTenantsMax + 2);
+  BOOST_TEST(nodes[2].watch.problems().size() <= 2 * kTenantsMax + 2);
   BOOST_TEST(nodes[2].entries["watch.problems"].size() < Watch::kReportBytes + 1024);
   BOOST_TEST(nodes[1].watch.left_out() > 0U);
   BOOST_TEST(list().ends_with("receiver_slow \"viewer\" (tenant red)"));
+}
+
+BOOST_FIXTURE_TEST_CASE(many_troubled_tenants_hide_no_other_and_cost_little_gossip, Nodes) {
+  std::size_t bytes = 0, second = 0;
+  std::string last;
+  pass(200, [&](Symptoms& to) {
+    for (std::size_t i = 0; i < 150 + 2 * second; ++i)
+      to.add(Kind::access_denied, "t" + std::to_string(i / 10), std::to_string(i), "denied");
+    if (++second > 150) to.add(Kind::access_denied, "zed", "device", "denied");
+    const std::string& report = nodes[2].entries["watch.problems"];
+    if (std::exchange(last, report) != report) bytes += report.size();
+  });
+  BOOST_TEST(list().find("(tenant zed)") != std::string::npos);
+  BOOST_TEST(bytes < 200'000 * Watch::kBytesPerMs + Watch::kReportBytes);
+}
+
+BOOST_FIXTURE_TEST_CASE(devices_that_wake_together_are_one_problem, Nodes) {
+  for (int round = 0; round < 4; ++round) {
+    pass(4, [](Symptoms& to) { to.add(Kind::clients_locked_out, "red", "id", "refused", 2); });
+    pass(33);
+  }
+  BOOST_TEST(told == "1+id ");
+}
+
+BOOST_FIXTURE_TEST_CASE(the_view_of_a_node_without_a_lease_counts_only_if_none_had_one, Nodes) {
+  for (const bool have_others_one : {true, false}) {
+    pass(60);
+    told.clear();
+    for (Node& one : nodes) one.readings.has_lease = have_others_one && &one != &nodes[2];
+    pass(45, [&](Symptoms& to) {
+      to.add(Kind::no_leader, {}, "inbox", "none");
+      if (!have_others_one) nodes[0].watch.add(Symptoms(to).take());
+    });
+    for (Node& one : nodes) one.readings.has_lease = true;
+    pass(60);
+    BOOST_TEST((told.find("+inbox") == told.npos) == have_others_one, told);
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(clients_that_change_their_node_have_not_vanished, Nodes) {

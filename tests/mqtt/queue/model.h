@@ -64,6 +64,8 @@ class Model {
   Result run(const Purge& purge, const Answer& answer);
   Result run(const MoveBack& move_back, const Answer& answer);
   Result run(const Remove& remove, const Answer& answer);
+  /// The model has no users; the simulator's world `mixed` has.
+  static Result run(const Bar&, const Answer&) { return Result::invalid; }
 
   const Queue* real() const { return replica_.machine.find(Replica::prefix_of(id_)); }
   bool is_ordered() const { return declared_ ? declared_->ordered : id_.starts_with("$oshare"); }

@@ -7,6 +7,7 @@
 
 #include "mqtt/sink/http_exchange.h"
 #include "mqtt/sink/json.h"
+#include "mqtt/sink/partial_write.h"
 #include "mqtt/sink/shaper.h"
 #include "mqtt/sink/sparkplug_json.h"
 
@@ -396,6 +397,25 @@ BOOST_AUTO_TEST_CASE(an_answer_keeps_the_words_of_the_server) {
   BOOST_TEST((outcome_of({502}, {&row}, options).blame == Outcome::Blame::unclear));
   BOOST_TEST((outcome_of({204}, {&row}, options).kind == Outcome::Kind::taken));
   BOOST_TEST((outcome_of({204, "", 0, true}, {&row}, options).kind == Outcome::Kind::failed));
+}
+
+BOOST_AUTO_TEST_CASE(a_partial_write_names_its_lines_or_none) {
+  Row fresh, old, other;
+  fresh.payload = "m,topic=a t=1,u=2 1800000000000000000\n";
+  old.payload = "m,topic=b t=1 5000\n";
+  other.payload = "n,topic=c u=3 1800000000000000001\n";
+  const auto refused = [&](const std::string& words) {
+    return refused_lines(R"({"error":"partial write: )" + words + "\"}", {&fresh, &old, &other});
+  };
+  const auto conflict = [](const std::string& field) {
+    return R"(field type conflict: input field \")" + field +
+           R"(\" on measurement \"m\" is type float, already exists as type string dropped=1)";
+  };
+  BOOST_TEST(refused("points beyond retention policy dropped=1") == std::vector<std::size_t>{1});
+  BOOST_TEST(refused(conflict("u")) == std::vector<std::size_t>{0});
+  BOOST_TEST(refused(conflict("t")).empty());  // two lines have it
+  BOOST_TEST(refused("points beyond retention policy dropped=4").empty());
+  BOOST_TEST(refused("max-values-per-tag limit exceeded dropped=1").empty());
 }
 
 }  // namespace

@@ -65,12 +65,15 @@ class World {
       const codec::Frame frame = codec::next_frame(rest, 1 << 20).frame;
       rest.remove_prefix(frame.bytes.size());
       if (frame.type() == PacketType::connect) wire_.append("\x20\3\0\0\0", 5);
-      if (frame.type() == PacketType::publish) store_dead_letter(Message(frame.body));
       if (frame.type() == PacketType::subscribe) {
         wire_.append("\x90\4\0\1\0\1", 6);
         sent_ = 0;
       } else if (frame.type() == PacketType::puback) {
         const std::uint16_t n = Reader(frame.body).be16();
+        if (frame.body.size() > 2) {
+          BOOST_REQUIRE(frame.body.ends_with("bad"));
+          dead_.insert(n);
+        }
         BOOST_REQUIRE(arrived_.contains(n) || dead_.contains(n));
         BOOST_REQUIRE(queue_.erase(n) == 1);
       }
@@ -86,17 +89,6 @@ class World {
       codec::encode_publish_head(head, *at, codec::Version::v5, wire_);
       wire_.append(*at, 'x');
     }
-  }
-
-  void store_dead_letter(const Message& carrier) {
-    Reader reader(carrier.payload);
-    mqtt::PublicationView letter;
-    BOOST_REQUIRE(mqtt::read_publication(reader, letter));
-    BOOST_REQUIRE(queue::origin_of(letter.properties).value().reason == "bad");
-    const bool is_full = random_.one_in(10);
-    if (!is_full) dead_.insert(static_cast<std::uint16_t>(letter.payload.size()));
-    put_be16(wire_.append("\x40\3"), carrier.packet_id);
-    put_u8(wire_, is_full ? 0x97 : 0);
   }
 
   /// Simulates the sink's target. Like Kafka, it sometimes accepts part of a batch, and rejects
@@ -119,6 +111,9 @@ class World {
     BOOST_REQUIRE(batch.size() == 1 || bytes <= options_.batch_bytes);
     if (batch.size() > bears_) return {Kind::refused, "too many"};
     Outcome outcome{spoiled.empty() ? Kind::taken : Kind::refused, "bad"};
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      if (bad_.contains(batch[i]->packet_id) && random_.one_in(3)) outcome.bad_rows[i].why = "bad";
+    }
     if (!spoiled.empty() && random_.one_in(2)) return outcome;
     for (const Message* one : batch) {
       const std::uint16_t n = one->packet_id;

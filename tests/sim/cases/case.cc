@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/nodes/mixed_world.h"
 #include "tests/sim/nodes/mqtt_world.h"
 #include "tests/sim/nodes/problems_world.h"
 #include "tests/sim/nodes/receipts_world.h"
@@ -46,9 +47,9 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group",   "stores",   "mqtt",    "splits",
-                                                  "kills",   "members",  "room",    "workers",
-                                                  "streams", "receipts", "problems"};
+  static constexpr const char* kNames[kWorlds] = {"group",   "stores",   "mqtt",     "splits",
+                                                  "kills",   "members",  "room",     "workers",
+                                                  "streams", "receipts", "problems", "mixed"};
   return kNames[static_cast<std::size_t>(world)];
 }
 
@@ -68,6 +69,7 @@ Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kStreams) return run_streams({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kReceipts) return run_receipts({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kProblems) return run_problems({one.seed, one.nodes, one.less}, loud);
+  if (one.world == World::kMixed) return run_mixed({one.seed, one.nodes, one.less}, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
@@ -79,6 +81,7 @@ std::string describe(const Case& one) {
   if (one.world == World::kStreams) return "writers and readers of a stream";
   if (one.world == World::kReceipts) return "direct messages and their receipts";
   if (one.world == World::kProblems) return "lasting faults, and the list of problems";
+  if (one.world == World::kMixed) return "a mix of features";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));
 }

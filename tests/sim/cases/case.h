@@ -22,8 +22,9 @@ enum class World : std::uint8_t {
   kStreams,   ///< writers and readers of a stream (streams_world.h)
   kReceipts,  ///< direct messages to devices that come and go (receipts_world.h)
   kProblems,  ///< lasting faults, which the nodes must name (problems_world.h)
+  kMixed,     ///< random sets of features, whose settings change (mixed_world.h)
 };
-inline constexpr std::size_t kWorlds = 11;
+inline constexpr std::size_t kWorlds = 12;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.

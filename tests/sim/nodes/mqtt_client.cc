@@ -129,6 +129,7 @@ void MqttConnection::on_bytes(std::string_view bytes) {
 void MqttConnection::on_presence(const session::testing::Message& message) {
   if (message.packet_id != 0)
     send(codec::ControlPacket(session::testing::ack_of(PacketType::puback, message.packet_id)));
+  session_.presence.insert(message.payload);
   const auth::Json json = auth::parse_json(message.payload);
   const std::string id(auth::text_of(auth::member_of(json.get(), "clientid")));
   if (!id.starts_with("w9-device")) return;
@@ -185,6 +186,15 @@ void MqttConnection::puback(std::uint16_t packet_id, ReasonCode reason) {
   codec::Ack ack = session::testing::ack_of(PacketType::puback, packet_id);
   ack.reason = reason;
   log("ack", field("p", packet_id) + field("rc", static_cast<unsigned>(reason)));
+  send(codec::ControlPacket(ack));
+}
+
+void MqttConnection::refuse(const session::testing::Message& message) {
+  codec::Ack ack = session::testing::ack_of(
+      message.qos == QoS::exactly_once ? PacketType::pubrec : PacketType::puback,
+      message.packet_id);
+  ack.reason = ReasonCode::unspecified_error;
+  log("ack", field("p", message.packet_id) + field("rc", static_cast<unsigned>(ack.reason)));
   send(codec::ControlPacket(ack));
 }
 
@@ -256,6 +266,7 @@ void MqttConnection::on_ack(const codec::Ack& ack) {
                      : ack.type == PacketType::pubrec ? "pubrec"
                                                       : "pubcomp";
   log(name, field("m", out->message) + field("rc", static_cast<unsigned>(ack.reason)));
+  if (session_.on_acked && !codec::is_error(ack.reason)) session_.on_acked(out->message);
   if (ack.type == PacketType::pubrec && !codec::is_error(ack.reason)) {
     out->released = true;
     release(*out);
@@ -321,7 +332,7 @@ std::uint16_t MqttConnection::operation_id(std::uint32_t operation) const {
 }
 
 std::uint32_t MqttConnection::subscribe(const std::string& filter,
-                                        codec::SubscriptionOptions options) {
+                                        codec::SubscriptionOptions options, std::uint32_t id) {
   const std::uint32_t operation = ++last_operation_;
   if (session_.version != Version::v5) options = {.qos = options.qos};
   log("sub", field("s", operation) + " f=" + filter +
@@ -330,6 +341,7 @@ std::uint32_t MqttConnection::subscribe(const std::string& filter,
                  field("rh", static_cast<unsigned>(options.retain_handling)));
   codec::Subscribe subscribe;
   subscribe.packet_id = operation_id(operation);
+  subscribe.subscription_id = id;
   subscribe.entries.push_back({filter, options});
   operations_[subscribe.packet_id] = operation;
   send(codec::ControlPacket(subscribe));

@@ -86,6 +86,9 @@ struct MqttSession {
   std::optional<std::string> certified_user{};  // instead of the user of `tenant`
   /// Sees each message. If it returns true, the script answers it with MqttConnection::puback().
   std::function<bool(const session::testing::Message&)> takes{};
+  /// Gets the number of each message that the broker has taken.
+  std::function<void(std::uint64_t)> on_acked{};
+  std::set<std::string> presence{};  // the payloads of the events that it has got
 
   std::uint16_t next_packet_id();
   Outgoing* find(std::uint16_t packet_id);
@@ -126,11 +129,14 @@ class MqttConnection final : public MqttClientEnd {
   void publish(const std::string& topic, codec::QoS qos, bool retain = false, bool empty = false,
                std::optional<std::uint32_t> expiry_s = std::nullopt);
   /// subscribe() and unsubscribe() return an operation number, which can be passed to answer().
-  std::uint32_t subscribe(const std::string& filter, codec::SubscriptionOptions options);
+  std::uint32_t subscribe(const std::string& filter, codec::SubscriptionOptions options,
+                          std::uint32_t id = 0);
   std::uint32_t unsubscribe(const std::string& filter);
   std::optional<codec::ReasonCode> answer(std::uint32_t operation) const;
   void ping() { send(codec::ControlPacket(codec::Pingreq{})); }
   void puback(std::uint16_t packet_id, codec::ReasonCode reason = codec::ReasonCode::success);
+  /// Answers with a negative PUBACK or PUBREC.
+  void refuse(const session::testing::Message& message);
   void read_end(std::uint32_t operation);
   void drained(Micros quiet);
   void disconnect(codec::ReasonCode reason = codec::ReasonCode::success,

@@ -72,6 +72,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       disk_(scheduler, random_.fork(), options.disk),
       wall_base_(kWallStartUs +
                  mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
+  users_ = nobody(options.has_tenants);
   if (options.voters != 0) directory_.cluster = ClusterId{1};
   for (const StoreKind kind : kStoreKinds) {
     stores_.push_back(std::make_unique<StoreShell>(*this, kind));
@@ -162,6 +163,10 @@ Result<std::string> MqttNode::command(const Command& command) {
   const Status done =
       change_records({{records::key_of(records::Kind::setting, change->first), change->second}});
   return done ? answer : done.error();
+}
+
+void MqttNode::set_totals(const config::TenantSettings& settings) {
+  totals_->usage().set_limits(auth::kDefaultTenant, settings);
 }
 
 void MqttNode::call_store(StoreKind kind, std::function<void(stores::Service&)> what) {
@@ -403,7 +408,7 @@ void MqttNode::create_loops() {
                             .seed = seed,
                             .loops = options_.loops,
                             .queue_memory_bytes = options_.delivery_bytes,
-                            .users = nobody(options_.has_tenants),
+                            .users = users_,
                             .inbox_ranges = store(StoreKind::inbox).started()->ranges,
                             .retain_ranges = store(StoreKind::retain).started()->ranges,
                             .receivers = *receivers_,

@@ -214,8 +214,10 @@ class MqttNode final : private broker::Shared {
   void call_queues(std::function<void(broker::QueueCalls&)> what);
   /// Runs `what` in a store. Requires: the node is up.
   void call_store(StoreKind kind, std::function<void(stores::Service&)> what);
-  /// Like a reload, but lasts only until the node restarts. Requires: the node serves.
+  /// Like a change of its files, and a reload.
   void set_users(const auth::DirectoryRef& users);
+  /// Changes the totals of the default tenant, until the node restarts. Requires: it is up.
+  void set_totals(const config::TenantSettings& settings);
   /// Describes work that is still pending in the brokers or stores; empty if they are idle.
   std::string unrest();
   /// Updates `newest` with the latest liveness epoch of each node that the local replicas know to
@@ -396,6 +398,7 @@ class MqttNode final : private broker::Shared {
   session::StuckMessages stuck_;
   std::uint64_t hash_seed_ = 0;
   std::map<NodeId, EpochNumber> ended_;
+  auth::DirectoryRef users_;
   records::TableRef records_;
   std::uint64_t records_version_ = 0;
   std::uint32_t level_ = 1;

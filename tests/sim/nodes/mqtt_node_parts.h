@@ -50,9 +50,13 @@ class MqttNode::Totals final : public tenant::Totals {
   void release(std::string_view tenant, Total total, std::uint64_t amount) override {
     usage_.release(tenant, total, amount);
   }
+  std::uint64_t limit(std::string_view tenant, Total total) override {
+    return usage_.limit(tenant, total);
+  }
   bool exhausted(std::string_view tenant, Total total, std::uint64_t amount) override {
     return usage_.exhausted(tenant, total, amount);
   }
+  tenant::Usage& usage() { return usage_; }
 
  private:
   tenant::Usage usage_;

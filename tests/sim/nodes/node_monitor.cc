@@ -1,5 +1,7 @@
 #include "tests/sim/nodes/node_monitor.h"
 
+#include "tests/sim/nodes/mqtt_node_parts.h"
+
 namespace skald::sim {
 
 void MqttNode::Monitor::tick() {
@@ -22,7 +24,8 @@ void MqttNode::Monitor::tick() {
 void MqttNode::Monitor::ask_parts() {
   for (const StoreKind kind : kStoreKinds) {
     node_.call_store(kind, [this, kind](stores::Service& service) {
-      watch_.add(stores_.try_emplace(kind, service).first->second.look(node_.options_.config));
+      watch_.add(stores_.try_emplace(kind, service)
+                     .first->second.look(node_.options_.config, *node_.totals_));
     });
   }
   clients_.clear();

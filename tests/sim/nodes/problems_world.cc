@@ -73,7 +73,7 @@ class ProblemsWorld : broker::World {
           std::string lists;
           for (const MqttNode* witness : witnesses()) {
             for (const Problem& one : witness->problems()) {
-              const std::string line = witness->address + " lists " + text_of({one});
+              const std::string line = witness->address + " lists " + problem::text_of({one});
               if (!allows_(one)) by_.fail({"P12", "while waiting for " + what + ", " + line});
               lists += "\n  " + line;
             }

@@ -19,7 +19,7 @@
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
 #include "mqtt/stores/service.h"
-#include "tests/sim/nodes/mqtt_node.h"
+#include "tests/sim/nodes/mqtt_node_parts.h"
 
 namespace skald::sim {
 
@@ -108,10 +108,15 @@ class MqttNode::StoreShell final : private stores::Node {
   std::shared_ptr<const tenant::ExpiryLimits> expiry_limits() override {
     return node_.expiry_limits;
   }
+  Users users() override {
+    return node_.serves() && node_.may_act() ? Users{node_.users_, node_.records_} : Users{};
+  }
   inbox::InMemorySessions& in_memory_sessions() override { return *node_.in_memory_sessions_; }
   tenant::StorageBudgets& budgets() override { return *node_.budgets_; }
-  // The simulation has no configured limits on what tenants store.
-  void stored(std::string_view, config::TenantKey, std::int64_t) override {}
+  void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
+    node_.totals_->usage().stored(tenant, total, more);
+  }
+  // Simulated nodes do not exchange their usage, so each judges by its own replicas.
   void led(std::string_view, config::TenantKey, std::int64_t) override {}
   void set_has_all(bool) override {}
 

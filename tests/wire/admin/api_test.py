@@ -331,7 +331,7 @@ def test_requests_that_are_none():
                 ("many headers", b"GET / HTTP/1.1\r\n" + b"A: b\r\n" * 5000, b"431"),
                 ("a body above the limit", post + b"Content-Length: 99999999\r\n\r\n", b"413"),
                 ("a chunk above the limit", post + b"Transfer-Encoding: chunked\r\n\r\nfffffff\r\n"
-                 + b"x" * 300_000, b"413"),
+                 + b"x" * 1_200_000, b"413"),
                 ("a negative length", post + b"Content-Length: -1\r\n\r\n", b"400"),
                 ("two lengths", post + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", b"400"),
                 ("no chunks", post + b"Transfer-Encoding: chunked\r\n\r\nzz\r\n", b"400"),

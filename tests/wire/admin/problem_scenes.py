@@ -145,6 +145,26 @@ def scene_of_receivers():
         witness.sees_none()
 
 
+def scene_of_topics_that_lose_their_receivers():
+    with Site(1, '[auth]\ndefault_role = "none"\n') as site:
+        witness = Witness(site.data(0))
+        site.ctl("role", "set", "valve", "allow all cmd/#")
+        valve, backend = ({"user_name": role, "password": site.add("user", role, "--roles", role)}
+                          for role in ("valve", "all"))
+        site.node.subscriber("cmd/#", name="valve", version=4, clean=False, **valve)
+        notifier = site.node.subscriber("alarms/#", **backend)
+        writer = site.node.client(**backend)
+        with repeated(lambda: [send(writer, f"{one}/7") for one in ("cmd", "alarms", "unread")], 1):
+            elapse(70)
+            notifier.close()
+            site.ctl("role", "set", "valve", "allow all cmd")
+            witness.sees(subscribers_gone='alarms: .*"alarms/7"')
+            witness.sees(subscribers_gone='cmd: .*"cmd/7"')
+            site.ctl("role", "set", "valve", "allow all cmd/#")
+            site.node.subscriber("alarms/#", **backend)
+            witness.sees_none()
+
+
 def scene_of_a_hung_disk():
     with Cluster(3, loops=1, start=False) as cluster:
         delays = [pathlib.Path(cluster.data(index) + ".ms") for index in range(3)]
@@ -182,24 +202,24 @@ def frozen_thread(node, name):
 
 
 def scene_of_a_bad_machine():
-    with folder() as place, Site(1, environment=with_slow_disk(f"{place}/ms")) as site:
+    with folder() as place, Site(1, environment=with_slow_disk(f"{place}/ms"),
+                                 wrapper=("env", "--ignore-signal=XFSZ")) as site:
         witness, node, delay = Witness(site.data(0)), site.node, pathlib.Path(place, "ms")
-        site.ctl("declare", "jobs", "jobs", "--max-bytes", "100000")
+        site.ctl("declare", "jobs", "jobs")
         with frozen_thread(node, "loop"):
             witness.sees(thread_hangs="node1: loop 0")
+        send(node.client("device"), "jobs")
         writer, ids = node.client("writer"), iter(range(1, 65536))
         with repeated(lambda: writer.send(publish("kept", b"x", 1, next(ids), retain=True))):
             delay.write_text("400")
             witness.sees(disk_slow="node1")
             delay.write_text("12000")
-            writer.send(*(publish("jobs", bytes(40_000), 1, next(ids)) for _ in range(9)))
-            witness.sees(disk_hangs="node1", publishes_time_out='.*"writer"')
+            node.clients[0].send(*(publish("jobs", b"x", 1, next(ids)) for _ in range(9)))
+            witness.sees(disk_hangs="node1", publishes_time_out='.*jobs.*"device"')
             delay.unlink()
             resource.prlimit(node.pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
             witness.sees(disk_fails="node1")
             resource.prlimit(node.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
-        witness.sees_none("disk_fails")
-        site.ctl("purge", "jobs", "--yes")
         witness.sees_none()
 
 
@@ -223,7 +243,7 @@ def scene_of_lost_nodes():
         witness.sees_none()
 
 
-def scene_of_zones_and_a_move_that_waits():
+def scene_of_zones():
     with Cluster(4, loops=1, start=False) as cluster:
         for index, zone in enumerate(("east", "east", "west")):
             cluster.configure(index, cluster.seeds[:3])
@@ -231,16 +251,26 @@ def scene_of_zones_and_a_move_that_waits():
         until(lambda: cluster.has_voters(3), "all nodes vote", 120)
         witness = Witness(cluster.data(0))
         witness.sees(zone_majority="east")
-        full = {"node.zone": "north", "node.disk_reserve_bytes": 1 << 40}
-        cluster.start(3, env=full)
+        cluster.start(3, env={"node.zone": "north", "node.disk_reserve_bytes": 1 << 40})
         witness.sees(disk_full="node4")
-        ctl(cluster.data(0), "remove", "node2", "--no-wait", "--yes")
-        witness.sees(move_waits="node4: .*no room")
-        cluster.nodes[3].stop()
-        cluster.start(3, env=full)
-        witness.sees(node_catching_up="node4")
         cluster.nodes[3].stop()
         cluster.start(3, env={"node.zone": "north"})
+        witness.sees_none()
+
+
+def scene_of_a_move_that_waits():
+    """A new node has no room for the range with the queue."""
+    with Cluster(3, loops=1, start=False) as cluster:
+        for index in range(2):
+            cluster.start(index, env={"cluster.bootstrap": str(index == 0).lower()})
+        cluster.wait()
+        witness = Witness(cluster.data(0))
+        ctl(cluster.data(0), "declare", "jobs", "jobs")
+        send(cluster.nodes[0].client(), "jobs", os.urandom(100_000), 600)
+        cluster.start(2, env={"node.disk_reserve_bytes": 1 << 40})
+        witness.sees(120, move_waits="node3", node_catching_up="node3")
+        cluster.nodes[2].stop()
+        cluster.start(2)
         witness.sees_none()
 
 
@@ -311,6 +341,9 @@ def scene_of_floods():
         witness.sees(stream_flooded='plant: the topic "plant/loud"')
         until(lambda: all(send(loud, "$delayed/3600/later/loud", b"x", 5000)), "a full queue", 60)
         witness.sees(queue_fills=r'\$delayed: .*the client "loud"', limit_reached='.*"loud"')
+        site.ctl("limit", "default", "TotalQueueBytes", "8000000")
+        witness.sees(stream_too_large="plant")
+        site.ctl("stream", "set", "plant", "--max-bytes", "4000000")
         site.ctl("purge", "$delayed", "--yes")
         witness.sees_none()
 
@@ -370,7 +403,7 @@ def scene_of_files():
                "[store]\ncommit_interval_ms = 7\n")
         witness.sees(90, backup_failed="node3: .*s3://x", restart_needed="node3: .*commit_interval",
                      settings_differ="tenant.red.TotalConnections: .*node3")
-        check(ctl(site.data(0), "status").startswith('error backup_failed "node3"'), "status")
+        check('backup_failed "node3"' in ctl(site.data(0), "status").splitlines()[0], "status")
         change("nonsense")
         witness.sees(reload_failed="node3: .*node3.toml")
         change(backup % place)  # on one node only, as the guide offers

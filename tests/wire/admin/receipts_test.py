@@ -10,7 +10,7 @@ from tests.wire.auth.auth_test import user
 from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tests.wire.tenants.helpers import Lasting, leave, subscribe_all
-from tools.testbed import Cluster, Node, check, equal, until
+from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, pubrec
 
 OWN = brokers(None)
@@ -197,6 +197,20 @@ def test_any_node_reaches_any_client():
             door.send(puback(door.next().packet_id))
             equal(state(cluster.data((at + 2) % 3), "a", "--wait", "10", client=name),
                   "acknowledged")
+
+
+@slow
+@OWN
+def test_the_wait_for_an_answer_ends_with_its_command():
+    with node() as (broker, data):
+        door = broker.subscriber(("cmd/#", 1), name="door", version=4, clean=False)
+        for name, expiry_s in (("ignored", "2"), ("open", "60")):
+            send(data, name, "--response-topic", "done", "--expiry-s", expiry_s)
+            door.send(puback(door.next().packet_id))
+            elapse(3 * (name == "ignored"))
+        door.send(publish("done", b"opened", version=4))
+        equal(until(lambda: [one["id"] for one in ask(data, "receipt", "door")["receipts"]
+                             if one["answered"]], "an answer"), ["open"])
 
 
 if __name__ == "__main__":

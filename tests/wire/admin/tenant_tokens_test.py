@@ -259,5 +259,38 @@ def test_no_restriction_is_dropped_in_silence():
                 check(done.returncode != 0 and not done.stdout, f"{command} {wrong}")
 
 
+@OWN
+def test_a_tenant_cannot_change_the_sinks_and_bridges_of_the_operator():
+    with Site(1, "[[sink]]\nname = 'out'\ntype = 'http'\nfilter = 't'\n"
+                 "url = 'http://127.0.0.1:1/'\n[[bridge]]\nname = 'far'\n"
+                 "addresses = ['127.0.0.1:1']\ntopics = ['t out 1']\n") as site:
+        token = site.add("token", "own", "--role", "operate", "--tenant", "default")
+        until(lambda: "$bridge/far" in site.ctl("route", "t"), "the bridge has subscribed")
+        site.node.client().exchange(publish("t", b"x", 1, 1), puback(1))
+        for operation, parameters in (
+                ("end", {"id": "$bridge/far"}), ("disconnect", {"id": "$bridge/far"}),
+                ("unsubscribe", {"id": "$bridge/far", "filter": "t"}),
+                ("purge", {"name": "sink:out"}), ("drop", {"name": "sink:out", "number": 1}),
+                ("undeclare", {"name": "dead:out"})):
+            equal(site.api.call("POST", operation, token, **parameters)[0], 403, operation)
+        site.api.call("POST", "end-sessions", token, offline="0s")
+        check("$bridge/far" in site.ctl("route", "t"), "the bridge keeps its session")
+        equal(site.api.call("POST", "requeue", token, name="dead:out")[0], 200, "dead letters")
+
+
+@OWN
+def test_a_publish_token_is_not_refused_what_a_client_may_do():
+    with Site(1) as site:
+        def post(**message):
+            return site.api.raw("POST", "/api/publish", token, json.dumps(message))[0]
+        token = site.add("token", "till", "--role", "publish", "--topics", "d/#")
+        reader = site.node.subscriber("d/#")
+        equal([post(topic="d/1", payload="a", content_type=None),
+               post(topic="d/1", payload="b" * 200_000), post(topic="$delayed/1/d/1", payload="c"),
+               post(topic="$delayed/1/other", payload="x"), post(topic=None)],
+              [200, 200, 200, 403, 400])
+        equal([reader.next().payload for _ in range(3)], [b"a", b"b" * 200_000, b"c"])
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))

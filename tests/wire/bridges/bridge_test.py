@@ -11,6 +11,7 @@ from tools.testbed import (PATIENCE, Client, Cluster, Node, Server, WireError, c
                            free_ports, until)
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe)
+from tools.testbed.relay import Relay
 
 OWN = brokers(None)
 STATE = "$SYS/broker/connection/far/state"
@@ -399,6 +400,28 @@ def test_another_node_takes_over():
         equal(take_all(here, 200), [str(number) for number in range(200)], "in")
         for one in (there, here):
             equal(one.ask(b"\xc0\0").type, 13, "nothing comes twice")
+
+
+@slow
+@OWN
+def test_a_reconnect_does_not_repeat_a_retained_reading():
+    with folder() as place, Mosquitto(place) as far, Relay(far.port) as link, \
+            Near(place, link.port, ["meter/# in 0"]) as near:
+        near.wait_until_up()
+        reader, meter = subscriber(near.port, 5, ("meter/#", 0)), client(far.port)
+        deliver(meter, "meter/1", b"21", 1, retain=True)
+        equal(reader.next().payload, b"21")
+        for times in range(2, 6):
+            link.closed = True
+            link.cut()
+            until(lambda: near.state() == b"0", "the bridge is down")
+            deliver(meter, "meter/2", b"changed %d" % times, 1, retain=True)
+            link.closed = False
+            equal(reader.next().payload, b"changed %d" % times)
+        for _ in range(2):
+            deliver(meter, "meter/1", b"21", 1, retain=True)
+        deliver(meter, "meter/1", b"end", 1)
+        equal([reader.next().payload for _ in range(3)], [b"21", b"21", b"end"], "live repeats")
 
 
 if __name__ == "__main__":

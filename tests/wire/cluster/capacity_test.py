@@ -6,9 +6,10 @@ import subprocess
 import threading
 import time
 
-from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.admin.ctl_test import READY, ask, ctl, goes_on
 from tests.wire.cluster.commands_under_faults_test import recover
 from tests.wire.cluster.rollout_test import check_no_wills
+from tests.wire.admin.problem_scenes import Witness
 from tests.wire.harness import brokers, main, memory, slow
 from tools.testbed import Cluster, Node, WireError, check, elapse, equal, fleet, until
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
@@ -260,6 +261,51 @@ def test_work_spreads_and_every_node_tells_the_truth():
               "a node without a copy tells of the lost quorum", READY)
         recover(cluster, outsider)
         until(lambda: all(one["leader"] for one in cluster.inboxes()), "all are recovered", READY)
+
+
+@slow
+@OWN
+@memory(400)
+def test_after_a_restore_an_edge_node_says_how_it_can_join():
+    with Growing(4) as cluster:
+        file = f"{cluster.folder.name}/backup"
+        cluster.add(range(3))
+        cluster.add([3], env=EDGE)
+        ctl(cluster.data(0), "backup", file)
+        for index in range(3):
+            cluster.kill(index)
+            shutil.rmtree(cluster.data(index))
+        cluster.start(0, "--restore", file)
+        for restarts in (False, True):
+            if restarts:
+                cluster.kill(3)
+                cluster.start(3, env=EDGE)
+            Witness(cluster.data(3)).sees(node_not_serving="node4: .*belongs to cluster.*restore")
+        cluster.kill(3)
+        shutil.rmtree(cluster.data(3))
+        cluster.add([1, 2])
+        cluster.add([3], env=EDGE)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_learner_that_survives_does_not_hinder_a_recovery():
+    for env in (EDGE, {}):
+        with Growing(4) as cluster:
+            cluster.add(range(3))
+            cluster.add([3], env=env)
+            cluster.nodes[0].client().ask(publish("kept", b"yes", 1, 1, retain=True))
+            cluster.kill(0)
+            cluster.kill(1)
+            until(lambda: sum(node["silent_ms"] > 3000
+                              for node in ask(cluster.data(2), "nodes")) == 2, "two deaths", READY)
+            ctl(cluster.data(2), "recover", "--yes")
+            for node in cluster.nodes[2:]:
+                until(lambda: goes_on([node]), "service goes on", READY)
+                equal(node.subscriber("kept").next().payload, b"yes", "what was retained")
+            equal({one["store"] for one in ask(cluster.data(2), "ranges") if one["leader"]},
+                  {"dist", "retain", "inbox"})
 
 
 if __name__ == "__main__":

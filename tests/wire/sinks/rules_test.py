@@ -282,6 +282,20 @@ def test_a_refused_row_waits_or_becomes_a_dead_letter():
         node.until(delivered=2, dead_letters=3, blocked_id="")
 
 
+@OWN
+def test_check_and_route_say_that_rules_do_not_chain():
+    target = fresh(Http)
+    second = sink_table(target, **RULE, name="second", filter="warm/#",
+                        select="SELECT 'alarm' AS topic, payload FROM messages")
+    with Sinking(target, more=second, **RULE,
+                 select="SELECT 'warm/' || topic AS topic, payload FROM messages") as node:
+        done = subprocess.run([Node.program, "node", "--check", "--config", node.config.path],
+                              capture_output=True, text=True, check=True)
+        equal(re.findall(r"rows of the rule (\w+) .* of the rule (\w+)", done.stdout + done.stderr),
+              [("out", "second")])
+        check("a rule never gets" in node.ctl("route", "warm/in/a"), "route")
+
+
 if __name__ == "__main__":
     with SERVERS:
         sys.exit(main(globals()))

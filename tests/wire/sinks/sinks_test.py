@@ -6,6 +6,7 @@ import hmac
 import json
 import pathlib
 import re
+import select
 import socket
 import subprocess
 import sys
@@ -18,11 +19,13 @@ from tests.mqtt.sink.real import cases
 from tests.mqtt.sink.real.cases import Sinking, arrived, numbers, send
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.mqtt.sink.real.trials import campaign
+from tests.wire.admin.ctl_commands_test import ask
 from tests.wire.auth.auth_test import user as user_table
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, main, memory, slow
-from tools.testbed import Node, check, equal, until
+from tests.wire.harness import brokers, folder, main, memory, slow
+from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
+from tools.testbed.relay import Relay
 
 OWN = brokers(None)
 SERVERS = contextlib.ExitStack()
@@ -208,11 +211,13 @@ def test_a_full_queue_of_dead_letters_loses_nothing():
     target = fresh(Postgresql)
     with Sinking(target, max_bytes=1024) as node:
         count = 0
-        while "takes no more" not in node.sink()["last_error"]:
+        for _ in range(40):
             count += send(node, [b"forbidden"] * 5).count(0)
+            node.until(dead_letters=count)
+        check(node.sink()["lag_messages"] > 0, "some wait for room")
         target.sql("ALTER TABLE mqtt_messages DROP CONSTRAINT polite")
-        node.drained()
         node.change()  # with room for all of them
+        node.drained()
         node.ctl("requeue", "dead:out")
         until(lambda: len(target.rows()) == count, "all of them")
 
@@ -242,6 +247,61 @@ def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
         node.config.write(preamble=cases.sink_table(target, filter="other"))
         check("keeps its filter" in node.ctl("reload", fails=True), "the refusal")
         node.until(state="running")
+
+
+@slow
+@OWN
+def test_a_trickle_of_bad_rows_does_not_multiply_the_commits():
+    target = fresh(Postgresql)
+    with Sinking(target, password="wrong") as node:
+        send(node, [b"forbidden" if n % 50 == 7 else b"%d" % n for n in range(3000)])
+        target.sql("ALTER TABLE mqtt_messages ADD began timestamptz DEFAULT now()")
+        node.change()
+        node.until(delivered=2940, dead_letters=60, lag_messages=0)
+    equal(arrived(target), [n for n in range(3000) if n % 50 != 7], "the good ones")
+    (commits,) = target.sql("SELECT count(DISTINCT began) FROM mqtt_messages")
+    check(int(commits) < 60, f"{commits} commits for 60 bad rows")
+
+
+def slow_backup(data, file):
+    """Delays each request, so that the copies of the ranges are opened far apart."""
+    with folder() as place, socket.create_server(f"{place}/ctl", family=socket.AF_UNIX) as door, \
+            subprocess.Popen([Node.program, "ctl", "--data", place, "backup", file],
+                             stdout=subprocess.DEVNULL) as backup:
+        others = {}
+        while backup.poll() is None:
+            for one in select.select([door, *others], [], [], 0.1)[0]:
+                if one is door:
+                    near, far = door.accept()[0], socket.socket(socket.AF_UNIX)
+                    far.connect(f"{data}/ctl")
+                    others.update({near: far, far: near})
+                elif got := one.recv(1 << 20):
+                    elapse(0.05)
+                    others[one].sendall(got)
+                else:
+                    others.pop(one).shutdown(socket.SHUT_WR)
+
+
+@slow
+@OWN
+@memory(100)
+def test_a_backup_has_each_dead_letter_that_is_being_moved():
+    """The sinks have their two queues in either order."""
+    target, names = fresh(Http), ["out", *"abcdefg"]
+    with Relay(target.port) as link:
+        link.forth.delay_s = 0.02
+        keys = {"url": target.keys["url"].replace(str(target.port), str(link.port)),
+                "batch_messages": 1}
+        with Sinking(target, **keys, more="".join(cases.sink_table(target, name=name, **keys)
+                                                  for name in names[1:])) as node:
+            file, copy = f"{node.config.data}.backup", f"{node.config.data}.copy"
+            send(node, [b"status-400"] * 500)
+            slow_backup(node.config.data, file)
+    with Node(arguments=("--port", "0", "--data", copy, "--restore", file)):
+        def has_all():
+            held = {one["name"]: one["waiting"] for one in ask(copy, "queues")["queues"]}
+            return all(held[f"sink:{name}"] + held[f"dead:{name}"] >= 500 for name in names)
+        until(has_all, "each message is in one of the two queues")
 
 
 if __name__ == "__main__":

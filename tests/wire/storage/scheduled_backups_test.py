@@ -6,7 +6,10 @@ import re
 import subprocess
 
 from tests.wire.admin.api_site import Site
+from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
@@ -112,6 +115,22 @@ def test_verify_refuses_every_damage():
             done = verify(file)
             check(done.returncode == 1 and str(file) in done.stderr, done.stderr)
         equal([verify(name).returncode for name in ("", place, f"{place}/none")], [1, 1, 1])
+
+
+@slow
+@OWN
+def test_backups_on_the_disk_of_the_data_leave_its_reserve():
+    reserve = 32 << 20
+    with SmallDisk(400 << 20, 0) as disk, Site(1, env={
+            "node.data_dir": disk.data, "node.disk_reserve_bytes": reserve}) as site:
+        ctl(disk.data, "declare", "jobs", "jobs")
+        equal({send(site.node.client(), "jobs", os.urandom(500_000))[0] for _ in range(40)}, {0})
+        disk.fill("older backups", disk.free() - reserve - (12 << 20))
+        site.write(schedule(disk.path, "interval_s = 2678400\n"))
+        ctl(disk.data, "reload")
+        rows_in(site, "failed")
+        Witness(disk.data).sees(backup_failed="node1: .*disk_reserve_bytes")
+        equal([name for name in os.listdir(disk.path) if "node1" in name], [], "files")
 
 
 if __name__ == "__main__":

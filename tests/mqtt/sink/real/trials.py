@@ -6,6 +6,7 @@ bad     one bad message among 1,000; faults of all messages, a wrong password fo
         what only Kafka has
 hang    a target stands still while 1 GiB fills the queue
 recipes what docs/guides/time-series.md says of a store and of devices, read back from the store
+trickle 500 readings a second, of which the store refuses 2 %, to InfluxDB or PostgreSQL 30 ms away
 speed   CPU and rate beside a consumer in Python; not among the default trials
 
 Time-series stores and PgBouncer have `recipes`, and most have `kills` with 100,000 readings.
@@ -28,6 +29,7 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import Skip
 from tools.testbed import Cluster, Node, Server, WireError, check, elapse, equal, until
 from tools.testbed.packets import puback, publish, user
+from tools.testbed.relay import Relay
 
 LONG = 180
 READINGS = {
@@ -261,12 +263,33 @@ def speed_of_readings(store):
     return words
 
 
+def trickle(target):
+    keys = {"select": "SELECT iif(payload = 'forbidden', 0, time) AS time, "
+                      "CAST(payload AS real) AS value FROM messages"}
+    if is_influxdb := isinstance(target, stores.Influxdb):
+        target.query("ALTER RETENTION POLICY autogen ON iot DURATION 30d")
+    with Relay(target.port) as link:
+        link.forth.delay_s = link.back.delay_s = 0.015
+        url = target.keys["url"].replace(str(target.port), str(link.port))
+        with Sinking(target, url=url, **(keys if is_influxdb else {})) as node:
+            began = time.monotonic()
+            for first in range(0, 15_000, 50):
+                send(node, [b"forbidden", *numbers(first + 1, first + 50)])
+                elapse(max(0, began + (first + 50) / 500 - time.monotonic()))
+            words = f"{node.sink()['delivered']} of 14700 good rows after 30 s"
+            check(node.sink()["delivered"] >= 14_200, words)
+            node.until(delivered=14_700, dead_letters=300, lag_messages=0)
+    equal(len(target.points("mqtt") if is_influxdb else target.rows()), 14_700, "rows read back")
+    return words + "; then all were read back, beside 300 dead letters"
+
+
 def trials_of_targets():
     from tests.mqtt.sink.real import recipes  # it needs a package that only ./dev sinks installs
     usual = {"bad": bad, "hang": hang, "kills": kills}
     of_lines = {"recipes": recipes.line_store, "kills": fewer_kills}
-    return {Http: usual, Postgresql: {**usual, "speed": speed}, Kafka: {**usual, "speed": speed},
-            stores.Influxdb: {**of_lines, "speed": speed_of_readings},
+    return {Http: usual, Postgresql: {**usual, "speed": speed, "trickle": trickle},
+            Kafka: {**usual, "speed": speed},
+            stores.Influxdb: {**of_lines, "speed": speed_of_readings, "trickle": trickle},
             stores.VictoriaMetrics: of_lines, stores.Questdb: of_lines,
             stores.Pgbouncer: {"recipes": recipes.pgbouncer, "kills": fewer_kills},
             stores.Timescaledb: {"recipes": recipes.timescaledb},
@@ -277,7 +300,7 @@ def main():
     targets = {kind.__name__.lower(): (kind, its) for kind, its in trials_of_targets().items()}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("program")
-    parser.add_argument("trial", nargs="*", default=["bad", "hang", "recipes", "kills"])
+    parser.add_argument("trial", nargs="*", default=["bad", "hang", "recipes", "trickle", "kills"])
     parser.add_argument("--only", choices=targets, action="append")
     arguments = parser.parse_intermixed_args()
     if not set(arguments.trial) <= {name for _, trials in targets.values() for name in trials}:

@@ -1,0 +1,107 @@
+"""An acknowledged message leaves its queue only with an outcome (docs/internals/design.md)."""
+import concurrent.futures
+
+from tests.wire.admin.ctl_commands_test import ask, node
+from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.declared_queues_test import seen, work
+from tests.wire.auth.auth_test import user
+from tests.wire.harness import brokers, main, slow
+from tests.wire.streams.streams_test import KEPT, is_quiet, numbers, store
+from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
+from tools.testbed import Node, elapse, equal, until
+from tools.testbed.packets import prop, publish, pubrec
+
+OWN = brokers(None)
+
+
+def member(broker, name, *filters, properties=b"", **options):
+    client = broker.client(name, clean=False, properties=KEPT + properties, **options)
+    if filters:
+        subscribe_all(client, *filters, codes=[qos for _, qos in filters])
+    return client
+
+
+@slow
+@OWN
+def test_a_slow_subscriber_with_a_small_queue_loses_nothing():
+    with Node(2, env={"mqtt.max_queued_messages": 10}) as broker, \
+            concurrent.futures.ThreadPoolExecutor() as pool:
+        reader = member(broker, "slow", ("t", 1), properties=prop(0x21, 1))
+        broker.subscriber("t")  # without another receiver, a drop would be a refusal
+        writers = [pool.submit(publish_many, broker.client(), "t", numbers(25, 25 * at))
+                   for at in range(2)]
+        got = []
+        for _ in range(50):
+            got += work(reader, 1)
+            elapse(0.25)
+        equal([one.result() for one in writers], [[0] * 25] * 2, "acks")
+        equal(sorted(got, key=int), numbers(50))
+
+
+@OWN
+def test_a_negative_pubrec_of_a_persistent_member_makes_a_dead_letter():
+    with node() as (broker, data):
+        ctl(data, "declare", "failed")
+        ctl(data, "declare", "jobs", "jobs", "--max-deliveries", "1", "--dead-letters", "failed")
+        worker = member(broker, "worker", ("$share/jobs/jobs", 2))
+        for payload in (b"at once", b"after a reconnect"):
+            publish_many(broker.client(), "jobs", [payload], qos=2)
+            job = worker.next()
+            if payload != b"at once":
+                worker = member(broker, "worker")
+                job = worker.next()
+            worker.send(pubrec(job.packet_id, 0x80))
+            until(lambda: payload.decode() in str(ask(data, "peek", "failed")), payload.decode())
+        equal(work(broker.subscriber(("$queue/failed", 1)), 2), [b"at once", b"after a reconnect"])
+
+
+@OWN
+def test_dead_letters_of_a_later_source_wait_for_a_reader_that_covers_them():
+    with node() as (broker, data):
+        ctl(data, "declare", "failed")
+        ctl(data, "declare", "a", "a/#", "--dead-letters", "failed")
+        narrow = broker.subscriber(("$share/failed/a/#", 1))
+        ctl(data, "declare", "b", "b/#", "--dead-letters", "failed")
+        for name in "ba":
+            store(broker.client(), f"{name}/1", [name.encode()])
+            ctl(data, "reject", name, str(ask(data, "peek", name)["messages"][0]["seq"]))
+            until(lambda: not ask(data, "peek", name)["messages"], "it has moved")
+        equal(work(narrow, 1), [b"a"])
+        is_quiet(narrow)
+        equal(work(broker.subscriber(("$queue/failed", 1)), 1), [b"b"])
+
+
+@slow
+@OWN
+def test_a_deleted_member_does_not_fill_its_group():
+    group = ("$share/g/d/#", 1)
+    rules = "subscribe = ['d/#']\nreceive = ['d/own']"
+    with Lasting(user("writer") + user("device", rules=rules)) as broker:
+        data = broker.path("data")
+        secret = ask(data, "user", "add", "gone")["secrets"][0]["secret"]
+        leave(member(broker, "gone", group, user_name="gone", password=secret))
+        device = member(broker, "device", group, user_name="device", password="sesame")
+        writer = broker.client(user_name="writer", password="sesame")
+        store(writer, "d/other", numbers(30))
+        store(writer, "d/own", [b"own"])
+        equal(work(device, 1), [b"own"])
+        until(lambda: seen(data, group[0])["waiting"] == 30, "they wait for the absent member")
+        ctl(data, "user", "delete", "gone")
+        until(lambda: seen(data, group[0])["dropped"]["unreadable"] == 30, "their room is free", 60)
+
+
+@OWN
+def test_a_member_that_resumes_gets_qos_0_from_its_connack_on():
+    with node() as (broker, _):
+        groups = [(f"$share/g/t/{at}", 1) for at in range(50)]
+        leave(member(broker, "worker", *groups))
+        writers = [broker.client(), broker.client()]
+        for turn in range(60):
+            worker = member(broker, "worker")
+            writers[turn % 2].send(publish("t/9", b"%d" % turn))
+            equal(worker.next().payload, b"%d" % turn)
+            leave(worker)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
