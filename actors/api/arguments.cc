@@ -91,7 +91,7 @@ Status read_json(json_t* from, const admin::FieldRef& to) {
     json_object_foreach(from, name, value) {
       const auto known = std::ranges::find(fields, std::string_view(name), &admin::FieldRef::name);
       if (known == fields.end()) return Error{" has the unknown member " + quoted(name)};
-      if (json_is_null(value)) continue;
+      if (json_is_null(value) && std::string_view(name) != "payload") continue;
       if (const Status field = read_json(value, *known); !field)
         return Error{"." + std::string(name) + field.error().message};
     }
@@ -183,7 +183,11 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
     ++known;
     if (deletes_in_bulk && found->second.text.empty()) wrong = quoted(one.name) + " is empty";
     if (found->second.is_null) {
-      if (one.required) wrong = quoted(one.name) + " is missing";
+      // An absent payload clears a retained message, and an absent tenant or role widens a right.
+      const bool is_harmless = !operation.is_command() || operation.role == config::Role::publish ||
+                               std::string_view(operation.name) == "send";
+      if (one.required || !is_harmless || std::string_view(one.name) == "payload")
+        wrong = quoted(one.name) + " must not be null";
       continue;
     }
     const Status taken = std::visit([&](auto* to) { return take(found->second, *to); }, one.value);

@@ -113,7 +113,7 @@ std::string ExplainProblem::view(const ProblemKinds& answer, const ClusterStatus
             one.severity + " is listed " + one.listed + ". Its subject is " + one.subject +
             ".\n\n* Confirm: " + one.check + "\n* Do: " + one.advice + "\n";
   }
-  return text;
+  return text.empty() ? "There is no such kind.\n" : text;
 }
 
 Parameters SomeProblems::parameters() {

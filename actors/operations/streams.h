@@ -19,11 +19,12 @@ struct PartitionInfo {
   std::uint64_t next_offset = 0;
   std::uint64_t bytes = 0;
   std::uint64_t oldest_age_s = 0;
-  std::uint64_t refused = 0;  ///< for lack of room; their publishers were told
-  std::uint64_t dropped = 0;  ///< QoS 0, for lack of room
-  std::uint64_t skipped = 0;  ///< offsets between those two that a restore has left out
+  std::uint64_t refused = 0;   ///< for lack of room; their publishers were told
+  std::uint64_t dropped = 0;   ///< QoS 0, for lack of room
+  std::uint64_t skipped = 0;   ///< offsets between those two that a restore has left out
+  std::uint64_t appended = 0;  ///< it counts messages, and does not leap with the offsets
   SKALD_RECORD(index, node, first_offset, next_offset, bytes, oldest_age_s, refused, dropped,
-               skipped)
+               skipped, appended)
 };
 
 struct StreamInfo {

@@ -26,17 +26,20 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
       one.messages() == 0
           ? now_ms
           : std::max(one.front().stamp_ms, one.log().chunk_from(one.first()).first_ms);
-  return {tenant,
-          one.stream(),
-          settings.filter,
-          settings.limits.max_bytes,
-          settings.limits.max_age_s,
-          settings.limits.replay_rate,
-          settings.partitions,
-          settings.key_levels,
-          {{one.index(), store.node(), one.first(), one.log().end(), one.bytes(),
-            (now_ms - std::min(now_ms, oldest_ms)) / 1000, one.header().refused,
-            one.header().dropped, one.log().end() - one.first() - one.messages()}}};
+  const stream::Header& header = one.header();
+  const std::uint64_t leap = one.log().end() > header.gap_to ? header.gap_to - header.gap_from : 0;
+  return {
+      tenant,
+      one.stream(),
+      settings.filter,
+      settings.limits.max_bytes,
+      settings.limits.max_age_s,
+      settings.limits.replay_rate,
+      settings.partitions,
+      settings.key_levels,
+      {{one.index(), store.node(), one.first(), one.log().end(), one.bytes(),
+        (now_ms - std::min(now_ms, oldest_ms)) / 1000, one.header().refused, one.header().dropped,
+        one.log().end() - one.first() - one.messages(), one.log().end() - leap}}};
 }
 
 }  // namespace

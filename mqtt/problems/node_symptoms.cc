@@ -48,7 +48,7 @@ void add_disk(const std::string& name, const Readings::Disk& before, const Readi
     to.add(Kind::disk_full, {}, name, which + " has less free space than node.disk_reserve_bytes");
   }
   const std::uint64_t syncs = disk.syncs - before.syncs, took_ms = disk.sync_ms - before.sync_ms;
-  if (syncs == 0 || took_ms < syncs * kSlowSyncMs) return;
+  if (syncs == 0 || took_ms < syncs * kSlowSyncMs || took_ms >= kHangsMs) return;
   to.add(Kind::disk_slow, {}, name,
          which + " needs " + std::to_string(took_ms / syncs) + " ms for a sync", syncs);
 }

@@ -60,15 +60,18 @@ void Tracker::add(Symptom symptom, Time now) {
   const auto [at, is_new] = series_.try_emplace(key);
   Series& series = at->second;
   if (series.has_ended(now.steady_ms)) {
-    series.problem = {.key = key, .since_ms = now.wall_ms};
+    if (is_new || !counts || series.listed_ms >= series.first_ms)
+      series.problem = {.key = key, .since_ms = now.wall_ms};
     series.first_ms = now.steady_ms;
     series.has_returned =
         series.listed_ms != 0 && now.steady_ms < series.listed_ms + kEventsQuietMs;
   }
   const std::uint64_t pause_ms = is_new ? 0 : now.steady_ms - series.last_ms;
   if (is_new || pause_ms > 0) {
+    if (2 * pause_ms > kEventsQuietMs)
+      series.period_ms = std::min(pause_ms, std::exchange(series.long_pause_ms, pause_ms));
     series.quiet_ms =
-        counts ? std::clamp(std::max(2 * pause_ms, series.quiet_ms), kEventsQuietMs, kQuietMaxMs)
+        counts ? std::clamp(2 * std::max(pause_ms, series.period_ms), kEventsQuietMs, kQuietMaxMs)
                : kStateQuietMs;
     series.last_ms = now.steady_ms;
     series.problem.detail =

@@ -2,10 +2,11 @@
 //
 // A state ends once it has not been reported for kStateQuietMs, or for kEventsQuietMs if it has
 // just been a problem before. A series of events ends after kEventsQuietMs, or after twice its
-// longest pause if that is longer. So a device that fails every five minutes is one lasting
-// problem, and not a new one each time.
+// last pause or the period of its bursts, if that is longer. So a device that fails every five
+// minutes is one lasting problem, and not a new one each time.
 //
-// Bounds: those of Symptoms, but a kind has at most kTenantsMax subjects over all its tenants.
+// Bounds: those of Symptoms, but a kind has at most kTenantsMax subjects over all its tenants, and
+// as many sums.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +37,9 @@ class Tracker {
     std::uint64_t first_ms = 0;
     std::uint64_t last_ms = 0;
     std::uint64_t quiet_ms = 0;
-    std::uint64_t listed_ms = 0;  // when it was last a problem
+    std::uint64_t long_pause_ms = 0;  // the last pause between two bursts
+    std::uint64_t period_ms = 0;      // the shorter of the last two
+    std::uint64_t listed_ms = 0;      // when it was last a problem
     bool has_returned = false;
 
     bool has_ended(std::uint64_t now_ms) const { return now_ms >= last_ms + quiet_ms; }

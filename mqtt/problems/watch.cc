@@ -134,7 +134,7 @@ void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
 }
 
 void Watch::tell(std::vector<Problem> own, const Readings& now) {
-  constexpr std::size_t kFixedBytes = 48;
+  constexpr std::size_t kFixedBytes = 48, kFurtherBytes = 4096;
   std::ranges::sort(own, {}, &Problem::rank);
   // No flood hides another kind, and the first problem of a tenant goes before any second one.
   std::set<Key> seen;
@@ -142,13 +142,15 @@ void Watch::tell(std::vector<Problem> own, const Readings& now) {
   for (Problem& one : own)
     (seen.insert({one.key.kind, one.key.tenant}).second ? firsts : further)
         .push_back(std::move(one));
+  const std::size_t first_ones = firsts.size();
   std::ranges::move(further, std::back_inserter(firsts));
   Report next{name_, started_ms_, is_sound(now) && doubted_ms_ == 0, leased_ms_};
   std::set<Kind> kinds, told_kinds;
   std::size_t bytes = 0;
   for (Problem& one : firsts) {
     bytes += kFixedBytes + one.key.tenant.size() + one.key.subject.size() + one.detail.size();
-    const bool goes = kinds.insert(one.key.kind).second || bytes <= kReportBytes;
+    const bool goes = kinds.insert(one.key.kind).second ||
+                      bytes <= (next.problems.size() < first_ones ? kReportBytes : kFurtherBytes);
     goes ? next.problems.push_back(std::move(one)) : void(++next.left_out);
   }
   for (const Problem& one : told_.problems) told_kinds.insert(one.key.kind);

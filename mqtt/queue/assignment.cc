@@ -83,9 +83,8 @@ class Assignment {
       const Offset offset = *at;
       const std::size_t before = returned.size();
       visit(offset);
-      const bool stays = returned.size() == before;
-      if (stays) ++stayed;
-      at = stays ? std::next(at) : returned.upper_bound(offset);
+      if (returned.size() == before) ++stayed;
+      at = returned.upper_bound(offset);  // giving up a parked message changes the set, too
     }
   }
 

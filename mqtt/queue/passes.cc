@@ -46,9 +46,10 @@ std::vector<const Passed*> Passes::of_each_member() const {
     by_each.push_back(&consumer.passed);
     connected.emplace(rest_of(consumer.member), consumer.member.incarnation);
   }
+  const bool needs_room = backlog_.segments().bytes() > header_.settings.max_bytes / 2;
   for (const auto& [rest, membership] : members_) {
-    if (membership.is_barred || connected.contains({rest, membership.incarnation}) ||
-        !SKALD_GUARD(Guard::kAbsentCounts))
+    if ((membership.is_barred && needs_room) ||
+        connected.contains({rest, membership.incarnation}) || !SKALD_GUARD(Guard::kAbsentCounts))
       continue;
     if (membership.passed.empty()) return {};
     by_each.push_back(&membership.passed);

@@ -50,6 +50,8 @@ class Member {
   Member(caf::actor_system& system, LocalSwitch& local_switch, std::uint64_t number)
       : system_(system), network_(local_switch, NodeId{number}), self_(system) {
     state_.records.publish(std::make_shared<const records::Table>());
+    state_.tenant_rules.publish(std::make_shared<const TenantRules>(
+        TenantRules{{}, std::make_shared<const config::Options>(state_.options)}));
     state_.epoch = {NodeId{number}, EpochNumber{1}};
     state_.seed = number * 1000;
     state_.connections = std::vector<std::atomic<std::uint64_t>>(1);

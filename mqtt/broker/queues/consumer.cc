@@ -191,6 +191,7 @@ void Consumer::left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome) {
     return;
   }
   const std::uint64_t claim = handed_.extract(found).key();
+  siblings_.refused.erase(seq);
   if (outcome == Fate::rejected) {
     refused(claim);
   } else if (outcome == Fate::not_authorized || outcome == Fate::too_large) {
@@ -204,9 +205,9 @@ void Consumer::left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome) {
 /// The client has sent a negative ack. That of a sink has a Reason String.
 void Consumer::refused(std::uint64_t claim) {
   const bool has_level = calls_.level_of(session_.tenant(), queue_) >= queue::kRetryLevel;
-  if (has_level && queue::kind_of(queue_) == queue::Kind::sink) {
-    settle_.words.emplace_back(claim, loop_.workspace.ack_words);
-    return finish(claim, Outcome::discarded);
+  if (queue::kind_of(queue_) == queue::Kind::sink) {
+    bad_.emplace_back(claim, loop_.workspace.ack_words);
+    return discard_bad();
   }
   if (subscription_.filter.starts_with(topic::kQueue))
     return has_level && delays_retries_ ? finish(claim, Outcome::rejected)
@@ -214,6 +215,15 @@ void Consumer::refused(std::uint64_t claim) {
   if (has_level) return finish(claim, Outcome::discarded);
   ++session_.counters().dropped_by_client;  // [MQTT-4.8.2-6]
   finish(claim, Outcome::done);
+}
+
+/// Below kRetryLevel a queue cannot make these dead letters, so their claims stay open.
+void Consumer::discard_bad() {
+  if (bad_.empty() || calls_.level_of(session_.tenant(), queue_) < queue::kRetryLevel) return;
+  for (auto& one : std::exchange(bad_, {})) {
+    finish(one.first, Outcome::discarded);
+    settle_.words.push_back(std::move(one));
+  }
 }
 
 void Consumer::finish(std::uint64_t claim, Outcome outcome) {
@@ -235,6 +245,7 @@ void Consumer::settle() {
 }
 
 void Consumer::settle_all() {
+  discard_bad();
   for (const std::uint64_t claim : std::exchange(rejected_, {})) finish(claim, Outcome::rejected);
   if (finished_ > 0) settle();
 }

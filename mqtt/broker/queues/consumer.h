@@ -28,6 +28,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     /// The consumer that has a suspect to send alone (mqtt/queue/retries.h), or awaits its ack. The
     /// others send nothing meanwhile. 0: none.
     std::uint64_t alone = 0;
+    /// The jobs that the client has refused in its inbox, until a consumer knows one as its own.
+    std::map<inbox::Seq, inbox::Message> refused;
   };
 
   struct Subscription {
@@ -54,6 +56,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Takes a message that has left the session's inbox without a positive ack. If it was handed
   /// over by this consumer, its claim ends with that outcome.
   void left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome);
+  /// True while the answer to a hand-over may still show that such a message is its own.
+  bool may_own(inbox::Seq seq) const { return handing_bytes_ > 0 && early_.contains(seq); }
   /// Sets the maximum number of unfinished messages that the queue may assign to this consumer, and
   /// notifies the queue. Set `is_told` to skip the notification if the Join request already carries
   /// the value.
@@ -101,6 +105,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   void hand_over(std::uint64_t claim, mqtt::PublicationView& publication);
   void handed_over(std::uint64_t claim, const inbox::OperationResult& result);
   void refused(std::uint64_t claim);
+  void discard_bad();
   void finish(std::uint64_t claim, queue::Outcome outcome);
   void settle();
   void settle_all();
@@ -126,6 +131,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   std::map<std::uint64_t, inbox::Seq> handed_;
   // The calls of left_inbox() while a sequence number in handed_ is not known yet.
   std::map<inbox::Seq, inbox::Receipt::Outcome> early_;
+  decltype(queue::Settle::words) bad_;  // the claims that a sink has refused
   std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
   queue::Settle settle_;           // the next Settle to send
   std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_

@@ -133,7 +133,6 @@ void Consumers::resume(Connection& connection) {
         filter, {stored.options, stored.id}, stored.incarnation};
     if (leave_if_denied(connection, subscription)) continue;
     join(connection.session_id, name, subscription, 0, [](SubscribeOutcome) {});
-    clients_.at(connection.session_id).inherited = connection.session().last_stored();
     const auto* declared = loop_.dispatch.declared(name.tenant, queue::name_in(filter));
     if (filter.starts_with(topic::kShare) && (declared == nullptr || declared->queue != filter))
       awaited.push_back(find(connection.session_id, filter));
@@ -282,18 +281,30 @@ void Consumers::acknowledged(Connection&, const session::Claim& claim, bool nega
 }
 
 void Consumers::sent_from_inbox(const Connection& client, const inbox::Message& message) {
-  if (serves(client) && message.seq <= clients_.at(client.session_id).inherited)
-    inherited_.sent(client, message);
+  inherited_.sent(client, message);
 }
 
 void Consumers::left_inbox(const Connection& client, inbox::Seq seq,
                            inbox::Receipt::Outcome outcome) {
-  if (!serves(client)) return;
-  if (outcome == inbox::Receipt::Outcome::rejected) inherited_.refused(client, seq);
-  for (const std::uint64_t number : clients_.at(client.session_id).working) {
+  const inbox::Message* job =
+      outcome == inbox::Receipt::Outcome::rejected ? inherited_.find(client, seq) : nullptr;
+  if (!serves(client)) return job != nullptr ? inherited_.refused(client, *job) : void();
+  Client& its = clients_.at(client.session_id);
+  if (job != nullptr) its.siblings.refused.emplace(seq, *job);
+  for (const std::uint64_t number : its.working) {
     find(number)->left_inbox(seq, outcome);
     touch(*find(number));
   }
+  take_back_refused(client, its);
+}
+
+void Consumers::take_back_refused(const Connection& connection, Client& client) {
+  std::erase_if(client.siblings.refused, [&](const auto& one) {
+    const auto may_own = [&](std::uint64_t number) { return find(number)->may_own(one.first); };
+    if (std::ranges::any_of(client.working, may_own)) return false;
+    inherited_.refused(connection, one.second);
+    return true;
+  });
 }
 
 /// Sends queue messages to the client, taking its consumers in turn. Nothing is sent before SUBACK.
@@ -347,6 +358,7 @@ void Consumers::tick() {
     const bool is_overdue =
         consumer->tick(Connection::of(session).identity()->kind != auth::ClientKind::sink);
     Client& client = clients_.at(session.number);
+    take_back_refused(Connection::of(session), client);
     if (is_overdue) {
       Connection::of(session).close(
           codec::ReasonCode::quota_exceeded, session::End::quota,

@@ -83,12 +83,12 @@ class Consumers final : public MessageSource {
     std::set<std::uint64_t> working;  // consumers that have pending messages (Consumer::has_work())
     std::uint64_t served = 0;         // the next round robin in serve() starts after this consumer
     std::uint32_t credit = 0;         // limit on unfinished messages for each consumer
-    inbox::Seq inherited = 0;         // the last message of its inbox when it resumed
     Consumer::Siblings siblings;
 
     bool has_room() const { return siblings.buffered_bytes < kBufferedBytes; }
   };
 
+  void take_back_refused(const Connection& connection, Client& client);
   std::uint64_t next_number() { return ++last_number_ << 8 | loop_.index; }
   Consumer* find(std::uint64_t number) const;
   Consumer* find(std::uint64_t session, std::string_view filter) const;

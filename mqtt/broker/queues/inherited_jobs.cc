@@ -13,17 +13,20 @@ void InheritedJobs::sent(const Connection& client, const inbox::Message& message
     memory.add(message.publication->size_bytes());
 }
 
-void InheritedJobs::refused(const Connection& client, inbox::Seq seq) {
+const inbox::Message* InheritedJobs::find(const Connection& client, inbox::Seq seq) const {
   const auto found = jobs_.find({client.session_id, seq});
-  if (found == jobs_.end()) return;
-  const inbox::Message& job = found->second;
+  return found == jobs_.end() ? nullptr : &found->second;
+}
+
+void InheritedJobs::refused(const Connection& client, const inbox::Message& job) {
   mqtt::PublicationView message = mqtt::PublicationView::of(job.publication);
   const dist::QueueReceiver* target = loop_.dispatch.declared(message.tenant, job.shared_group);
   if (target == nullptr || target->queue != queue::id_of(job.shared_group, job.shared_filter))
     return;
   std::string properties;
-  if (!client.persistent->subscriptions.contains(
-          queue::subscription_of(target->queue, {{}, true}))) {
+  const auto& subscriptions = client.persistent->subscriptions;
+  if (subscriptions.contains(target->queue) &&
+      !subscriptions.contains(queue::subscription_of(target->queue, {{}, true}))) {
     const std::string dead_letters = target->dead_letters;
     target = dead_letters.empty() ? nullptr : loop_.dispatch.declared(message.tenant, dead_letters);
     if (target == nullptr || message.info.marks == queue::kMarksMax) return;
@@ -39,7 +42,8 @@ void InheritedJobs::tick() {
   std::erase_if(jobs_, [this](const auto& one) {
     const auto& [key, job] = one;
     const session::Session* session = loop_.dispatch.find(key.first);
-    if (session != nullptr && !session->has_received(job.seq)) return false;
+    if (session != nullptr && (!session->has_received(job.seq) || session->has_finished()))
+      return false;
     memory_.of(job.publication->tenant()).remove(job.publication->size_bytes());
     return true;
   });

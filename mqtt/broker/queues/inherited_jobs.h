@@ -2,7 +2,8 @@
 //
 // A QoS 2 message of a queue moves to the member's inbox, and its claim ends with the connection
 // (consumer.h). If the next connection refuses it, only the loop can still save it: it appends the
-// message to its declared queue again under `$queue/`, and to the dead letters under `$share/`.
+// message to its declared queue again, or to the dead letters if the member subscribes under
+// `$share/`.
 //
 // Owned by Consumers. Bound: the messages count in LoopState::transit_memory until the client has
 // answered. Without room there, a refusal drops the message, which is counted.
@@ -20,9 +21,13 @@ class InheritedJobs {
  public:
   InheritedJobs(LoopState& loop, QueueCalls& calls) : loop_(loop), calls_(calls) {}
 
-  /// Takes a message of a group that an earlier connection has left in the inbox.
+  /// Takes each message of a group that is sent from the inbox. Those of an earlier connection may
+  /// arrive there at any time, because the leader hands them over if that node has died.
   void sent(const Connection& client, const inbox::Message& message);
-  void refused(const Connection& client, inbox::Seq seq);
+  /// Null if it is not kept.
+  const inbox::Message* find(const Connection& client, inbox::Seq seq) const;
+  /// Requires: no consumer has a claim for the job.
+  void refused(const Connection& client, const inbox::Message& job);
   /// Forgets the messages that are answered, or whose connection has ended.
   void tick();
 

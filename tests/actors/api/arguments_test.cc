@@ -40,8 +40,10 @@ BOOST_AUTO_TEST_CASE(bodies_are_objects_of_plain_values) {
   BOOST_TEST(found.at("topic").text == std::string("a\0b", 3));
   BOOST_TEST(found.at("qos").text == "2");
   BOOST_TEST(found.at("retain").text == "true");
-  for (const char* wrong : {"", "[]", "{", "{\"a\": {}}", "{\"a\": null}", "{\"a\": 1.5}",
-                            "{\"a\": 1, \"a\": 2}", "\xff"}) {
+  BOOST_REQUIRE(add_json(R"({"content_type": null})", found));
+  BOOST_TEST(found.at("content_type").is_null);
+  for (const char* wrong :
+       {"", "[]", "{", "{\"a\": {}}", "{\"a\": 1.5}", "{\"a\": 1, \"a\": 2}", "\xff"}) {
     BOOST_TEST(!add_json(wrong, found).ok(), wrong);
   }
   BOOST_TEST(!add_json(std::string(100'000, '['), found).ok());

@@ -138,11 +138,11 @@ BOOST_FIXTURE_TEST_CASE(many_troubled_tenants_hide_no_other_and_cost_little_goss
 }
 
 BOOST_FIXTURE_TEST_CASE(devices_that_wake_together_are_one_problem, Nodes) {
-  for (int round = 0; round < 4; ++round) {
+  for (int round = 0; round < 8; ++round) {
     pass(4, [](Symptoms& to) { to.add(Kind::clients_locked_out, "red", "id", "refused", 2); });
     pass(33);
   }
-  BOOST_TEST(told == "1+id ");
+  BOOST_TEST(told == "1+id 1-id 1+id ");  // the third burst shows the period
 }
 
 BOOST_FIXTURE_TEST_CASE(the_view_of_a_node_without_a_lease_counts_only_if_none_had_one, Nodes) {

@@ -18,7 +18,8 @@ inline std::vector<Operation> every_operation() {
           MoveBack{},
           Purge{},
           Undeclare{},
-          Resign{member}};
+          Resign{member},
+          Bar{member}};
 }
 
 }  // namespace skald::queue

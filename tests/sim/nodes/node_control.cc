@@ -69,6 +69,11 @@ void MqttNode::Control::leave(Letter then) {
   if (node_.serves_) {
     lifecycle_.leave(node_.options_.config.node.stop_grace_s * kSecond, node_.sockets_.size());
   }
+  if (lifecycle_.has_left() && node_.monitor_ && cluster_) {
+    // As a real node does while it hands over its ranges. Only problems depend on it.
+    tell_cluster([](cluster::Cluster& cluster) { cluster.leave(); });
+    return node_.after(500 * kMillisecond, [this, then] { stop(then); });
+  }
   if (lifecycle_.has_left()) return stop(std::move(then));
   state_ = lifecycle_.state();
   after_leaving_ = std::move(then);

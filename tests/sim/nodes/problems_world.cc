@@ -34,7 +34,7 @@ class ProblemsWorld : broker::World {
   using Kind = problem::Kind;
   using Problem = problem::Problem;
   static constexpr int kDevices = 60;
-  static constexpr std::uint32_t kQueued = 1000;
+  static constexpr std::uint32_t kQueued = 5000;
   static constexpr Micros kLasts = 70 * kSecond;  // for faults that end by themselves
 
   static MqttNodeOptions draw_nodes(std::uint32_t nodes, Random random) {
@@ -177,8 +177,8 @@ class ProblemsWorld : broker::World {
         return expect(Kind::node_stopped, name, [&] { by_.start(victim); });
       case 2:
         ++stats_[Fault::kPause];
-        (apart_ = &victim)->pause(kLasts);
-        return expect(Kind::node_silent, name, [] {});
+        victim.pause(kLasts);
+        [[fallthrough]];  // its simulated links would go on pinging
       case 3:
         ++stats_[Fault::kPartition];
         cut_off(machine_of(*(apart_ = &victim)), true);
@@ -236,20 +236,20 @@ class ProblemsWorld : broker::World {
   }
 
   void keep_disks_busy() { stage.run(publish_until_healed("busy", 1, true)); }
-  /// Connects the receiver, and publishes 400 messages a second to it.
+  /// Connects the receiver, and publishes about 400 messages a second to it.
   MqttConnection& flood(MqttSession& session) {
     MqttConnection& receiver = stage.connect(session, true);
     await("a receiver", [&] { return receiver.is_open(); });
     const std::uint32_t operation =
         receiver.subscribe(session.client, {.qos = codec::QoS::at_least_once});
     await("a subscription", [&] { return receiver.answer(operation).has_value(); });
-    stage.run(publish_until_healed(session.client, 40, false));
+    stage.run(publish_until_healed(session.client, 10, false));
     return receiver;
   }
   Script publish_until_healed(std::string topic, int burst, bool retains) {
     MqttSession& session = stage.session("publisher", 0);
     MqttConnection* connection = &stage.connect(session);
-    for (is_flooding_ = true; is_flooding_; co_await stage.pass(100 * kMillisecond)) {
+    for (is_flooding_ = true; is_flooding_; co_await stage.pass(23 * kMillisecond)) {
       if (connection->is_closed()) connection = &stage.connect(session);
       for (int i = 0; i < burst && connection->room() > 0; ++i)
         connection->publish(topic, codec::QoS::at_least_once, retains);

@@ -333,7 +333,7 @@ def test_users_bans_and_nodes():
             page.size(width)
             for view, text in (("users", "meter-7"), ("users?list=roles", "%u/config"),
                                ("users?list=tenants", "shop"), ("users?list=tokens", "grafana"),
-                               ("", "were denied"), ("users?list=denials", "role sensor: deny"),
+                               ("", "Access denied"), ("users?list=denials", "role sensor: deny"),
                                ("nodes", "cloud"), ("nodes", "failing"), ("bans", HOSTILE)):
                 page.run(f"location.hash = '#/{view}'")
                 page.until(f"document.body.innerText.includes({text!r})")
@@ -397,7 +397,7 @@ def test_a_node_that_waits_says_for_what():
     try:
         with Chromium() as page:
             log_in(page, broker, broker.token)
-            page.until("document.body.innerText.includes('does not serve its clients')")
+            page.until("document.body.innerText.includes('1 of 2 seeds answers')")
             keep(page, "waits")
     finally:
         equal(broker.stop(), 0, "exit code of a node that never served")

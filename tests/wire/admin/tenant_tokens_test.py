@@ -287,8 +287,10 @@ def test_a_publish_token_is_not_refused_what_a_client_may_do():
         reader = site.node.subscriber("d/#")
         equal([post(topic="d/1", payload="a", content_type=None),
                post(topic="d/1", payload="b" * 200_000), post(topic="$delayed/1/d/1", payload="c"),
-               post(topic="$delayed/1/other", payload="x"), post(topic=None)],
+               post(topic="$delayed/1/other", payload="x"), post(topic="d/1", payload=None)],
               [200, 200, 200, 403, 400])
+        equal(site.api.raw("POST", "/api/token-add", site.tokens["operate"],
+                           '{"name": "wide", "role": "operate", "tenant": null}')[0], 400)
         equal([reader.next().payload for _ in range(3)], [b"a", b"b" * 200_000, b"c"])
 
 

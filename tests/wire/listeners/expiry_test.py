@@ -42,10 +42,10 @@ def a_revocation_list_expires(count):
         except (WireError, OSError):
             return False
 
-    def shown(own, elsewhere):
+    def shown(words):
         for index in range(count):
-            until(lambda: (elsewhere if index else own) in ctl(cluster.data(index), "status"),
-                  f"node{index + 1} shows: {own}")
+            until(lambda: words in ctl(cluster.data(index), "status"),
+                  f"node{index + 1} shows: {words}")
 
     def replace(*files):
         joined(lists, *files)
@@ -59,7 +59,7 @@ def a_revocation_list_expires(count):
         with configured(config, *[""] * (count - 1)) as cluster:
             node = cluster.nodes[0]
             node.wait_for_log("lists.pem: the revocation list expires in [45] days")
-            shown("lists.pem: the revocation list expires in", "node1 has an expiring")
+            shown('lists.pem": the revocation list expires in')
             equal([days_left(cluster, one)["lists"] for one in ("expires", "warns")], [5, -5])
             check(admitted(), "before the expiry")
 
@@ -67,7 +67,7 @@ def a_revocation_list_expires(count):
             node.wait_for_log("error.*lists.pem: the revocation list has expired")
             until(lambda: not admitted(), "the device is refused")
             node.wait_for_log("the list in revoked_file has expired")
-            shown("not served, or not fully", "node1 has an expired")
+            shown("error certificate_expired")
             equal(len(ask(cluster.data(0), "status")["expired"]), 1, "expired files")
             check("has expired" in ctl(cluster.data(0), "health"), "health")
 
@@ -113,8 +113,8 @@ def test_authorities_chains_bridges_and_sinks():
         with configured(config) as cluster:
             soon = {"clients": 9, "bridge": 9, "sink": 9, "middle": 9, "bridge-ca": 8, "sink-ca": 8}
             equal(days_left(cluster), {"localhost-1": 365, **soon})
-            warned = re.findall(r"([\w-]+)\.pem: .* expires in", ctl(cluster.data(0), "status"))
-            equal(sorted(warned), sorted(soon))
+            until(lambda: sorted(soon) == sorted(re.findall(
+                r'([\w-]+)\.pem": .* expires in', ctl(cluster.data(0), "status"))), "the warnings")
 
 
 if __name__ == "__main__":

@@ -378,7 +378,7 @@ def test_check_knows_the_user_of_the_service():
         equal(site.convert()[0], 0)
         with open("/etc/passwd", encoding="utf-8") as file:
             site.write("users", file.read() + "skald:x:64321:64321::/:/bin/false\n")
-        inside = f"mount --bind {site.path('users')} /etc/passwd && exec \"$@\""
+        inside = f"mount --bind {site.path('users')} /etc/passwd && exec env -i \"$@\""
         outside = ("unshare", "-m", "sh", "-c", inside, "sh")
         if run(*outside, "true").returncode != 0:
             raise Skip("no rights for a mount namespace")

@@ -182,8 +182,8 @@ def test_delayed_messages_drain_the_total_that_they_have_filled():
 
 @OWN
 def test_rows_leave_a_full_total_for_a_stream_and_an_absent_session():
-    with Site(1, two_queues("TotalQueueBytes = 100000") + MOVED) as site:
-        site.ctl("stream", "add", "s", "new/#")
+    with Site(1, two_queues("TotalQueueBytes = 100000") + MOVED +
+              "[[stream]]\nname = 's'\nfilter = 'new/#'\n") as site:
         site.node.subscriber(("new/#", 1), name="absent", version=4, clean=False).close()
         reader = site.node.subscriber(("$stream/s", 1))
         equal(publish_many(site.node.client(), "old/new/a", [bytes(45_000)]), [0])

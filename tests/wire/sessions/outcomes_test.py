@@ -9,7 +9,7 @@ from tests.wire.harness import brokers, main, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet, numbers, store
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tools.testbed import Node, elapse, equal, until
-from tools.testbed.packets import prop, publish, pubrec
+from tools.testbed.packets import prop, publish, pubrec, unsubscribe
 
 OWN = brokers(None)
 
@@ -56,6 +56,21 @@ def test_a_negative_pubrec_of_a_persistent_member_makes_a_dead_letter():
 
 
 @OWN
+def test_a_worker_that_shuts_down_returns_the_jobs_of_its_earlier_connection():
+    with node() as (broker, data):
+        ctl(data, "declare", "jobs", "jobs")
+        worker = member(broker, "worker", ("$queue/jobs", 2))
+        publish_many(broker.client(), "jobs", [b"job"], qos=2)
+        worker.next()
+        worker = member(broker, "worker")
+        job = worker.next()
+        worker.ask(unsubscribe(1, "$queue/jobs"))
+        elapse(0.5)  # its consumer ends
+        worker.send(pubrec(job.packet_id, 0x80))
+        equal(work(broker.subscriber(("$queue/jobs", 1)), 1), [b"job"])
+
+
+@OWN
 def test_dead_letters_of_a_later_source_wait_for_a_reader_that_covers_them():
     with node() as (broker, data):
         ctl(data, "declare", "failed")
@@ -76,7 +91,8 @@ def test_dead_letters_of_a_later_source_wait_for_a_reader_that_covers_them():
 def test_a_deleted_member_does_not_fill_its_group():
     group = ("$share/g/d/#", 1)
     rules = "subscribe = ['d/#']\nreceive = ['d/own']"
-    with Lasting(user("writer") + user("device", rules=rules)) as broker:
+    with Lasting(user("writer") + user("device", rules=rules) +
+                 "[mqtt]\nmax_group_bytes = 100000\n") as broker:
         data = broker.path("data")
         secret = ask(data, "user", "add", "gone")["secrets"][0]["secret"]
         leave(member(broker, "gone", group, user_name="gone", password=secret))
@@ -87,7 +103,11 @@ def test_a_deleted_member_does_not_fill_its_group():
         equal(work(device, 1), [b"own"])
         until(lambda: seen(data, group[0])["waiting"] == 30, "they wait for the absent member")
         ctl(data, "user", "delete", "gone")
-        until(lambda: seen(data, group[0])["dropped"]["unreadable"] == 30, "their room is free", 60)
+        elapse(3)
+        equal(seen(data, group[0])["waiting"], 30, "they stay while there is room")
+        equal(set(publish_many(writer, "d/other", [bytes(2000)] * 100)), {0}, "acks")
+        store(writer, "d/own", [bytes(5000)])
+        equal(work(device, 1), [bytes(5000)])
 
 
 @OWN

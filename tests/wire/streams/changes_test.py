@@ -82,7 +82,8 @@ def test_no_offset_is_used_again_after_a_restore():
             with Node(arguments=("--port", "0", "--data", f"{place}/{copy}", "--restore",
                                  f"{place}/backup")) as restored:
                 add(restored, copy.encode(), 2)
-                equal(described(f"{place}/{copy}")["messages"], 2, "messages")
+                equal([described(f"{place}/{copy}")[key] for key in ("messages", "appended")],
+                      [2, 2])
     equal(list(owners), sorted(owners), "offsets rise")
 
 

@@ -327,6 +327,7 @@ def test_a_tenant_that_is_full_is_refused_and_keeps_its_past():
         kept = described(data)["messages"]
         check(5 < kept < 10, kept)
         equal(reasons, [0] * kept + [QUOTA] * (20 - kept))
+        ctl(data, "limit", "default", "TotalQueueBytes", "9000000000")
         check("TotalQueues" in ctl(data, "stream", "add", "more", "x", fails=True), "in words")
 
 
