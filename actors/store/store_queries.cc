@@ -188,12 +188,10 @@ admin::Part part(host::Store& store, const admin::ListCopies&, const std::string
   for (const auto& [id, range] : store.host()->ranges()) {
     if (!range->initialised()) continue;
     const raft::MemoryLog& log = range->durable_log();
-    // A learner never campaigns, so it never forgets a dead leader.
-    const bool votes = range->raft().config().is_voter(range->id());
     found.copies.push_back({.node = store.node(),
                             .store = store.options().name,
                             .range = id,
-                            .led = range->leads() || (votes && range->raft().leader()),
+                            .led = static_cast<bool>(range->raft().leader()),
                             .conf_ver = range->epoch().conf_ver,
                             .term = log.term(log.last_index()).value_or(0),
                             .last = log.last_index()});

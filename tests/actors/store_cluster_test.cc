@@ -22,6 +22,8 @@
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/peer_messages.h"
+#include "mqtt/journal/buffer.h"
+#include "mqtt/problems/watch.h"
 #include "tests/actors/local_network.h"
 
 namespace skald::actors::store_cluster_test {
@@ -53,6 +55,8 @@ class Member {
     state_.tenant_rules.publish(std::make_shared<const TenantRules>(
         TenantRules{{}, std::make_shared<const config::Options>(state_.options)}));
     state_.epoch = {NodeId{number}, EpochNumber{1}};
+    state_.problems = std::make_shared<problem::Watch>(NodeId{number}, "node", number);
+    state_.journal = std::make_shared<journal::Buffer>("node");
     state_.seed = number * 1000;
     state_.connections = std::vector<std::atomic<std::uint64_t>>(1);
     state_.network = &network_;

@@ -8,8 +8,19 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/queues/consumers.h"
+#include "mqtt/queue/names.h"
 
 namespace skald::broker {
+
+static bool reads_declared_queue(const Connection& client, LoopState& loop) {
+  const auto& all = client.persistent->subscriptions;
+  for (auto at = all.lower_bound("$"); at != all.end() && at->first.starts_with('$'); ++at) {
+    if (topic::is_shared(at->first) &&
+        loop.dispatch.declared(client.session().tenant(), queue::name_in(at->first)) != nullptr)
+      return true;
+  }
+  return false;
+}
 
 using codec::ReasonCode;
 using session::Session;
@@ -54,6 +65,10 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
     return;
   }
   if (connection->incarnation != delivery.incarnation) return;
+  // This may be a job, whose queue a refusal needs to know. Only a read tells that.
+  if (delivery.is_fed && delivery.qos == codec::QoS::exactly_once &&
+      reads_declared_queue(*connection, loop_))
+    return heard_of({delivery.owner, delivery.incarnation, delivery.seq});
   forms_.reset(publication, loop_.now_ms);
   const session::Stored stored =
       session->deliver_stored(forms_,

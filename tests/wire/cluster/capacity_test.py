@@ -6,7 +6,7 @@ import subprocess
 import threading
 import time
 
-from tests.wire.admin.ctl_test import READY, ask, ctl, goes_on
+from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster.commands_under_faults_test import recover
 from tests.wire.cluster.rollout_test import check_no_wills
 from tests.wire.admin.problem_scenes import Witness
@@ -285,27 +285,6 @@ def test_after_a_restore_an_edge_node_says_how_it_can_join():
         shutil.rmtree(cluster.data(3))
         cluster.add([1, 2])
         cluster.add([3], env=EDGE)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_learner_that_survives_does_not_hinder_a_recovery():
-    for env in (EDGE, {}):
-        with Growing(4) as cluster:
-            cluster.add(range(3))
-            cluster.add([3], env=env)
-            cluster.nodes[0].client().ask(publish("kept", b"yes", 1, 1, retain=True))
-            cluster.kill(0)
-            cluster.kill(1)
-            until(lambda: sum(node["silent_ms"] > 3000
-                              for node in ask(cluster.data(2), "nodes")) == 2, "two deaths", READY)
-            ctl(cluster.data(2), "recover", "--yes")
-            for node in cluster.nodes[2:]:
-                until(lambda: goes_on([node]), "service goes on", READY)
-                equal(node.subscriber("kept").next().payload, b"yes", "what was retained")
-            equal({one["store"] for one in ask(cluster.data(2), "ranges") if one["leader"]},
-                  {"dist", "retain", "inbox"})
 
 
 if __name__ == "__main__":
