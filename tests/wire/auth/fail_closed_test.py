@@ -142,10 +142,10 @@ def test_a_deleted_tenant_stays_out(count):
 def test_default_roles_and_client_ids(count):
     with Fleet(count, listener='default_role = "device"') as fleet:
         fleet.certified("d1", "d1", NOT_AUTHORIZED)
-        check("default role device does not exist" in fleet.ctl("status"), "a missing role")
+        until(lambda: "default role device does not exist" in fleet.ctl("status"), "a missing role")
         fleet.ctl("role set device", "allow client-id %u", "allow client-id %u-*", "allow all %u/#")
         fleet.ctl("user add bob")
-        check("default role all" in fleet.ctl("status"), "the warning")
+        until(lambda: "default role all" in fleet.ctl("status"), "the warning")
         check("all (default)" in fleet.ctl("users"), "the visible default")
         for client in ("d1", "d1-a"):
             equal(may_publish(fleet.certified("d1", client), "d1/a", "d2/a"), [True, False])
@@ -157,7 +157,7 @@ def test_default_roles_and_client_ids(count):
         for auth, wanted in (("", False), ('token_role = "all"', True)):
             fleet.set_auth(f'default_role = "none"\n{auth}')
             equal(may_publish(other, "a"), [wanted])
-        check("default role" not in fleet.ctl("status"), "no warning")
+        until(lambda: "role_mistake" not in fleet.ctl("status"), "no warning", 60)
 
 
 @slow
@@ -220,7 +220,8 @@ def test_denials_show(count):
         equal(len(fleet.node.logged("client_id=b .*secret/a.*role bob: deny publish secret/#")), 1)
         equal(len(fleet.node.logged("flood/")), 8)
         until(lambda: "denied" in fleet.ctl("status"), "the status of any node")
-        until(lambda: "3170 publishes and 1 sub" in ctl(fleet.data(-1), "status"), "the counts")
+        until(lambda: sum(one["count"] for one in ask(fleet.data(-1), "status")["problems"]
+                          if one["kind"] == "access_denied") == 3171, "the counts")
         rows = {one["topic"]: one for one in ask(fleet.data(0), "denials")["denials"]}
         equal(rows["secret/a"]["count"], 170)
         for action, topic, decision in (("publish", "secret/a", "denied"),

@@ -63,8 +63,8 @@ def check_files_are_compared(cluster):
     cluster.configs[2].write(preamble="[mqt]\nx = 1\n")
     shows(0, "skald_nodes_with_other_files", "1")
     shows(2, "skald_reload_failed", "1")
-    for line in ("differ on node2\n", "has failed on node3\n"):
-        until(lambda line=line: line in ctl(cluster.data(0), "status"), line)
+    for line in ('settings_differ "tenant.a.TotalConnections"', 'reload_failed "node3"'):
+        until(lambda line=line: line in ctl(cluster.data(0), "status"), line, READY)
     for index in (0, 2):
         cluster.configs[index].write(preamble=tenant)
         ctl(cluster.data(index), "reload")

@@ -61,14 +61,14 @@ def test_swapped_files_are_reloaded():
             files["users"] = f"alice:{hashed()}\n"
             project(place, {**files, "tls.pem": second["tls.pem"]})  # with the old key
             node.wait_for_log("the old configuration is kept")
-            until(lambda: "has failed" in ctl(data, "status"), "status tells it")
+            until(lambda: "reload_failed" in ctl(data, "status"), "status tells it")
             check("tls." in ctl(data, "reload", fails=True), "the answer names the file")
             equal(shown_certificate(node.port), first, "the certificate")
             check("alice" not in ctl(data, "users"), "half of a reload is in force")
             equal(ctl(data, "health"), "ok\n")
             project(place, {**files, **second})
             node.wait_for_log("reload: 1 users")
-            until(lambda: "has failed" not in ctl(data, "status"), "the failure is over")
+            until(lambda: "reload_failed" not in ctl(data, "status"), "the failure is over")
             check(shown_certificate(node.port) != first, "the old certificate is shown")
             equal(node.logged("needs a restart"), [], "keys of the environment stay")
             project(place, {**second, "users": ""})

@@ -69,7 +69,7 @@ ALWAYS = {
            "--since --until --newest-first --stream --format --replay-rate --partitions "
            "--key-levels --id --expiry-s --wait "
            "--utf8 --encoding --message-expiry-s --content-type --response-topic "
-           "--correlation-data --user-property --last --contains "
+           "--correlation-data --user-property --last --contains --kind --for "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
     "bench": "--host --port --mqtt-version --source --prefix --clean-start --keep-alive --no-delay "
              "--connect-rate --connect-burst --connect-timeout --threads --broker-pid --json "
