@@ -328,7 +328,8 @@ def test_a_tenant_that_is_full_is_refused_and_keeps_its_past():
         check(5 < kept < 10, kept)
         equal(reasons, [0] * kept + [QUOTA] * (20 - kept))
         ctl(data, "limit", "default", "TotalQueueBytes", "9000000000")
-        check("TotalQueues" in ctl(data, "stream", "add", "more", "x", fails=True), "in words")
+        until(lambda: "TotalQueues" in ctl(data, "stream", "add", "more", "x", fails=True),
+              "the refusal names it, once the new limit holds")
 
 
 @OWN
