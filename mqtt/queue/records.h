@@ -98,7 +98,7 @@ struct Membership {
   /// For a queue of dead letters, the filter that the client has named. It passes other topics,
   /// because its library would discard them. Empty: all.
   std::string topics{};
-  /// Its user is deleted, or may no longer consume. So no message waits for it alone.
+  /// Its user is deleted, or may no longer consume. A half-full queue keeps nothing for it alone.
   bool is_barred = false;
 
   void fields(auto& f) {
