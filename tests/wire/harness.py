@@ -21,15 +21,11 @@ import threading
 import time
 import traceback
 
-from tools.testbed import PATIENCE, Client, Node, WireError, check
+from tools.testbed import PATIENCE, Client, Node, Skip, WireError, check
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, publish
 
 MB = 1 << 20
 MEMORY = 32 * MB  # that the peak of a node's memory may be above what it was before a case
-
-
-class Skip(Exception):
-    """What a case needs is not there."""
 
 
 @functools.cache

@@ -35,11 +35,13 @@ wire_tests = {
               'workers_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test', 'changes_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
+  'distance': ['network_test', 'thin_links_test', 'far_nodes_test', 'lost_site_test'],
   'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
-waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test', 'capacity_test']
+waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test', 'capacity_test',
+           'thin_links_test', 'far_nodes_test']
 foreach subject, names : wire_tests
   foreach name : names
     test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,

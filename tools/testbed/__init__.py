@@ -5,6 +5,8 @@
     cluster.py   several nodes that are one broker
     ports.py     ports that are reserved for them
     links.py     a network between the nodes that can be disturbed; relay.py is one link of it
+    network.py   hosts with real TCP over links with delay, loss and a rate; forwarder.py routes
+    sites.py     nodes and clusters on such hosts
     packets.py   the codec of MQTT
     client.py    a blocking client
     crowd.py     thousands of impatient devices
@@ -14,12 +16,12 @@
 
 It needs nothing but the standard library. docs/internals/development.md says how its users are run.
 """
-from .checks import PATIENCE, WireError, check, elapse, equal, until
+from .checks import PATIENCE, Skip, WireError, check, elapse, equal, until
 from .client import Client
 from .cluster import Cluster
 from .node import ROOT, Node, NodeConfig
 from .ports import free_ports
 from .server import Server
 
-__all__ = ["PATIENCE", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server", "WireError",
-           "check", "elapse", "equal", "free_ports", "until"]
+__all__ = ["PATIENCE", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server", "Skip",
+           "WireError", "check", "elapse", "equal", "free_ports", "until"]

@@ -9,6 +9,10 @@ class WireError(Exception):
     """The broker did not do what the test expects."""
 
 
+class Skip(Exception):
+    """What a case needs is not there."""
+
+
 def check(condition, what):
     if not condition:
         raise WireError(what)

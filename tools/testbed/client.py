@@ -12,13 +12,13 @@ from .packets import CONNACK, DISCONNECT, Packet, take, unhex
 class Client:
     """A socket to the broker. Every wait has a deadline; running out of it is a WireError."""
 
-    def __init__(self, port, version=5, receive_buffer=None):
+    def __init__(self, port, version=5, receive_buffer=None, address="127.0.0.1"):
         self.version, self.data, self.ended = version, bytearray(), False
         self.socket = socket.socket()
         if receive_buffer:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(PATIENCE)
-        self.socket.connect(("127.0.0.1", port))
+        self.socket.connect((address, port))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.port = self.socket.getsockname()[1]
 

@@ -1,0 +1,94 @@
+"""Clusters whose nodes are far apart, or behind a link that is thin or fails for a moment."""
+import time
+
+from tests.wire.admin.ctl_test import READY
+from tests.wire.cluster.capacity_test import EDGE
+from tests.wire.distance.scenes import (alarm_delays, closed_links, is_served, leader_zone, leaders,
+                                        take, three_nodes, viewing)
+from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.process.node_test import run
+from tools.testbed import check, elapse, equal, until
+from tools.testbed.packets import publish
+
+OWN = brokers(None)
+
+
+def interrupt(links, seconds):
+    links.set(down=True)
+    elapse(seconds)
+    links.set(down=False)
+
+
+def wait_until_it_may_stop(cluster, index):
+    name = cluster.configs[index].name
+    until(lambda: run("ctl", "--data", cluster.data(index), "may-stop", name)[0] == 0,
+          f"{name} may stop", READY)
+
+
+@slow
+@OWN
+def test_a_long_link_stays_open_after_an_outage():
+    with three_nodes() as cluster:
+        cluster.network.all().set(round_trip_ms=100)
+        elapse(2)  # TCP and the nodes measure the round trip
+        interrupt(cluster.network.between(1, 2), 1)
+        elapse(5)
+        before = closed_links(cluster)
+        elapse(12)
+        closed = closed_links(cluster) - before
+        check(closed <= 4, f"long after the outage, nodes lost each other {closed} times in 12 s")
+        for index in range(3):
+            wait_until_it_may_stop(cluster, index)
+
+
+@slow
+@OWN
+@memory(200)
+def test_a_dashboard_that_overloads_the_link_of_an_edge_node_harms_nobody():
+    """It subscribes to 15 Mbit/s, and the link carries 10."""
+    with three_nodes(hosts=4) as cluster:
+        cluster.add([3], env=EDGE)
+        cluster.network.around(3).set(round_trip_ms=30, rate_kbit=10_000)
+        neighbour = cluster.nodes[3].client("neighbour")
+        with viewing(cluster.nodes[3]) as seen:
+            began = time.monotonic()
+            late_s = max(alarm_delays(cluster.nodes[0], cluster.nodes[1], 1880, seconds=20))
+        mbit = sum(size for at, size in seen if 5 < at - began < 20) * 8 / 15e6
+        stays = is_served(neighbour)
+        result = (f"the dashboard got {mbit:.1f} Mbit/s; deliveries within the core took up to "
+                  f"{late_s:.1f} s; the edge {'kept' if stays else 'closed'} its other client")
+        print(result)
+        check(mbit > 5 and late_s < 3 and stays, result)
+
+
+@slow
+@OWN
+def test_leaders_are_in_their_zone_after_a_rolling_restart():
+    """The far node has founded the cluster, so it leads all ranges at first."""
+    with three_nodes(zones=("far", "near", "near"), settings=leader_zone("near")) as cluster:
+        cluster.network.around(0).set(round_trip_ms=40)
+        for index in (1, 2):
+            wait_until_it_may_stop(cluster, index)
+            equal(cluster.nodes[index].stop(), 0, "exit code")
+            cluster.add([index])
+        until(lambda: set(leaders(cluster, 1)) <= {1, 2}, "all leaders have left the far node", 30)
+
+
+@slow
+@OWN
+def test_an_outage_of_two_seconds_publishes_no_will():
+    with three_nodes() as cluster:
+        cluster.network.all().set(round_trip_ms=30)
+        watcher = cluster.nodes[0].subscriber("wills")
+        devices = [cluster.nodes[2].client(name, will=("wills", name, 0, False, b""))
+                   for name in "abc"]
+        elapse(1)  # TCP and the nodes measure the round trip
+        interrupt(cluster.network.around(2), 2)
+        elapse(6)
+        watcher.send(publish("wills", "end"))
+        equal(list(iter(lambda: take(watcher), b"end")), [], "wills")
+        check(all(map(is_served, devices)), "the node has closed its clients")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
