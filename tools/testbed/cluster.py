@@ -51,6 +51,9 @@ class Cluster:
             self.start(index, **options)
         self.wait()
 
+    def live(self):
+        return [index for index, node in enumerate(self.nodes) if node]
+
     def config(self, index):
         return self.configs[index].path
 

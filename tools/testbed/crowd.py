@@ -1,7 +1,7 @@
 """Many impatient devices. Each connects with a will, subscribes, publishes a retained message,
 leaves and comes again. One that has not got through within 2 s gives up, and tries again at once.
 
-    python3 -m tools.testbed.crowd CLIENTS SECONDS [tls] PORT...   prints how many got through
+    python3 -m tools.testbed.crowd CLIENTS SECONDS [tls] [HOST:]PORT...  prints how many got through
 """
 import collections
 import resource
@@ -27,8 +27,9 @@ def script(number):
 
 
 class Device:
-    def __init__(self, number, port):
-        self.script, self.port = script(number), port
+    def __init__(self, number, endpoint):
+        host, _, port = endpoint.rpartition(":")
+        self.script, self.address = script(number), (host or "127.0.0.1", int(port))
         self.socket, self.step, self.since, self.is_secured = None, 0, 0.0, False
 
 
@@ -72,7 +73,7 @@ class Crowd:
         self._close(device)
         device.socket = socket.socket(type=socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
         device.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, NO_LINGER)
-        device.socket.connect_ex(("127.0.0.1", device.port))
+        device.socket.connect_ex(device.address)
         device.step, device.since, device.is_secured = 0, time.monotonic(), not self._tls
         self._by_descriptor[device.socket.fileno()] = device
         self._poll.register(device.socket, select.EPOLLOUT)
@@ -109,7 +110,7 @@ class Crowd:
 
 def main(clients, seconds, *ports):
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    crowd = Crowd(int(clients), [int(port) for port in ports if port != "tls"], "tls" in ports)
+    crowd = Crowd(int(clients), [port for port in ports if port != "tls"], "tls" in ports)
     crowd.run(float(seconds))
     print(crowd.served, crowd.gave_up)
 

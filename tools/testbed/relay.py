@@ -32,6 +32,7 @@ class Direction:
     def __init__(self):
         self.delay_s = 0.0
         self.loss = 0.0
+        self.bytes_per_s = 0  # of each connection; 0: no limit
         self.held = False
 
 
@@ -53,7 +54,10 @@ class Pipe:
                 data = self.source.recv(CHUNK)
                 self.ended = not data
                 lost = random.random() < self.direction.loss
-                self.waiting.append((now + RESEND_S * lost, data))
+                came = now + RESEND_S * lost
+                if rate := self.direction.bytes_per_s:
+                    came = max(came, self.waiting[-1][0] if self.waiting else 0) + len(data) / rate
+                self.waiting.append((came, data))
                 self.size += len(data)
             except BlockingIOError:
                 pass

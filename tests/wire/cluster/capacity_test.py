@@ -37,9 +37,6 @@ class Growing(Cluster):
         self.wait()
         self.wait_until_ready()
 
-    def live(self):
-        return [index for index, node in enumerate(self.nodes) if node]
-
     def inboxes(self):
         ranges = ask(self.data(self.live()[0]), "ranges")
         return [one for one in ranges if one["store"] == "inbox"]

@@ -1,5 +1,6 @@
 """Clusters whose nodes are far apart, or behind a link that is thin or fails for a moment."""
 import time
+from concurrent import futures
 
 from tests.wire.admin.ctl_test import READY
 from tests.wire.cluster.capacity_test import EDGE
@@ -28,13 +29,15 @@ def wait_until_it_may_stop(cluster, index):
 @slow
 @OWN
 def test_a_long_link_stays_open_after_an_outage():
-    with three_nodes() as cluster:
+    """Messages cross the link, so that relayed ones are still in flight when it is back."""
+    with three_nodes() as cluster, futures.ThreadPoolExecutor() as threads:
         cluster.network.all().set(round_trip_ms=100)
+        traffic = threads.submit(alarm_delays, *cluster.nodes[1:], 20, seconds=20)
         elapse(2)  # TCP and the nodes measure the round trip
         interrupt(cluster.network.between(1, 2), 1)
         elapse(5)
         before = closed_links(cluster)
-        elapse(12)
+        traffic.result()
         closed = closed_links(cluster) - before
         check(closed <= 4, f"long after the outage, nodes lost each other {closed} times in 12 s")
         for index in range(3):
@@ -77,14 +80,14 @@ def test_leaders_are_in_their_zone_after_a_rolling_restart():
 @slow
 @OWN
 def test_an_outage_of_two_seconds_publishes_no_will():
+    """Three times, because the outcome depends on the moments at which TCP retries."""
     with three_nodes() as cluster:
-        cluster.network.all().set(round_trip_ms=30)
         watcher = cluster.nodes[0].subscriber("wills")
         devices = [cluster.nodes[2].client(name, will=("wills", name, 0, False, b""))
                    for name in "abc"]
-        elapse(1)  # TCP and the nodes measure the round trip
-        interrupt(cluster.network.around(2), 2)
-        elapse(6)
+        for _ in range(3):
+            interrupt(cluster.network.around(2), 2)
+            elapse(5)
         watcher.send(publish("wills", "end"))
         equal(list(iter(lambda: take(watcher), b"end")), [], "wills")
         check(all(map(is_served, devices)), "the node has closed its clients")

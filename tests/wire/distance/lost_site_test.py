@@ -26,10 +26,13 @@ def fill(cluster):
 
 def recover(cluster, lost, asked):
     """One call must be enough."""
+    def misses_them(index):
+        return len(lost) == sum(node["silent_ms"] > 4000 and not node["connected"]
+                                for node in ask(cluster.data(index), "nodes"))
+
     for index in lost:
         cluster.kill(index)
-    until(lambda: all(sum(node["silent_ms"] > 4000 for node in ask(cluster.data(index), "nodes"))
-                      == len(lost) for index in cluster.live()), "they are taken for dead", READY)
+    until(lambda: all(map(misses_them, cluster.live())), "they are taken for dead", READY)
     code, out, error = run("ctl", "--data", cluster.data(asked), "recover", "--yes")
     equal(code, 0, f"exit code of `recover`: {out}{error}")
     until(lambda: set(leaders(cluster, asked)) <= set(cluster.live()),

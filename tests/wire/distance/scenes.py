@@ -82,7 +82,7 @@ def alarm_delays(source, target, readings_per_s, seconds, grace_s=5):
     def send():
         for number, at in enumerate(due, 1):
             elapse(max(0, at - time.monotonic()))
-            gateway.send(readings, publish("alarm", str(number), 1, number))
+            gateway.send(readings, publish("alarm", str(number), 1, number % 65_535 + 1))
 
     def listen():
         while len(came) < len(due):
