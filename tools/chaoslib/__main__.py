@@ -13,7 +13,6 @@ had to wait for longer than --max-silence, or a node without a quorum kept clien
 """
 
 import asyncio
-import itertools
 import os
 import random
 import re
@@ -26,6 +25,7 @@ import tempfile
 from tools.testbed.links import RemoteLinks
 
 from . import arguments, brokers, page, plants, skald, stories, verdict
+from .distance import DistantLinks
 from .history import History
 from .nodes import Cluster, RunFailed
 from .record import Record
@@ -49,11 +49,11 @@ def find_programs(args):
 
 def prepare(args, folder, rng):
     """The broker, not started, and the addresses of its nodes."""
-    nodes, peers = skald.prepare(args, folder) if args.is_skald else (
+    links = DistantLinks(args) if args.is_distant else None
+    nodes, peers = skald.prepare(args, folder, links and links.hosts) if args.is_skald else (
         brokers.prepare(args, folder), [])
-    links = RemoteLinks(peers) if args.has_links else None
-    if args.round_trip:
-        links.set(itertools.permutations(range(args.nodes), 2), "delay_s", args.round_trip / 2000)
+    if args.has_links and not links:
+        links = RemoteLinks(peers)
     has_one_interface = args.nodes == 1 and not args.minutes  # rounds of kills only
     return (nodes[0] if has_one_interface else Cluster(nodes, rng, links),
             [node.address for node in nodes])

@@ -14,6 +14,14 @@ WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 HEALTHY = "W1,W3,W8"  # the clients of the others take over each other, and drop messages
 
 
+def add_link_options(parser):
+    add = parser.add_argument_group("links between Skald's nodes, in network namespaces; faults "
+                                    "add to these conditions").add_argument
+    add("--round-trip-ms", type=int, default=0, metavar="MS", help="between any two nodes")
+    add("--loss", type=float, default=0, help="share of IP packets that is dropped, as 0.01")
+    add("--rate-kbit", type=int, default=0, help="of each direction (default: no limit)")
+
+
 def parser_of(doc):
     parser = argparse.ArgumentParser(prog="tools/chaos", description=doc,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -64,11 +72,12 @@ def parser_of(doc):
     add("--no-kill", action="store_true", help="the same rounds without faults")
     add("--settle-every", type=int, default=4, help="every n-th kill comes after all is drained")
 
+    add_link_options(parser)
+
     rest = parser.add_argument_group("rarely needed")
     add = rest.add_argument
     add("--plant", help="switches checks of Skald off in a test build, to prove that this tool "
         "notices; 'list' shows them")
-    add("--round-trip", type=int, default=0, metavar="MS", help="between any two nodes, always")
     add("--time-scale", type=int, default=1, help="of the nodes: cluster.time_scale")
     add("--login", help="tenant/user:password of another tenant, for W7")
     add("--sessions", choices=["all", "transient"], default="all",
@@ -142,8 +151,12 @@ def parse(doc):
         parser.error("--plant is for Skald")
     args.not_promised = {name: "as the command line says"
                          for name in args.not_promised.split(",") if name}
-    args.has_links = args.round_trip or checks_problems or any(
-        name.startswith("partitions") for name in args.faults)
+    args.is_distant = bool(args.round_trip_ms or args.loss or args.rate_kbit)
+    if args.is_distant and (not args.is_skald or args.nodes < 2):
+        parser.error("--round-trip-ms, --loss and --rate-kbit are for a cluster of Skald")
+    if not 0 <= args.loss < 1:
+        parser.error("--loss is a share: 0.01 means 1 %")
+    args.has_links = checks_problems or any(name.startswith("partitions") for name in args.faults)
     if args.endpoints:
         args.ports = [int(port) for _, _, port in args.endpoints]
     elif args.command and args.port is None:

@@ -271,7 +271,7 @@ async def overload(scene, _node, _shape):
     with scene.record.fault("overload", scene.everybody(), "a storm of %.0f s" % seconds):
         crowd = await asyncio.create_subprocess_exec(
             sys.executable, "-m", "tools.testbed.crowd", "3000", str(seconds),
-            *(str(node.address[1]) for node in scene.cluster.nodes), cwd=ROOT,
+            *("%s:%d" % node.address for node in scene.cluster.nodes), cwd=ROOT,
             stdout=asyncio.subprocess.DEVNULL)
         await crowd.wait()
     scene.probes.up(clock())

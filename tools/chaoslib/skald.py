@@ -62,12 +62,13 @@ def silences(folder):
 
 class SkaldNode(Broker):
     """`release`: another program of Skald, for a rolling upgrade. The node starts with it, and
-    changes the program with each start."""
+    changes the program with each start. `host`: of a Network; None: this machine."""
 
-    def __init__(self, program, config, address, release=None):
+    def __init__(self, program, config, address, release=None, host=None):
         super().__init__(None, address, os.path.join(config.folder, config.name + ".log"))
         self.config, self.data, self.program = config, config.data, program
         self.programs = itertools.cycle([release or program, program])
+        self.host = host
         self.slow_disk = None  # the library that slow_down() needs
 
     def slow_down(self, milliseconds):
@@ -81,8 +82,12 @@ class SkaldNode(Broker):
             options["environment"].update(
                 LD_PRELOAD=self.slow_disk, SLOW_DISK_FILE=self.data + ".sync_ms",
                 ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        return Node(arguments=("--config", self.config.path, "--port", str(self.address[1])),
-                    program=self.program, as_configured=True, wait=False, **options)
+        options.update(program=self.program, as_configured=True, wait=False)
+        arguments = ("--config", self.config.path)
+        if not self.host:
+            return Node(arguments=(*arguments, "--port", str(self.address[1])), **options)
+        with self.host.entered():
+            return Node(arguments=arguments, env={"cluster.trusted_network": "true"}, **options)
 
     async def _ctl(self, *words, is_verdict=False):
         """What it prints; None when it fails, perhaps because the node is in trouble.
@@ -131,7 +136,7 @@ class SkaldNode(Broker):
             await asyncio.sleep(0.1)
 
 
-def prepare(args, folder):
+def prepare(args, folder, network_hosts=None):
     """The nodes, not started, and the ports on which they hear each other; also fills in the login
     of the second tenant."""
     account = subprocess.run(
@@ -145,17 +150,22 @@ def prepare(args, folder):
     args.checker_option += ["--strict"] if args.nodes == 1 else ["--weak-transients", "--one-copy"]
     peers = free_ports(args.nodes, args.port and args.port + args.nodes)
     hosts = [Links.HOSTS[number] if args.has_links else args.host for number in range(args.nodes)]
+    if network_hosts:
+        hosts = [host.address for host in network_hosts]
     seeds = ["%s:%d" % one for one in zip(hosts, peers)][:1 if args.growth else None]
     nodes = []
     for index, port in enumerate(args.ports):
         config = NodeConfig(folder, index + 1, port=None, peer_port=peers[index], host=hosts[index],
                             bind=args.host, seeds=seeds if args.nodes > 1 else None,
                             preamble="[mqtt]\nallow_anonymous = true\n%s\n" % account)
+        host = network_hosts and network_hosts[index]
+        if host:
+            config.port, config.bind = port, host.address
         config.write()
         if args.time_scale != 1:
             with open(config.path, "a", encoding="ascii") as file:
                 file.write("time_scale = %d\n" % args.time_scale)
-        nodes.append(SkaldNode(args.skald, config, (args.host, port), args.release))
+        nodes.append(SkaldNode(args.skald, config, (config.bind, port), args.release, host))
         if any(name.startswith(("slowdisks", "problems")) for name in args.faults):
             nodes[-1].slow_disk = slow_disk_beside(args.checker)
     return nodes, peers
