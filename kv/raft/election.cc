@@ -29,7 +29,9 @@ bool Raft::may_campaign() const {
 void Raft::tick_follower() {
   ++election_elapsed_;
   ++leader_silence_;
-  if (election_elapsed_ >= election_timeout_) campaign();
+  if (election_elapsed_ < election_timeout_) return;
+  if (!may_campaign()) leader_ = {};  // a learner, too, must not report a dead leader for ever
+  campaign();
 }
 
 void Raft::campaign() {

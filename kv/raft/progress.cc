@@ -17,7 +17,7 @@ void Inflights::free_to(Index index) {
 void Progress::become_probe(Index next_index) {
   flow = Flow::kProbe;
   next = std::max(match + 1, next_index);
-  probe_sent = false;
+  probe_sent = repeats_probe = false;
   poke = false;
   inflights.clear();
 }
@@ -25,7 +25,7 @@ void Progress::become_probe(Index next_index) {
 void Progress::become_replicate() {
   flow = Flow::kReplicate;
   next = match + 1;
-  probe_sent = false;
+  probe_sent = repeats_probe = false;
   poke = false;
   inflights.clear();
 }
@@ -33,7 +33,7 @@ void Progress::become_replicate() {
 void Progress::become_snapshot() {
   flow = Flow::kSnapshot;
   snapshot_ticks = 0;
-  probe_sent = false;
+  probe_sent = repeats_probe = false;
   poke = false;
   inflights.clear();
 }
@@ -60,7 +60,7 @@ bool Progress::rejected(Index rejected_index, Index hint) {
   }
   if (next - 1 != rejected_index) return false;  // not the answer to the last probe
   next = std::max(match + 1, std::min(rejected_index, hint + 1));
-  probe_sent = false;
+  probe_sent = repeats_probe = false;
   return true;
 }
 

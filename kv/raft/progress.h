@@ -51,6 +51,7 @@ struct Progress {
   Flow flow = Flow::kProbe;
   /// A probe is in flight: wait for its answer, or for the answer to a later heartbeat round.
   bool probe_sent = false;
+  bool repeats_probe = false;     ///< the last probe has had no answer
   std::uint64_t probe_round = 0;  ///< the last heartbeat round before the probe
   /// True if an empty Append should be sent, to find out whether an earlier one was lost. Used only
   /// in kReplicate.

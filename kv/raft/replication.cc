@@ -1,5 +1,6 @@
 // The leader's side: replicates its log, counts acks, commits, and sends heartbeats.
 #include <algorithm>
+#include <utility>
 
 #include "config/base/assert.h"
 #include "kv/raft/raft.h"
@@ -22,8 +23,14 @@ constexpr std::size_t kDeferredBytesMax = 256u << 10;
 }  // namespace
 
 void Raft::tick_leader() {
+  // Ticks come in bursts in a store's idle mode. One round is enough for a burst, and CheckQuorum
+  // does not count the rest of it, because idle followers answer late.
+  const bool is_begun = std::ranges::any_of(outbox_, [this](const Message& message) {
+    const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
+    return heartbeat != nullptr && heartbeat->round != 0 && message.term == term_;
+  });
   ++heartbeat_elapsed_;
-  ++election_elapsed_;
+  if (!is_begun) ++election_elapsed_;
   if (disk_stalled()) {
     // Step down. A leader that cannot write may still commit through its followers, but cannot
     // serve requests.
@@ -48,11 +55,6 @@ void Raft::tick_leader() {
   if (beats || commit_ < last_index()) release_deferred();
   if (!beats) return;
   heartbeat_elapsed_ = 0;
-  // One round is enough for ticks that come in a burst, as in a store's idle mode.
-  const bool is_begun = std::ranges::any_of(outbox_, [this](const Message& message) {
-    const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
-    return heartbeat != nullptr && heartbeat->round != 0 && message.term == term_;
-  });
   if (!is_begun) begin_round();
 }
 
@@ -189,7 +191,9 @@ void Raft::on_heartbeat_response(const Message& message, const HeartbeatResponse
   Progress& progress = found->second;
   progress.recently_active = true;
   progress.acked_round = std::max(progress.acked_round, response.round);
-  if (response.round > progress.probe_round) progress.probe_sent = false;
+  // On a thin link the probe may still be under way, so it is repeated without its entries.
+  if (response.round > progress.probe_round && std::exchange(progress.probe_sent, false))
+    progress.repeats_probe = progress.flow == Progress::Flow::kProbe;
   // If Appends are in flight but none was acked during a whole heartbeat round, one may be lost.
   // Send an empty Append, which the follower rejects if its log has a gap.
   progress.poke = progress.flow == Progress::Flow::kReplicate && !progress.inflights.empty() &&
@@ -278,7 +282,7 @@ bool Raft::send_append(ReplicaId peer, Progress& progress, bool even_empty) {
     return false;
   }
   Append append{prev, *prev_term, commit_, {}};
-  if (!poke && progress.next <= last_index()) {
+  if (!poke && !std::exchange(progress.repeats_probe, false) && progress.next <= last_index()) {
     Fetch fetch = log_.entries(progress.next, last_index() + 1, options_.append_bytes_max);
     if (fetch.status == Fetch::Status::kCompacted) ask_for_snapshot(peer, progress);
     if (fetch.status != Fetch::Status::kOk) return false;
