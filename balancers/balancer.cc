@@ -32,6 +32,7 @@ std::vector<Balancer> balancers_of(StoreKind store, const config::Options& of_no
   all.push_back(
       {"replica_cnt", options.replica_cnt, 0, [](const View& view) { return replica_cnt(view); }});
   all.push_back({"range_leader", options.range_leader, timing::kMoveLeaderUs, [](const View& view) {
+                   if (auto moves = leaders_into_zone(view); !moves.empty()) return moves;
                    const std::optional<Command> command = range_leader(view);
                    return command ? std::vector{*command} : std::vector<Command>{};
                  }});

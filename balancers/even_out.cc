@@ -79,7 +79,8 @@ bool crowds_zone(const Move& move, const std::set<StoreId>& voters, const Holdin
       return !zone.empty() && voter != move.from.store->store && all.at(voter).store->zone == zone;
     });
   };
-  return others_in(move.to.store->zone) > others_in(move.from.store->zone);
+  return std::pair(others_in(move.to.store->zone), move.to.store->is_outside_leader_zone) >
+         std::pair(others_in(move.from.store->zone), move.from.store->is_outside_leader_zone);
 }
 
 /// The fullest store limits all. So afterwards the target must be half empty, or have more room

@@ -20,6 +20,9 @@ std::vector<Command> node_drain(const View& view) {
     const auto leader = leads.find(view.leader_of(id));
     if (leader != leads.end()) ++leader->second;
   }
+  const auto cost = [&view](const auto& one) {
+    return std::pair(!view.is_in_leader_zone(one.first), one.second);
+  };
   std::vector<Command> commands;
   for (const auto& [id, range] : view.ranges()) {
     const Membership membership = membership_of(range);
@@ -28,7 +31,7 @@ std::vector<Command> node_drain(const View& view) {
     for (const StoreId voter : membership.voters) {
       const auto one = leads.find(voter);
       if (one == leads.end()) continue;
-      if (next == leads.end() || one->second < next->second) next = one;
+      if (next == leads.end() || cost(*one) < cost(*next)) next = one;
     }
     if (next == leads.end()) continue;
     ++next->second;

@@ -73,6 +73,10 @@ std::string describe_rest(const std::vector<StoreInfo>& stores, const ReplicaCou
   if (std::min(voters, alive) >= 3) {
     return text + "; each range is to have " + std::to_string(voters - 1 + voters % 2) + " voters";
   }
+  if (left == 2 && alive == 2 && wanted.voters == 0)
+    return text +
+           ": only one of them votes, and the other keeps a copy for `recover`. Add a node to "
+           "survive a failure";
   return text + ": sessions " + (voters < 3 ? "are" : "may be") +
          " kept on one node only, and are lost with its disk. Add a node to change that";
 }

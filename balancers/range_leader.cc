@@ -35,6 +35,7 @@ std::optional<Command> spread_leaders(const View& view, const std::string& reaso
     for (const StoreId voter : membership.voters) {
       const auto there = leads.find(voter);
       if (there == leads.end() || now <= there->second + best_gap) continue;
+      if (!view.is_in_leader_zone(voter) && view.is_in_leader_zone(view.leader_of(id))) continue;
       best_gap = now - there->second;
       best = Command{id, range.epoch, range::TransferTo{voter}, reason};
     }
@@ -42,10 +43,14 @@ std::optional<Command> spread_leaders(const View& view, const std::string& reaso
   return best;
 }
 
+bool can_lead(const View& view, StoreId store) {
+  const auto seen = std::ranges::find(view.stores, store, &StoreInfo::store);
+  return view.is_alive(store) && !seen->is_suspect && !seen->starts && !seen->drains &&
+         !seen->leaves;
+}
+
 std::optional<Command> gather_leaders(const View& view, StoreId at) {
-  const auto seen = std::ranges::find(view.stores, at, &StoreInfo::store);
-  if (!view.is_alive(at) || seen->is_suspect || seen->starts || seen->drains || seen->leaves)
-    return std::nullopt;
+  if (!can_lead(view, at) || !view.is_in_leader_zone(at)) return std::nullopt;
   for (const auto& [id, range] : view.ranges()) {
     const StoreId leader = view.leader_of(id);
     if (leader != at && view.is_alive(leader) && !view.is_moving(range))
@@ -62,6 +67,21 @@ bool votes_in_all(const View& view, StoreId store) {
 }
 
 }  // namespace
+
+std::vector<Command> leaders_into_zone(const View& view) {
+  std::vector<Command> commands;
+  for (const auto& [id, range] : view.ranges()) {
+    const StoreId leader = view.leader_of(id);
+    if (view.is_in_leader_zone(leader) || !view.is_alive(leader) || view.is_moving(range)) continue;
+    for (const StoreId voter : membership_of(range).voters) {
+      if (!view.is_in_leader_zone(voter) || !can_lead(view, voter)) continue;
+      commands.push_back({id, range.epoch, range::TransferTo{voter},
+                          view.name_of(leader) + " is not in the leader_zone"});
+      break;
+    }
+  }
+  return commands;
+}
 
 std::optional<Command> range_leader(const View& view) {
   std::uint64_t mib = 0, operations = 0;

@@ -6,17 +6,23 @@
 // when either reaches its limit, and gather when both are below half of it. In between they stay,
 // so that a steady load moves nothing.
 //
+// No leader leaves `cluster.leader_zone` for the load.
+//
 // A pure function that moves one leadership at a time. To spread, it moves from a store that leads
 // many ranges to a voter that leads few, choosing the largest difference. Dead stores and drained
 // stores (node_drain.h) are ignored.
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "balancers/view.h"
 
 namespace skald::balancers {
 
 std::optional<Command> range_leader(const View& view);
+
+/// Moves all leaders into `cluster.leader_zone` at once. It goes before range_leader().
+std::vector<Command> leaders_into_zone(const View& view);
 
 }  // namespace skald::balancers

@@ -35,6 +35,7 @@ struct Topology {
   std::set<StoreId> starting{};
   std::set<StoreId> replaced{};
   std::map<StoreId, std::string_view> zones{};  ///< only stores that have a zone
+  std::set<StoreId> outside_leader_zone{};
 
   std::size_t nodes() const { return silent_us.size() - leaving.size(); }
   bool is_dead(StoreId store) const { return silent_us.at(store) != 0; }
@@ -47,6 +48,12 @@ struct Topology {
       const auto other = zones.find(voter);
       return voter != store && other != zones.end() && other->second == own->second;
     });
+  }
+
+  /// Zones with less of this get the next voter. The leaders' zone wins a tie, so that it has the
+  /// majority if there are two zones.
+  std::pair<std::ptrdiff_t, bool> crowding(StoreId store, const std::set<StoreId>& voters) const {
+    return {neighbours(store, voters), outside_leader_zone.contains(store)};
   }
 
   /// Sorts candidates by preference: stores of starting nodes first, then learners, which already
@@ -62,9 +69,11 @@ struct Topology {
 
 /// The voter to drop first. Prefers dead voters.
 StoreId most_dispensable(const Topology& topology, const std::set<StoreId>& voters) {
+  // Of two nodes, the same one keeps all votes, so that the other may fail.
+  const RangeId range = topology.nodes() == 2 ? RangeId{} : topology.range;
   return *std::max_element(voters.begin(), voters.end(), [&](StoreId a, StoreId b) {
     if (topology.is_dead(a) != topology.is_dead(b)) return topology.is_dead(b);
-    return rank(topology.range, a) < rank(topology.range, b);
+    return rank(range, a) < rank(range, b);
   });
 }
 
@@ -131,13 +140,13 @@ void spread_over_zones(const Topology& topology, std::set<StoreId>& voters) {
     });
     if (candidates.empty() || voters.empty()) return;
     const StoreId from = std::ranges::max(voters, {}, [&](StoreId voter) {
-      return std::tuple(topology.neighbours(voter, voters), topology.is_dead(voter),
+      return std::tuple(topology.crowding(voter, voters), topology.is_dead(voter),
                         !topology.now.voters.contains(voter), rank(topology.range, voter));
     });
     const StoreId to = *std::ranges::min_element(candidates, {}, [&](StoreId store) {
-      return std::pair(topology.neighbours(store, voters), !topology.now.voters.contains(store));
+      return std::pair(topology.crowding(store, voters), !topology.now.voters.contains(store));
     });
-    if (topology.neighbours(to, voters) >= topology.neighbours(from, voters)) return;
+    if (topology.crowding(to, voters) >= topology.crowding(from, voters)) return;
     // Do not replace a live voter with a store that is just starting. That store may have been
     // started to replace a voter whose death we have not noticed yet, so keep it available.
     const bool displaces = topology.now.voters.contains(from) && !topology.is_dead(from);
@@ -153,7 +162,8 @@ std::set<StoreId> choose_learners(const Topology& topology, const std::set<Store
   for (const auto& [store, silent] : topology.silent_us) {
     // A dead store cannot become a learner, but an existing learner stays one while it is away.
     const bool may = silent == 0 || topology.now.learners.contains(store);
-    const bool stays = !topology.leaving.contains(store) || topology.reading.contains(store);
+    const bool stays =
+        !topology.leaving.contains(store) || (wanted < 0 && topology.reading.contains(store));
     if (may && stays && !voters.contains(store)) others.push_back(store);
   }
   topology.sort(others);
@@ -270,6 +280,7 @@ std::optional<range::ChangeReplicas> replica_cnt(const range::Descriptor& range,
     if (!seen.may_vote()) topology.leaving.insert(seen.store);
     if (needs_copy(seen, range)) topology.reading.insert(seen.store);
     if (!seen.zone.empty()) topology.zones[seen.store] = seen.zone;
+    if (seen.is_outside_leader_zone) topology.outside_leader_zone.insert(seen.store);
     if (!SKALD_GUARD(Guard::kUnfitLast)) continue;
     if (!seen.fits(size, range.on(seen.store) != nullptr)) topology.unfit.insert(seen.store);
     if (seen.drains || !seen.fits_well(size)) topology.avoided.insert(seen.store);
@@ -309,6 +320,7 @@ std::vector<Command> replica_cnt(const View& view) {
   for (const auto& [id, range] : view.ranges()) {
     const Membership now = membership_of(range);
     ReplicaCount wanted = count_of(view.settings, view.spreads);
+    wanted.learners = view.learner_count();
     if (!view.are_settings_current) wanted.voters = static_cast<std::uint32_t>(now.voters.size());
     auto change = replica_cnt(range, stores, wanted, view.weight_of(id).size);
     if (!change) continue;

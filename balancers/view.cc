@@ -12,6 +12,17 @@ bool View::is_alive(range::StoreId store) const {
   return seen != stores.end() && seen->silent_us == 0;
 }
 
+bool View::is_in_leader_zone(range::StoreId store) const {
+  const auto seen = std::ranges::find(stores, store, &StoreInfo::store);
+  return seen == stores.end() || !seen->is_outside_leader_zone;
+}
+
+std::int32_t View::learner_count() const {
+  const bool is_pair =
+      settings.voter_count == 0 && std::ranges::count_if(stores, &StoreInfo::may_vote) == 2;
+  return is_pair && settings.learner_count == 0 ? 1 : settings.learner_count;
+}
+
 range::StoreId View::leader_of(RangeId range) const {
   const landscape::RangeView* view = landscape->view(range);
   return view == nullptr ? range::StoreId{} : view->leader;
@@ -40,8 +51,7 @@ void View::count_held() {
 
 bool View::is_moving(const range::Descriptor& range) const {
   const Membership now = membership_of(range);
-  return now.is_changing ||
-         (settings.learner_count >= 0 && std::ssize(now.learners) > settings.learner_count);
+  return now.is_changing || (learner_count() >= 0 && std::ssize(now.learners) > learner_count());
 }
 
 std::string View::name_of(range::StoreId store) const {

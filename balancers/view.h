@@ -48,6 +48,7 @@ struct StoreInfo {
   bool is_replaced = false;
   /// The node's `node.zone` setting. A store without a zone is its own failure domain.
   std::string zone{};
+  bool is_outside_leader_zone = false;  ///< `cluster.leader_zone` names another zone
   /// An edge node is only a learner of the ranges that are on all nodes.
   bool is_edge = false;
   /// The node leaves, but still serves from its copies of the ranges that are on all nodes.
@@ -91,6 +92,10 @@ struct View {
   /// True for the inbox store from kSpreadLevel on.
   bool spreads = false;
 
+  /// False if leaders should be in another zone than this store's.
+  bool is_in_leader_zone(range::StoreId store) const;
+  /// The setting; but of two nodes, one votes and the other keeps a copy to recover from.
+  std::int32_t learner_count() const;
   bool is_alive(range::StoreId store) const;
   /// Returns the store that leads `range`, or 0 if no leader is known.
   range::StoreId leader_of(RangeId range) const;

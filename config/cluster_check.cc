@@ -103,6 +103,7 @@ class Check {
     const std::pair<std::string_view, bool> needs[] = {
         {"domain_name", !cluster_.domain_name.empty()},
         {"seed_endpoints", !cluster_.seed_endpoints.empty()},
+        {"leader_zone", !cluster_.leader_zone.empty()},
         {"time_scale", cluster_.time_scale != 1},
         {"bootstrap", cluster_.bootstrap}};
     for (const auto& [key, is_set] : needs) {

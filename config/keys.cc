@@ -240,12 +240,13 @@ constexpr Key kKeys[] = {
    "unsent bytes of a connection above which QoS 1 and 2 messages queue and QoS 0 messages are "
    "dropped", {}, kReload},
   {"mqtt", "write_buffer_low", in<kMqtt, &M::write_buffer_low>, 0, kGiB, "bytes",
-   "unsent bytes of a connection above which its publishers wait; below it, the queue is sent",
-   {}, kReload},
+   "unsent bytes of a connection above which publishers wait for its QoS 0; below it, the queue "
+   "is sent", {}, kReload},
   {"mqtt", "publisher_credit", in<kMqtt, &M::publisher_credit>, 4096, kGiB, "bytes",
    "undelivered bytes of one publisher above which the broker stops reading from it", {}},
-  {"mqtt", "slow_receiver_timeout_ms", in<kMqtt, &M::slow_receiver_timeout_ms>, 0, 600'000, "ms",
-   "how long publishers wait for one slow receiver; after that, QoS 0 to it is dropped", {}},
+  {"mqtt", "slow_receiver_timeout_ms", in<kMqtt, &M::slow_receiver_timeout_ms>, -1, 600'000, "ms",
+   "how long publishers wait for one slow receiver; after that, QoS 0 to it is dropped; -1 = 5 s "
+   "for QoS 1 and 2, and for QoS 0 one second in 50 over all receivers", {}},
   {"mqtt", "response_information", in<kMqtt, &M::response_information>, 0, 1024, "",
    "prefix of the Response Information that a v5 client can request; its client id is appended; "
    "empty = none", {}},
@@ -398,6 +399,9 @@ constexpr Key kKeys[] = {
   {"cluster", "trusted_network", in<kCluster, &C::trusted_network>, 0, 1, "",
    "declares that only the cluster's nodes can reach `port`, which allows listening beyond "
    "loopback without TLS", {}},
+  {"cluster", "leader_zone", in<kCluster, &C::leader_zone>, 0, 64, "",
+   "the `[node] zone` whose nodes lead the ranges while they can; the same on all nodes; empty = "
+   "any", {}},
   {"cluster", "time_scale", in<kCluster, &C::time_scale>, 1, 20, "",
    "multiplies every timeout between nodes, for distant regions and throttled containers; the "
    "same on all nodes, and changed only while all are stopped", {}},
@@ -515,9 +519,9 @@ constexpr Key kKeys[] = {
   {"bridge", "keep_alive_s", in_bridge<&B::keep_alive_s>, 5, 65535, "s",
    "ping the other broker after this much silence, and reconnect if it does not answer within half "
    "of this time", {}, kReload},
-  {"bridge", "max_inflight", in_bridge<&B::max_inflight>, 1, 65535, "",
+  {"bridge", "max_inflight", in_bridge<&B::max_inflight>, 0, 65535, "",
    "QoS 1 and 2 messages in flight in each direction; an MQTT 5 broker may ask for fewer; "
-   "Mosquitto takes no more than 20 by default", {}, kReload},
+   "0 = 256 if that broker states its Receive Maximum, and else 20", {}, kReload},
   {"bridge", "retry_max_s", in_bridge<&B::retry_max_s>, 1, 3600, "s",
    "longest pause between two attempts to connect; the first is about a second", {}, kReload},
   {"bridge", "set_aside_after", in_bridge<&B::set_aside_after>, 0, 1000, "",

@@ -108,7 +108,7 @@ struct MqttOptions {
   std::uint64_t write_buffer_high = 1 << 20;
   std::uint64_t write_buffer_low = 256 << 10;
   std::uint64_t publisher_credit = 1 << 20;
-  std::uint32_t slow_receiver_timeout_ms = 5000;
+  std::int32_t slow_receiver_timeout_ms = -1;  // -1: not set
   std::string response_information;
   bool retain_available = true;
   std::uint64_t max_retained_messages = 1'000'000;
@@ -116,6 +116,11 @@ struct MqttOptions {
   bool wildcard_subscription_available = true;
   bool shared_subscription_available = true;
 
+  /// True if publishers wait as long for a receiver of QoS 0 as for others.
+  bool waits_for_qos0() const { return slow_receiver_timeout_ms >= 0; }
+  std::uint32_t receiver_timeout_ms() const {
+    return waits_for_qos0() ? static_cast<std::uint32_t>(slow_receiver_timeout_ms) : 5000;
+  }
   bool operator==(const MqttOptions&) const = default;
 };
 
@@ -211,7 +216,7 @@ struct BridgeOptions {
   std::uint32_t session_expiry_s = 24 * 86'400;
   std::uint16_t keep_alive_s = 60;
   // 20, because Mosquitto closes a 3.1.1 connection with more QoS 2 messages than that in flight.
-  std::uint16_t max_inflight = 20;
+  std::uint16_t max_inflight = 0;  // 0: see bridge::window_of()
   std::uint32_t retry_max_s = 30;
   // The bridge gives up on a message or filter once the other broker has closed this many
   // connections with only that item in flight. 0 means that it never gives up.
@@ -378,6 +383,7 @@ struct ClusterOptions {
   std::string revoked_file;
   bool trusted_network = false;
   std::uint32_t time_scale = 1;
+  std::string leader_zone;
   std::vector<std::string> balancer_libraries;  // plug-ins; see balancers/skald_balancer.h
 
   bool operator==(const ClusterOptions&) const = default;

@@ -68,6 +68,17 @@ void AddressBook::called(const config::Endpoint& address, Outcome outcome, NodeI
   }
 }
 
+NodeId AddressBook::node_at(const config::Endpoint& address) const {
+  const auto found = entries_.find(config::to_string(address));
+  return found == entries_.end() ? NodeId{} : found->second.node;
+}
+
+void AddressBook::hurry(NodeId node) {
+  for (auto& [key, entry] : entries_) {
+    if (entry.node == node) entry.next_us = entry.failures = 0;
+  }
+}
+
 void AddressBook::forget(NodeId node, const config::Endpoint& address) {
   const std::string last = config::to_string(address);
   std::erase_if(entries_, [&](const auto& one) {

@@ -42,6 +42,10 @@ class AddressBook {
   /// Stops dialling a node that was removed from the cluster. Forgets every address at which it has
   /// answered. Also forgets `address`, unless another node has answered there.
   void forget(NodeId node, const config::Endpoint& address);
+  /// The node that was last met at this address, or 0.
+  NodeId node_at(const config::Endpoint& address) const;
+  /// Ends the backoff for the addresses of this node.
+  void hurry(NodeId node);
 
  private:
   struct Entry {

@@ -30,6 +30,8 @@ inline constexpr std::uint64_t kAwaitSplitTicks = 100;
 /// after kSnapshotGiveUpUs.
 inline constexpr std::uint64_t kSnapshotRetryUs = 1'000'000;
 inline constexpr std::uint64_t kSnapshotGiveUpUs = 30'000'000;
+/// The window of chunks grows while their acks take less than this.
+inline constexpr std::uint64_t kSnapshotQueueUs = 500'000;
 /// The receiver drops a snapshot after this long without a chunk.
 inline constexpr std::uint64_t kSnapshotIdleUs = 20'000'000;
 /// A store that had no room for a snapshot refuses those of that range for this long.
@@ -144,6 +146,10 @@ inline constexpr std::uint64_t kDeliveryRepeatMaxUs = 2'000'000;
 /// accepted nothing for kStuckUs.
 inline constexpr std::uint64_t kSilentUs = 500'000;
 inline constexpr std::uint64_t kStuckUs = 2'000'000;
+/// Once a delivery has been under way for kLagUs, acks stop waiting for those of QoS 0. After
+/// kShedUs, further ones of QoS 0 are dropped, unless only a little waits.
+inline constexpr std::uint64_t kLagUs = 200'000;
+inline constexpr std::uint64_t kShedUs = 1'000'000;
 
 // -- Connections between nodes
 
@@ -160,7 +166,19 @@ inline constexpr std::uint64_t kNetworkIdleUs = 1'000'000;
 /// A connection is pinged after it has been quiet for this long. Only the control connection is
 /// used to decide whether a node is silent.
 inline constexpr std::uint64_t kPingControlUs = 200'000;
-inline constexpr std::uint64_t kPingBulkUs = 1'000'000;
+inline constexpr std::uint64_t kPingBulkUs = 2'000'000;
+/// A busy control connection is pinged this often, to measure its round trip.
+inline constexpr std::uint64_t kMeasureUs = 1'000'000;
+/// Two round trips do not count as silence, but at most this time.
+inline constexpr std::uint64_t kDistanceMaxUs = 1'000'000;
+/// A node is far from this round trip on. A link is crowded while its frames take this long.
+inline constexpr std::uint64_t kFarUs = 50'000;
+inline constexpr std::uint64_t kCrowdedUs = 1'000'000;
+/// Bulk frames may fill the buffers of a link for this long (gossip/link_flow.h).
+inline constexpr std::uint64_t kLinkQueueUs = 100'000;
+/// After this much silence, a node is dialled anew on each tick, beside its connections. TCP
+/// doubles its pauses, and would notice the end of an outage only after as long again.
+inline constexpr std::uint64_t kRedialUs = 1'000'000;
 /// When two processes claim the same node id, the earlier one counts as alive if it has answered
 /// within this time.
 inline constexpr std::uint64_t kAnsweredRecentlyUs = 500'000;

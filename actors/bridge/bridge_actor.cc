@@ -82,6 +82,7 @@ void BridgeActor::tick() {
   // mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
   if (node_.runs(key)) {
     core_->start(now_ms());
+    core_->set_acknowledged(streams_[Side::remote]->acknowledged(), now_ms());
     core_->tick(now_ms());
   } else {
     core_->stop();
@@ -101,6 +102,7 @@ void BridgeActor::settle() {
       more |= read(side);
     }
     for (const Side side : {Side::remote, Side::local}) streams_[side]->write(core_->output(side));
+    core_->set_taken(streams_[Side::remote]->taken());
   }
   for (const Side side : {Side::remote, Side::local}) streams_[side]->watch(core_->reads(side));
   for (const bridge::LogLine& line : core_->take_lines()) {

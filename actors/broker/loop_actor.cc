@@ -186,6 +186,15 @@ broker::Leases LoopActor::leases() const {
           node_.serve_until(StoreKind::retain)};
 }
 
+std::uint64_t LoopActor::delay_us(NodeId node) const {
+  if (node_.network == nullptr) return 0;
+  if (node) return node_.network->link(node, Port::loops).delay_us;
+  std::uint64_t longest_us = 0;
+  for (const PeerStats& peer : node_.network->stats())
+    longest_us = std::max(longest_us, peer.delay_us);
+  return longest_us / Clock::time_scale();
+}
+
 std::uint64_t LoopActor::silent_us(NodeId node) const {
   return node_.network == nullptr ? ~std::uint64_t{0} : node_.network->silent_us(node);
 }

@@ -67,6 +67,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
     return list ? *list : std::string();
   }
   std::uint32_t nodes() const override { return node_.nodes; }
+  std::uint64_t delay_us(NodeId node) const override;
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;
 

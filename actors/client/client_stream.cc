@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -151,7 +152,7 @@ void ClientStream::close() {
   tls_ = nullptr;
   websocket_ = nullptr;
   sending_.clear();
-  sent_ = 0;
+  taken_ = sent_ = 0;
   state_ = State::closed;
   why_.clear();
 }
@@ -220,7 +221,14 @@ void ClientStream::write(std::string& out) {
   sending_.clear();
   sent_ = 0;
   sending_.swap(out);
+  taken_ += sending_.size();
   flush();
+}
+
+std::uint64_t ClientStream::acknowledged() const {
+  int in_kernel = 0;
+  if (state_ != State::open || ioctl(transport_->fd(), TIOCOUTQ, &in_kernel) != 0) return 0;
+  return taken_ - std::min<std::uint64_t>(taken_, unsent() + static_cast<std::size_t>(in_kernel));
 }
 
 void ClientStream::flush() {

@@ -54,6 +54,10 @@ class ClientStream {
   /// call are still unsent.
   void write(std::string& out);
   std::size_t unsent() const { return sending_.size() - sent_; }
+  /// The bytes that write() has taken on this connection, and about how many of them TCP has
+  /// acknowledged.
+  std::uint64_t taken() const { return taken_; }
+  std::uint64_t acknowledged() const;
   /// Sets whether on_event is called when there is something to read.
   void watch(bool reading);
 
@@ -82,6 +86,7 @@ class ClientStream {
   net::WebSocketClient* websocket_ = nullptr;
   event* event_ = nullptr;
   short awaited_ = 0;
+  std::uint64_t taken_ = 0;
   std::string sending_;
   std::size_t sent_ = 0;  // bytes of sending_ that are already sent
 };

@@ -305,6 +305,14 @@ constexpr StoreMetric kStoreMetrics[] = {
     {"skald_store_elections_total",
      "elections that this node has won after a range had lost its leader", true,
      &StoreLoad::elections_total},
+    {"skald_store_messages_skipped_total",
+     "messages of QoS 0 for persistent sessions that were dropped at a crowded link to another "
+     "node",
+     true, &StoreLoad::shed_total},
+    {"skald_store_follower_lag_entries",
+     "committed log entries that the slowest copy lacks, summed over the ranges that this node "
+     "leads",
+     false, &StoreLoad::follower_lag},
     {"skald_store_requests_waiting", "requests not answered yet", false, &StoreLoad::asks},
     {"skald_store_routes", "routes of filters to nodes, groups and inboxes", false,
      &StoreLoad::routes},
@@ -426,10 +434,17 @@ void add_peers(const NodeFacts& facts, Families& out) {
   }
   out.begin("skald_peer_connects_total", "connections made to the other node", true);
   for (const PeerStats& peer : facts.peers) out.value({{"peer", peer.name}}, peer.connects);
-  out.begin("skald_peer_round_trip_seconds", "smoothed duration of a ping", false);
+  out.begin("skald_peer_round_trip_seconds", "duration of a ping; the least of the last three",
+            false);
   for (const PeerStats& peer : facts.peers) {
     out.number({{"peer", peer.name}}, static_cast<double>(peer.round_trip_us) / 1e6);
   }
+  out.begin(
+      "skald_peer_delay_seconds",
+      "how long log entries and messages have lately been under way to the other node and back",
+      false);
+  for (const PeerStats& peer : facts.peers)
+    out.number({{"peer", peer.name}}, static_cast<double>(peer.delay_us) / 1e6);
   for (const ChannelMetric& metric : kChannelMetrics) {
     out.begin(metric.name, metric.help, metric.counter);
     for (const PeerStats& peer : facts.peers) {

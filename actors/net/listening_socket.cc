@@ -28,6 +28,8 @@ Error failure(const std::string& where, const char* what) {
 constexpr int kIdleS = 300;
 constexpr int kProbeIntervalS = 60;
 constexpr int kProbes = 5;
+/// Beyond this, output waits in the session, where a PINGRESP can pass it, not in the kernel.
+constexpr int kUnsentBytes = 16 << 10;
 
 void set_int(int fd, int level, int option, int value) {
   setsockopt(fd, level, option, &value, sizeof value);
@@ -37,6 +39,7 @@ void set_int(int fd, int level, int option, int value) {
 /// at every connect.
 void set_inherited_options(int fd) {
   set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  set_int(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kUnsentBytes);
   set_int(fd, IPPROTO_TCP, TCP_KEEPIDLE, kIdleS);
   set_int(fd, IPPROTO_TCP, TCP_KEEPINTVL, kProbeIntervalS);
   set_int(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);

@@ -43,6 +43,8 @@ struct StoreLoad {
   std::uint64_t flushes_total = 0;
   std::uint64_t operations_total = 0;
   std::uint64_t elections_total = 0;
+  std::uint64_t shed_total = 0;
+  std::uint64_t follower_lag = 0;
   std::uint64_t garbage = 0;        // key intervals that wait to be deleted
   std::uint64_t copies = 0;         // open copies of ranges, for backups
   std::uint64_t deletions = 0;      // bulk deletions under way

@@ -118,6 +118,8 @@ std::shared_ptr<const std::map<std::string, std::string>> digests_of(const confi
   constexpr std::size_t kTablesMax = 100;  // more tables of one kind share their digests
   config::Options options = loaded.options;
   std::map<std::string, std::string> all;
+  if (!options.cluster.leader_zone.empty())
+    all["cluster.leader_zone"] = options.cluster.leader_zone;
   config::Options one;
   for (const config::UserOptions& user : options.users) {
     (one.users = {user}).front().place = {};

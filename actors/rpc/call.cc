@@ -42,6 +42,7 @@ void Call::end() {
 kj::Promise<void> Call::connect(Channel channel) {
   return resolved_->connect()
       .then([this](kj::Own<kj::AsyncIoStream> bytes) {
+        has_reached_ = true;
         std::string remote = remote_address(*bytes);
         return caller_.secure({kj::mv(bytes), std::move(remote), {}});
       })

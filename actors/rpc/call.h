@@ -54,6 +54,8 @@ class Call {
 
   const config::Endpoint& address() const { return address_; }
   bool has_met(const Peer* peer) const { return peer_ == peer; }
+  /// False until TCP has connected.
+  bool has_reached() const { return has_reached_; }
   std::uint64_t begun_us() const { return begun_us_; }
 
  private:
@@ -70,6 +72,7 @@ class Call {
   CallResult result_;
   kj::Own<kj::NetworkAddress> resolved_;
   kj::Own<Connection> connection_;
+  bool has_reached_ = false;
   bool greeting_ = false;  // connected, and waiting for the other node's answer
   Peer* peer_ = nullptr;
   std::uint64_t pair_ = 0;     // id shared by the two connections; reset to 0 once both are open

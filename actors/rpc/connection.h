@@ -42,6 +42,7 @@ class Connection {
   /// The exception of a failed RPC call is not reliable for that, because other failures have the
   /// same type.
   kj::Promise<void> ended() { return network_.ended(); }
+  void compress() { network_.compress(); }
   const std::string& remote() const { return stream_.remote; }
   /// Returns null without TLS.
   const SSL* tls() const { return stream_.tls; }

@@ -195,6 +195,7 @@ Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& con
   }
   Peer* const peer = verdict.reason.empty() ? peer_of(theirs) : nullptr;
   if (peer != nullptr) {
+    if (peer->is_stalled()) peer->lose(peer->pairing().pair(), "only a new connection reaches it");
     learn(theirs);
     return peer;
   }
@@ -411,6 +412,7 @@ void ConnectionManager::tick() {
   }
   give_up_calls(now_us - std::min(now_us, timing::kConnectUs), "no answer");
   look_for_relays();
+  redial_stalled();
   begin_calls();
   if (!domains_.empty() && now_us >= resolve_us_) {
     for (const auto& [host, domain] : domains_) resolve(domain);
@@ -451,11 +453,27 @@ void ConnectionManager::end_broken(NodeId node) {
             "the connection is broken; the node is reachable through other nodes");
 }
 
+/// Starts anew the attempts that have not come through, because TCP would wait for a second.
+void ConnectionManager::redial_stalled() {
+  for (const auto& [node, known] : peers_) {
+    if (!known.peer->is_stalled()) continue;
+    std::erase_if(calls_, [this, stalled = node, peer = known.peer](const auto& one) {
+      const Call& call = *one.second;
+      const bool is_late = !call.has_reached() && book_.node_at(call.address()) == stalled &&
+                           loop().awake_us() > call.begun_us() + peer->allowance_us();
+      if (is_late) note(call.address(), {Outcome::failed, {}, "no answer"});
+      return is_late;
+    });
+    book_.hurry(node);
+  }
+}
+
 void ConnectionManager::begin_calls() {
   const std::uint64_t now_us = loop().awake_us();
   const auto is_connected = [this](NodeId node) {
     const auto found = peers_.find(node);
-    return found != peers_.end() && !found->second.peer->pairing().is_idle();
+    return found != peers_.end() && !found->second.peer->pairing().is_idle() &&
+           !found->second.peer->is_stalled();
   };
   for (const config::Endpoint& address : book_.due(now_us, is_connected)) {
     calls_[config::to_string(address)] =

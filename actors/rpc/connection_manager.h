@@ -91,6 +91,7 @@ class ConnectionManager final : public KjPinned,
   void look_for_relays();
   void follow_relay(NodeId node, NodeId via);
   void end_broken(NodeId node);
+  void redial_stalled();
   void begin_calls();
   void hang_up();
   void end_peers();

@@ -9,4 +9,4 @@ rpc_lib = static_library('skald_rpc',
         'rpc_network.cc', 'connection_manager.cc', 'tls_stream.cc', 'vat_network.cc'),
   node_schema[0], node_schema[1], include_directories: root, implicit_include_directories: false,
   cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS',
-  dependencies: [actors_dependencies, gossip, capnp_rpc])
+  dependencies: [actors_dependencies, gossip, capnp_rpc, dependency('snappy')])

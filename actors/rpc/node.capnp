@@ -42,7 +42,7 @@ struct SeenCount {
 
 struct Frame {
   port @0 :UInt16;
-  rest @1 :UInt64;  # bytes of the same frame that come in the next pieces of this channel
+  rest @1 :UInt64;  # bytes of the same frame that come in the next pieces of its channel and port
   data @2 :Data;
   to @3 :UInt64;  # the node to which the receiver relays the frame; 0: none
   from @4 :UInt64;  # the origin of a relayed frame; 0: the sender itself
@@ -59,8 +59,10 @@ interface Handshake @0xbbd7cbe746b9b5a0 {
 }
 
 interface Link {
-  push @0 (frames :List(Frame)) -> ();
-  # Returns when the frames have reached their actors and these have room for more.
+  push @0 (frames :List(Frame), pressing :Bool, delayMs :UInt32) -> ();
+  # Returns when the frames have reached their actors and these have room for more. Unless the call
+  # is `pressing`, the return may wait for a tick. `delayMs`: the age of the caller's oldest bulk
+  # frame that is not confirmed.
 
   ping @1 () -> ();
 

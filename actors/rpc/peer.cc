@@ -16,10 +16,9 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timing::kPingBulkUs};
-/// Limits on the calls and bytes in flight on a connection. Beyond them, frames wait in the
+/// The limit on the calls in flight on a connection. Beyond it, frames wait in the
 /// SendQueue and are later batched into larger calls. Each pending call costs the library a few KB.
-constexpr std::size_t kCallsUnderWay = 64;
-constexpr std::size_t kBytesUnderWay = 8 << 20;
+constexpr std::size_t kCallsUnderWay = 256;
 /// We answer incoming calls in batches: a separate answer would wake the other node, and run the
 /// library's code with cold CPU caches. Answers leave at the next tick, with our next call once
 /// half of kUnansweredCalls wait, or at once when this many calls or bytes are unanswered.
@@ -87,7 +86,7 @@ class Peer::LinkServer final : public schema::Link::Server {
       : peer_(peer), handle_(peer.ctrl()), channel_(channel), pair_(pair) {}
 
   kj::Promise<void> push(PushContext context) override {
-    kj::Promise<void> taken = peer_.take(channel_, pair_, context.getParams().getFrames());
+    kj::Promise<void> taken = peer_.take(channel_, pair_, context.getParams());
     context.releaseParams();
     return taken;
   }
@@ -138,8 +137,11 @@ bool Peer::is_idle() const {
 
 std::optional<std::uint64_t> Peer::silent_us() const {
   if (!is_connected()) return std::nullopt;
-  return loop().awake_us() - link_of(*pair_, Channel::control).answered_us;
+  const std::uint64_t silent_us = loop().awake_us() - link_of(*pair_, Channel::control).answered_us;
+  return silent_us - std::min(silent_us, allowance_us());
 }
+
+bool Peer::is_stalled() const { return is_connected() && *silent_us() >= timing::kRedialUs; }
 
 bool Peer::accept(std::uint64_t pair) {
   const std::uint64_t before = pairing_.pair();
@@ -161,21 +163,24 @@ void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connec
   if (pair_ == nullptr) {
     pair_ = std::make_unique<Pair>();
     pair_->id = pair;
+    if (!knows_thin_links()) pair_->flow = gossip::LinkFlow(2 * kUnansweredBytes);
     pair_->since_us = loop().awake_us();
     pair_->tasks = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
   }
   ChannelLink& one = link_of(*pair_, channel);
   pair_->tasks->add(connection->ended().then([this, pair] { lose(pair, "the connection ended"); }));
+  // The control channel carries the same few numbers again and again, and no data of clients.
+  if (channel == Channel::control && knows_thin_links()) connection->compress();
   one.connection = kj::mv(connection);
   one.link = kj::mv(link);
   one.answered_us = loop().awake_us();
-  if (channel == Channel::bulk) connected();
+  channel == Channel::bulk ? connected() : ping(channel);
 }
 
 void Peer::connected() {
   pair_->is_whole = true;
   farewells_ = kChannels;
-  send_queue_->set_heard(loop().awake_us());
+  answered(Channel::control, pair_->id);
   send_queues_->set_connected(*send_queue_, {hello_.node, true}, hello_.name);
   spdlog::info("cluster: connected to {} at {}", describe(hello_),
                link_of(*pair_, Channel::control).connection->remote());
@@ -217,6 +222,7 @@ void Peer::tick() {
       lose(pair_->id, "its second connection is missing");
     return;
   }
+  measure();
   for (const Channel channel : kBoth) {
     ChannelLink& one = link_of(*pair_, channel);
     answer(one);
@@ -226,24 +232,40 @@ void Peer::tick() {
       lose(pair_->id, "it has not answered for " + std::to_string(silent_us / 1000) + " ms");
       return;
     }
-    if (silent_us >= kPingAfterUs[static_cast<std::size_t>(channel)] && !one.pinging) ping(channel);
+    if (silent_us >= kPingAfterUs[static_cast<std::size_t>(channel)]) ping(channel);
   }
   if (!pair_->held.empty() && send_queues_->unhandled_bytes() <= kUnhandledBytes) {
     for (auto& held : std::exchange(pair_->held, {})) held->fulfill();
   }
 }
 
+void Peer::measure() {
+  const std::uint64_t queued_us = send_queue_->oldest_us();
+  const std::uint64_t now_us = Clock::cluster_us();
+  std::uint64_t oldest_us = std::min(now_us, queued_us);
+  for (const auto& call : link_of(*pair_, Channel::bulk).pieces)
+    oldest_us = std::min(
+        oldest_us, std::ranges::min_element(call, {}, &SendQueue::Piece::queued_us)->queued_us);
+  pair_->our_delay.add(pair_->oldest_age_us = now_us - oldest_us, now_us);
+  const std::uint64_t round_trip_us = pair_->flow.round_trip_us();
+  send_queue_->set_measured(
+      round_trip_us,
+      std::max(round_trip_us, pair_->our_delay.at(now_us) + pair_->their_delay.at(now_us)));
+  if (loop().awake_us() >= pair_->measured_us + timing::kMeasureUs) ping(Channel::control);
+}
+
 void Peer::ping(Channel channel) {
-  link_of(*pair_, channel).pinging = true;
-  const std::uint64_t begin_us = Clock::monotonic_us();
+  if (std::exchange(link_of(*pair_, channel).pinging, true)) return;
+  if (channel == Channel::control) pair_->measured_us = loop().awake_us();
+  const std::uint64_t begin_us = Clock::cluster_us();
   auto request = link_of(*pair_, channel).link.pingRequest(capnp::MessageSize{4, 0});
   pair_->tasks->add(request.send().then(
       [this, channel, pair = pair_->id, begin_us](auto&& response) {
         keep(pair, channel, kj::mv(response));
-        if (Pair* same = answered(channel, pair)) link_of(*same, channel).pinging = false;
-        if (channel == Channel::control) {
-          send_queue_->set_round_trip(Clock::monotonic_us() - begin_us);
-        }
+        Pair* const same = answered(channel, pair);
+        if (same == nullptr) return;
+        link_of(*same, channel).pinging = false;
+        if (channel == Channel::control) same->flow.pinged(Clock::cluster_us() - begin_us);
       },
       // Ignore a failed ping. A broken connection is detected separately.
       [](kj::Exception&&) {}));
@@ -282,9 +304,11 @@ void Peer::say_farewell() {
 void Peer::pump(Channel channel) {
   while (is_connected()) {
     ChannelLink& one = link_of(*pair_, channel);
-    one.is_full = one.calls >= kCallsUnderWay || one.bytes >= kBytesUnderWay;
+    const std::size_t room = channel == Channel::bulk ? pair_->flow.room() : kCallBytes;
+    one.is_full = one.calls >= kCallsUnderWay || room == 0;
     if (one.is_full) return;
-    std::vector<SendQueue::Piece> pieces = send_queue_->take(channel, kCallBytes);
+    const std::size_t bytes = std::min(room - room % sizeof(capnp::word), kCallBytes);
+    std::vector<SendQueue::Piece> pieces = send_queue_->take(channel, bytes, knows_thin_links());
     if (pieces.empty()) return;
     push(channel, std::move(pieces));
   }
@@ -294,14 +318,16 @@ void Peer::push(Channel channel, std::vector<SendQueue::Piece> taken) {
   ChannelLink& one = link_of(*pair_, channel);
   if (2 * one.unanswered.size() >= kUnansweredCalls) answer(one);
   const auto kept = one.pieces.insert(one.pieces.end(), std::move(taken));
-  std::size_t bytes = 0;
-  for (const SendQueue::Piece& piece : *kept) bytes += piece.bytes.size();
-  if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
+  gossip::LinkFlow::Call call;
+  for (const SendQueue::Piece& piece : *kept) call.bytes += piece.bytes.size();
+  if (channel == Channel::bulk) {
+    bulk_us_ = loop().awake_us();
+    call = pair_->flow.sent(call.bytes, Clock::cluster_us());
+  }
   ++one.calls;
-  one.bytes += bytes;
   const std::uint64_t pair = pair_->id;
-  auto done = [this, channel, kept, bytes, pair](PushResponse&& response) {
-    pushed(pair, channel, kept, bytes);
+  auto done = [this, channel, kept, call, pair](PushResponse&& response) {
+    pushed(pair, channel, kept, call);
     keep(pair, channel, kj::mv(response));
   };
   auto failed = [this, pair](kj::Exception&& exception) {
@@ -311,18 +337,22 @@ void Peer::push(Channel channel, std::vector<SendQueue::Piece> taken) {
                    ? "the connection ended"
                    : "it refused a message: " + brief(exception));
   };
-  pair_->tasks->add(request_for(one.link, *kept).send().then(kj::mv(done), kj::mv(failed)));
+  auto request = request_for(one.link, *kept);
+  request.setPressing(call.is_pressing);
+  request.setDelayMs(static_cast<std::uint32_t>(pair_->oldest_age_us / 1000));
+  pair_->tasks->add(request.send().then(kj::mv(done), kj::mv(failed)));
   one.read.clear();
 }
 
-void Peer::pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, std::size_t bytes) {
+void Peer::pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces,
+                  const gossip::LinkFlow::Call& call) {
   Pair* same = answered(channel, pair);
   if (same == nullptr) return;
   ChannelLink& one = link_of(*same, channel);
   one.pieces.erase(pieces);
   --one.calls;
-  one.bytes -= bytes;
-  send_queue_->answered(channel, bytes);
+  if (channel == Channel::bulk) same->flow.confirmed(call, Clock::cluster_us());
+  send_queue_->answered(channel, call.bytes);
   if (one.is_full) pump(channel);
   say_farewell();
 }
@@ -333,19 +363,22 @@ Peer::Pair* Peer::answered(Channel channel, std::uint64_t pair) {
   Pair* const same = current(pair);
   if (same == nullptr) return nullptr;
   link_of(*same, channel).answered_us = loop().awake_us();
-  if (channel == Channel::control) send_queue_->set_heard(loop().awake_us());
+  if (channel == Channel::control) send_queue_->set_heard(loop().awake_us() + allowance_us());
   return same;
 }
 
 kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
-                             capnp::List<schema::Frame>::Reader frames) {
+                             schema::Link::PushParams::Reader call) {
   Pair* const same = current(pair);
   if (same == nullptr) return KJ_EXCEPTION(DISCONNECTED, "this pair of connections has ended");
-  std::string& partial = link_of(*same, channel).partial;
+  if (call.getDelayMs() > 0)
+    same->their_delay.add(1000ULL * call.getDelayMs(), Clock::cluster_us());
   std::map<Source, Arrived> arrived;
   std::size_t bytes = 0;
   std::uint64_t count = 0;
-  for (const schema::Frame::Reader frame : frames) {
+  for (const schema::Frame::Reader frame : call.getFrames()) {
+    const Port port{frame.getPort()};
+    std::string& partial = link_of(*same, channel).partial[port];
     const capnp::Data::Reader data = frame.getData();
     bytes += data.size();
     const std::uint64_t rest = frame.getRest();
@@ -356,7 +389,6 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
     partial.append(reinterpret_cast<const char*>(data.begin()), data.size());
     if (rest > 0) continue;
     ++count;
-    const Port port{frame.getPort()};
     const NodeId from{frame.getFrom()};
     if (const NodeId to{frame.getTo()}) {
       reports_.pass_on(channel, port, std::exchange(partial, {}), to, hello_.node);
@@ -366,28 +398,30 @@ kj::Promise<void> Peer::take(Channel channel, std::uint64_t pair,
       to_port.may_wait = to_port.may_wait && frame.getSoon();
     }
   }
-  for (auto& [source, whole] : arrived) {
-    if (same->is_whole) {
-      const bool is_relayed = source.first != hello_.node && source.second != Port::relay;
-      if (is_relayed) reports_.relayed(*this, source.first);
-      send_queues_->deliver(source.first, source.second, std::move(whole.frames), whole.may_wait);
-    } else {
-      same->early.emplace_back(source, std::move(whole.frames));
-    }
-  }
+  for (auto& [source, whole] : arrived)
+    hand_over(*same, source, std::move(whole.frames), whole.may_wait);
   send_queue_->received(channel, count, bytes);
   if (channel == Channel::bulk) bulk_us_ = loop().awake_us();
   if (channel == Channel::control || send_queues_->unhandled_bytes() <= kUnhandledBytes) {
-    return answer_soon(link_of(*same, channel), bytes);
+    return answer_soon(link_of(*same, channel), bytes, call.getPressing());
   }
   auto held = kj::newPromiseAndFulfiller<void>();
   same->held.push_back(kj::mv(held.fulfiller));
   return kj::mv(held.promise);
 }
 
-kj::Promise<void> Peer::answer_soon(ChannelLink& one, std::size_t bytes) {
+void Peer::hand_over(Pair& pair, const Source& source, std::vector<std::string> frames,
+                     bool may_wait) {
+  if (!pair.is_whole) return void(pair.early.emplace_back(source, std::move(frames)));
+  const auto [from, port] = source;
+  if (from != hello_.node && port != Port::relay) reports_.relayed(*this, from);
+  send_queues_->deliver(from, port, std::move(frames), may_wait);
+}
+
+kj::Promise<void> Peer::answer_soon(ChannelLink& one, std::size_t bytes, bool is_pressing) {
   one.unanswered_bytes += bytes;
-  if (one.unanswered.size() >= kUnansweredCalls || one.unanswered_bytes >= kUnansweredBytes) {
+  if (is_pressing || one.unanswered.size() >= kUnansweredCalls ||
+      one.unanswered_bytes >= kUnansweredBytes) {
     answer(one);
     return kj::READY_NOW;
   }

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,14 +23,15 @@
 #include "actors/rpc/kj_loop.h"
 #include "actors/rpc/send_queues.h"
 #include "gossip/hello.h"
+#include "gossip/link_flow.h"
 #include "gossip/pairing.h"
 
 namespace skald::actors {
 
 class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
  public:
-  /// Limit on the frame bytes in one call; a larger frame is sent in pieces. At 100 Mbit/s a call
-  /// takes 80 ms, so a ping queued behind it does not time out.
+  /// Limit on the frame bytes in one call; a larger frame is sent in pieces. On a thin link,
+  /// gossip::LinkFlow sets a lower one.
   static constexpr std::size_t kCallBytes = 1 << 20;
 
   /// Callbacks by which the peer notifies the connection manager.
@@ -58,6 +60,10 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// True if the node is connected and has answered within timing::kAnsweredRecentlyUs.
   bool is_alive() const;
   bool is_connected() const { return pair_ != nullptr && pair_->is_whole; }
+  /// True if the connections have been silent for so long that new ones should replace them.
+  bool is_stalled() const;
+  /// The part of a silence that the distance explains. Requires: is_connected().
+  std::uint64_t allowance_us() const { return pair_->flow.allowance_us(); }
   /// True if the node answers in time and the bulk channel has been quiet lately.
   bool is_idle() const;
 
@@ -79,7 +85,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// Sends the frames and answers that are not urgent, pings the node, and detects timeouts. Call
   /// it every kNetworkTickMs.
   void tick();
-  /// Time since the node last answered on the control channel; nullopt if it is not connected.
+  /// Time since the node last answered on the control channel, less the allowance; nullopt if it is
+  /// not connected.
   std::optional<std::uint64_t> silent_us() const;
   /// Sends this node's changed hello.
   void tell(const gossip::Hello& ours);
@@ -102,10 +109,9 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     schema::Link::Client link = nullptr;
     std::uint64_t answered_us = 0;
     bool pinging = false;
-    std::size_t calls = 0;  // number of our calls that are not answered yet
-    std::size_t bytes = 0;  // frame bytes in those calls
-    bool is_full = false;   // sending is paused, because `calls` or `bytes` is at its limit
-    std::string partial;    // the pieces of a large frame received so far
+    std::size_t calls = 0;                // number of our calls that are not answered yet
+    bool is_full = false;                 // sending is paused until a call is answered
+    std::map<Port, std::string> partial;  // the pieces of large frames received so far
     // We delay answering the other node's calls, and confirming its answers, until a later call.
     // Each separate message would wake that node.
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> unanswered;  // the other node's calls
@@ -119,6 +125,11 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     bool is_whole = false;
     bool is_leaving = false;  // the other node has said goodbye
     std::uint64_t since_us = 0;
+    std::uint64_t measured_us = 0;    // the time of the last ping on the control channel
+    gossip::LinkFlow flow;            // of the bulk channel
+    std::uint64_t oldest_age_us = 0;  // of our unconfirmed bulk frames, at the last tick
+    gossip::PeakDelay our_delay;
+    gossip::PeakDelay their_delay;
     std::array<ChannelLink, kChannels> channel_links;
     /// Frames that arrived before both connections were ready on our side. That happens when the
     /// other node finishes its setup first. connected() delivers them.
@@ -133,10 +144,13 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   }
   void taskFailed(kj::Exception&& exception) override;
   void connected();
+  bool knows_thin_links() const { return hello_.protocol >= gossip::kThinLinkProtocol; }
+  void measure();
   void pump(Channel channel);
   void push(Channel channel, std::vector<SendQueue::Piece> taken);
-  void pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces, std::size_t bytes);
-  kj::Promise<void> answer_soon(ChannelLink& one, std::size_t bytes);
+  void pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces,
+              const gossip::LinkFlow::Call& call);
+  kj::Promise<void> answer_soon(ChannelLink& one, std::size_t bytes, bool is_pressing);
   static void answer(ChannelLink& one);
   template <class Response>
   void keep(std::uint64_t pair, Channel channel, Response&& response) {
@@ -155,7 +169,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     return pair_ != nullptr && pair_->id == pair ? pair_.get() : nullptr;
   }
   kj::Promise<void> take(Channel channel, std::uint64_t pair,
-                         capnp::List<schema::Frame>::Reader frames);
+                         schema::Link::PushParams::Reader call);
+  void hand_over(Pair& pair, const Source& source, std::vector<std::string> frames, bool may_wait);
   void told(std::uint64_t pair, const gossip::Hello& hello);
 
   std::shared_ptr<SendQueues> send_queues_;

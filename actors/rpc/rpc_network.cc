@@ -100,10 +100,13 @@ void RpcNetwork::listen_lazily(Port port, caf::actor actor) {
 std::uint64_t RpcNetwork::silent_us(NodeId node) const {
   const std::shared_ptr<SendQueue> send_queue = send_queues_->find(node);
   if (send_queue == nullptr || !send_queue->is_reached()) return ~std::uint64_t{0};
-  // Read heard_us before the clock. Otherwise a concurrent update could make it the larger value,
-  // and the subtraction would underflow.
-  const std::uint64_t heard_us = send_queue->heard_us();
-  return loop_.awake_us() - heard_us;
+  const std::uint64_t now_us = loop_.awake_us();
+  return now_us - std::min(now_us, send_queue->heard_us());
+}
+
+LinkState RpcNetwork::link(NodeId node, Port port) const {
+  const std::shared_ptr<SendQueue> send_queue = send_queues_->find(node);
+  return send_queue == nullptr ? LinkState{} : send_queue->link(port);
 }
 
 void RpcNetwork::set_cluster(std::uint64_t cluster) {

@@ -59,6 +59,7 @@ class RpcNetwork final : public Network {
   void listen_lazily(Port port, caf::actor actor) override;
   std::vector<PeerFrames> collect(Port port) override { return send_queues_->collect(port); }
   std::uint64_t silent_us(NodeId node) const override;
+  LinkState link(NodeId node, Port port) const override;
   bool in_idle_mode() const override { return loop_.in_idle_mode(); }
   void set_cluster(std::uint64_t cluster) override;
   void counted() override;

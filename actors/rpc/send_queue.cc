@@ -1,8 +1,10 @@
 #include "actors/rpc/send_queue.h"
 
+#include <algorithm>
 #include <caf/send.hpp>
 #include <utility>
 
+#include "actors/process/clock.h"
 #include "actors/process/fail_points.h"
 #include "actors/rpc/rpc_messages.h"
 
@@ -36,6 +38,7 @@ std::shared_ptr<SendQueue> SendQueue::way() const {
 bool SendQueue::add(Channel channel, Waiting waiting) {
   caf::actor notify;
   const bool wakes = !waiting.soon;
+  if (channel == Channel::bulk) waiting.queued_us = Clock::cluster_us();
   {
     const std::lock_guard lock(mutex_);
     Queue& to = queue(channel);
@@ -48,7 +51,10 @@ bool SendQueue::add(Channel channel, Waiting waiting) {
       return false;
     }
     to.stats.waiting_bytes += waiting.frame.size();
-    to.frames.push_back(std::move(waiting));
+    PortQueue& port = to.ports[waiting.port];
+    if (port.frames.empty()) to.turns.push_back(&port);
+    port.bytes += waiting.frame.size();
+    port.frames.push_back(std::move(waiting));
     if (wakes && !std::exchange(notified_, true)) notify = peer_;
   }
   if (notify) caf::anon_send(notify, FramesWait{});
@@ -67,7 +73,14 @@ bool SendQueue::is_reached() const {
 
 PeerStats SendQueue::stats() const {
   const std::lock_guard lock(mutex_);
-  PeerStats stats{node_, name_, connected_, way_ != nullptr, connects_, round_trip_us_, {}};
+  PeerStats stats{node_,
+                  name_,
+                  connected_,
+                  way_ != nullptr,
+                  connects_,
+                  round_trip_us_ * Clock::time_scale(),
+                  delay_us_ * Clock::time_scale(),
+                  {}};
   for (std::size_t i = 0; i < kChannels; ++i) stats.channels[i] = queues_[i].stats;
   return stats;
 }
@@ -87,8 +100,10 @@ void SendQueue::set_connected(bool connected, const std::string& name) {
     return;
   }
   notified_ = false;
+  round_trip_us_ = delay_us_ = 0;
   for (Queue& one : queues_) {
-    one.frames.clear();
+    one.turns.clear();
+    one.ports.clear();
     one.stats.waiting_bytes = 0;
   }
 }
@@ -100,9 +115,31 @@ bool SendQueue::set_way(std::shared_ptr<SendQueue> way) {
   return true;
 }
 
-void SendQueue::set_round_trip(std::uint64_t us) {
+void SendQueue::set_measured(std::uint64_t round_trip_us, std::uint64_t delay_us) {
   const std::lock_guard lock(mutex_);
-  round_trip_us_ = round_trip_us_ == 0 ? us : (round_trip_us_ * 7 + us) / 8;
+  round_trip_us_ = round_trip_us;
+  delay_us_ = delay_us;
+}
+
+std::uint64_t SendQueue::oldest_us() const {
+  const std::lock_guard lock(mutex_);
+  std::uint64_t oldest_us = ~std::uint64_t{0};
+  for (const PortQueue* port : queues_[static_cast<std::size_t>(Channel::bulk)].turns)
+    oldest_us = std::min(oldest_us, port->frames.front().queued_us);
+  return oldest_us;
+}
+
+LinkState SendQueue::link(Port port) const {
+  const std::shared_ptr<SendQueue> way = this->way();
+  const SendQueue& first = way == nullptr ? *this : *way;
+  const std::lock_guard lock(first.mutex_);
+  LinkState link{first.round_trip_us_, first.delay_us_};
+  const auto& ports = first.queues_[static_cast<std::size_t>(Channel::bulk)].ports;
+  if (const auto own = ports.find(port); own != ports.end() && !own->second.frames.empty()) {
+    link.queued_bytes = own->second.bytes;
+    link.queued_us = Clock::cluster_us() - own->second.frames.front().queued_us;
+  }
+  return link;
 }
 
 void SendQueue::noticed() {
@@ -110,30 +147,35 @@ void SendQueue::noticed() {
   notified_ = false;
 }
 
-std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes) {
+/// A turn lasts until the port's queue is empty, or the call is full.
+std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes,
+                                              bool interleaves) {
   std::vector<Piece> taken;
   const std::lock_guard lock(mutex_);
   Queue& from = queue(channel);
-  std::size_t bytes = 0;
-  while (!from.frames.empty()) {
-    Waiting& first = from.frames.front();
+  bool has_had_turn = false;
+  for (std::size_t bytes = 0; !from.turns.empty();) {
+    PortQueue& port = *from.turns.front();
+    Waiting& first = port.frames.front();
     const std::size_t left = first.frame.size() - first.sent;
     if (!taken.empty() && bytes + left > max_bytes) break;
-    if (left > max_bytes) {
-      taken.push_back({first.port, first.frame.substr(first.sent, max_bytes), left - max_bytes,
-                       first.to, first.from});
-      first.sent += max_bytes;
-      from.stats.bytes_sent += max_bytes;
-      break;
+    const std::size_t size = std::min(left, max_bytes);
+    taken.push_back(
+        {first.port,
+         size == first.frame.size() ? std::move(first.frame) : first.frame.substr(first.sent, size),
+         left - size, first.to, first.from, first.soon, first.queued_us});
+    first.sent += size;
+    port.bytes -= size;
+    from.stats.bytes_sent += size;
+    bytes += size + kFrameOverhead;
+    if (size == left) {
+      ++from.stats.frames_sent;
+      port.frames.pop_front();
     }
-    taken.push_back({first.port,
-                     first.sent > 0 ? first.frame.substr(first.sent) : std::move(first.frame), 0,
-                     first.to, first.from, first.soon});
-    ++from.stats.frames_sent;
-    from.stats.bytes_sent += left;
-    bytes += left + kFrameOverhead;
-    from.frames.pop_front();
+    has_had_turn = !port.frames.empty() && (size == left || interleaves);
+    if (port.frames.empty()) from.turns.pop_front();
   }
+  if (has_had_turn) std::ranges::rotate(from.turns, from.turns.begin() + 1);
   return taken;
 }
 

@@ -3,6 +3,8 @@
 // While there is no direct connection, frames are queued on the SendQueue of a third node, which
 // relays them (gossip/relay_path.h).
 //
+// The ports of a channel take turns, so that log entries pass the deliveries that wait.
+//
 // Each channel has a window that limits the bytes queued or not yet acknowledged. Frames beyond the
 // window are refused, because Cap'n Proto itself would queue without a limit.
 #pragma once
@@ -12,6 +14,7 @@
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -32,10 +35,11 @@ class SendQueue {
   struct Piece {
     Port port = Port::cluster;
     std::string bytes;
-    std::size_t rest = 0;  ///< bytes of the same frame that follow in later pieces
-    NodeId to{};           ///< if set, the peer relays the frame to this node
-    NodeId from{};         ///< if set, we relay the frame from this node
-    bool soon = false;     ///< not urgent; see Network::send_soon()
+    std::size_t rest = 0;         ///< bytes of the same frame that follow in later pieces
+    NodeId to{};                  ///< if set, the peer relays the frame to this node
+    NodeId from{};                ///< if set, we relay the frame from this node
+    bool soon = false;            ///< not urgent; see Network::send_soon()
+    std::uint64_t queued_us = 0;  ///< by Clock::cluster_us()
   };
 
   SendQueue(NodeId node, const std::array<std::uint64_t, kChannels>& windows)
@@ -56,9 +60,12 @@ class SendQueue {
   bool is_connected() const;
   /// True if the node is connected directly or through a relay.
   bool is_reached() const;
-  /// The time of the node's last answer, whether direct or relayed.
+  /// The time of the node's last answer, whether direct or relayed, plus the allowance for its
+  /// distance.
   std::uint64_t heard_us() const { return heard_us_.load(std::memory_order_relaxed); }
   PeerStats stats() const;
+  /// With a relay, it is the link to that.
+  LinkState link(Port port) const;
 
   // Only the RPC thread may call the following functions.
 
@@ -70,12 +77,15 @@ class SendQueue {
   /// relay. Returns true if the relay has changed.
   bool set_way(std::shared_ptr<SendQueue> way);
   void set_heard(std::uint64_t awake_us) { heard_us_.store(awake_us, std::memory_order_relaxed); }
-  void set_round_trip(std::uint64_t us);
+  void set_measured(std::uint64_t round_trip_us, std::uint64_t delay_us);
+  /// When the oldest bulk frame that has not left was queued; ~0 if there is none.
+  std::uint64_t oldest_us() const;
   /// The peer actor calls this on receiving FramesWait, so that the next send() wakes it again.
   void noticed();
   /// Removes and returns the data for one RPC call, up to `max_bytes`. A larger frame is split over
   /// several calls, and its last piece may be followed by whole frames. Empty if nothing is queued.
-  std::vector<Piece> take(Channel channel, std::size_t max_bytes);
+  /// Only with `interleaves` do other ports get their turns between those pieces.
+  std::vector<Piece> take(Channel channel, std::size_t max_bytes, bool interleaves);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);
   void received(Channel channel, std::uint64_t frames, std::uint64_t bytes);
@@ -88,9 +98,15 @@ class SendQueue {
     NodeId from;
     bool soon = false;
     std::size_t sent = 0;  // bytes of the frame already sent in pieces
+    std::uint64_t queued_us = 0;
+  };
+  struct PortQueue {
+    std::deque<Waiting> frames;
+    std::uint64_t bytes = 0;
   };
   struct Queue {
-    std::deque<Waiting> frames;
+    std::map<Port, PortQueue> ports;
+    std::deque<PortQueue*> turns;  // those that have frames
     ChannelStats stats;
   };
 
@@ -110,6 +126,7 @@ class SendQueue {
   bool notified_ = false;
   std::uint64_t connects_ = 0;
   std::uint64_t round_trip_us_ = 0;
+  std::uint64_t delay_us_ = 0;
 };
 
 }  // namespace skald::actors

@@ -2,6 +2,7 @@
 
 #include <capnp/serialize.h>
 #include <kj/debug.h>
+#include <snappy.h>
 
 #include <algorithm>
 #include <bit>
@@ -21,6 +22,44 @@ constexpr std::size_t kWriteBytes = 256 << 10;
 
 static_assert(std::endian::native == std::endian::little);  // as the segment table is
 static_assert(VatNetwork::kSegmentsMax / 2 < kInputWords);  // a segment table always fits
+
+constexpr std::uint32_t kBlockMark = 0xFFFF'FFFF;
+/// Only writes of these sizes are compressed.
+constexpr std::size_t kBlockBytesMin = 128;
+constexpr std::size_t kBlockBytesMax = 256 << 10;
+
+std::size_t block_words(std::size_t bytes) { return 1 + (bytes + kWord - 1) / kWord; }
+
+void make_block(std::string& messages) {
+  if (messages.size() < kBlockBytesMin || messages.size() > kBlockBytesMax) return;
+  std::string packed;
+  snappy::Compress(messages.data(), messages.size(), &packed);
+  const std::uint32_t head[] = {kBlockMark, static_cast<std::uint32_t>(packed.size())};
+  messages.assign(reinterpret_cast<const char*>(head), sizeof head).append(packed);
+  messages.resize(block_words(packed.size()) * kWord);
+}
+
+/// Returns false if the block is malformed.
+bool read_block(kj::ArrayPtr<const char> block, std::deque<kj::Array<capnp::word>>& messages) {
+  std::uint32_t head[2];
+  std::memcpy(head, block.begin(), sizeof head);
+  const char* const packed = block.begin() + kWord;
+  std::size_t bytes = 0;
+  if (!snappy::GetUncompressedLength(packed, head[1], &bytes) || bytes == 0 ||
+      bytes > kBlockBytesMax || bytes % kWord != 0)
+    return false;
+  auto all = kj::heapArray<capnp::word>(bytes / kWord);
+  if (!snappy::RawUncompress(packed, head[1], all.asChars().begin())) return false;
+  for (std::size_t at = 0, words = 0; at < all.size(); at += words) {
+    std::memcpy(head, &all[at], sizeof head);
+    if (head[0] >= VatNetwork::kSegmentsMax) return false;
+    words = capnp::expectedSizeInWordsFromPrefix(all.slice(at, all.size()));
+    if (words > all.size() - at) return false;
+    messages.push_back(kj::heapArray<capnp::word>(words));
+    std::memcpy(messages.back().asBytes().begin(), &all[at], words * kWord);
+  }
+  return true;
+}
 
 class Incoming final : public capnp::IncomingRpcMessage {
  public:
@@ -77,10 +116,17 @@ kj::Promise<void> VatNetwork::shutdown() {
 /// A message is a table (the number of segments minus one, then their sizes in words, padded to a
 /// word), followed by the segments.
 kj::Promise<VatNetwork::Received> VatNetwork::receiveIncomingMessage() {
+  if (!unpacked_.empty()) {
+    kj::Array<capnp::word> first = kj::mv(unpacked_.front());
+    unpacked_.pop_front();
+    return parse(kj::mv(first), false);
+  }
   kj::byte* const input = in_.asBytes().begin();
   const std::size_t has = in_end_ - in_begin_;
-  std::uint32_t more_segments = 0;
-  if (has >= kWord) std::memcpy(&more_segments, input + in_begin_, sizeof more_segments);
+  std::uint32_t head[2] = {};
+  if (has >= kWord) std::memcpy(head, input + in_begin_, sizeof head);
+  const bool is_block = head[0] == kBlockMark;
+  const std::uint32_t more_segments = is_block ? 0 : head[0];
   if (more_segments >= kSegmentsMax) return KJ_EXCEPTION(FAILED, "a message has too many segments");
   const std::size_t table_bytes = (more_segments + 3) / 2 * kWord;
   if (has < table_bytes) {
@@ -95,17 +141,26 @@ kj::Promise<VatNetwork::Received> VatNetwork::receiveIncomingMessage() {
         });
   }
   const std::size_t words =
-      capnp::expectedSizeInWordsFromPrefix(in_.slice(in_begin_ / kWord, in_end_ / kWord));
+      is_block
+          ? block_words(head[1])
+          : capnp::expectedSizeInWordsFromPrefix(in_.slice(in_begin_ / kWord, in_end_ / kWord));
   if (words > kMessageBytesMax / kWord) return KJ_EXCEPTION(FAILED, "a message is too large");
   auto message = kj::heapArray<capnp::word>(words);
   const std::size_t taken = std::min(has, words * kWord);
   kj::byte* const rest = std::copy_n(input + in_begin_, taken, message.asBytes().begin());
   in_begin_ += taken;
-  auto parse = [message = kj::mv(message)]() mutable {
-    return Received(kj::heap<Incoming>(kj::mv(message)));
-  };
-  if (taken == words * kWord) return parse();
-  return stream_.read(rest, words * kWord - taken).then(kj::mv(parse));
+  if (taken == words * kWord) return parse(kj::mv(message), is_block);
+  return stream_.read(rest, words * kWord - taken)
+      .then([this, is_block, message = kj::mv(message)]() mutable {
+        return parse(kj::mv(message), is_block);
+      });
+}
+
+kj::Promise<VatNetwork::Received> VatNetwork::parse(kj::Array<capnp::word> words, bool is_block) {
+  if (!is_block) return Received(kj::heap<Incoming>(kj::mv(words)));
+  if (!read_block(words.asChars(), unpacked_))
+    return KJ_EXCEPTION(FAILED, "a compressed block is malformed");
+  return receiveIncomingMessage();
 }
 
 kj::Own<capnp::OutgoingRpcMessage> VatNetwork::newOutgoingMessage(unsigned first_segment_words) {
@@ -145,13 +200,14 @@ kj::Promise<void> VatNetwork::flush() {
     for (const auto& segment : segments) put(segment.size());
     if (segments.size() % 2 == 0) put(0);
     for (const auto& segment : segments) {
-      if (segment.size() > kCopiedWords) {
+      if (segment.size() > kCopiedWords && !compresses_) {
         large.add(copied_.size(), segment.asBytes());
       } else {
         copied_.append(segment.asChars().begin(), segment.size() * kWord);
       }
     }
   }
+  if (compresses_) make_block(copied_);
   const auto copied = kj::arrayPtr(copied_.data(), copied_.size()).asBytes();
   std::size_t begin = 0;
   for (const auto& [position, segment] : large) {

@@ -6,6 +6,9 @@
 // messages of one event loop turn together, and reads all available input at once. Large segments
 // are not copied.
 //
+// After compress(), the messages of one write may travel as one block: u32 0xFFFFFFFF in place of
+// the number of segments, u32 size, and that many bytes of Snappy, padded to a word.
+//
 // Peer limits the calls in flight, and thereby the queue of outgoing messages. Any error ends the
 // connection. Used only on the RPC thread.
 #pragma once
@@ -39,6 +42,9 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
   /// Fulfilled when the connection has failed, or either side has closed it.
   kj::Promise<void> ended() { return ended_.addBranch(); }
 
+  /// Requires: the other end reads compressed blocks.
+  void compress() { compresses_ = true; }
+
   VatId::Reader getPeerVatId() override { return peer_.getRoot<VatId>(); }
   kj::Maybe<kj::Own<Connection>> connect(VatId::Reader) override { return as_connection(); }
   kj::Promise<kj::Own<Connection>> accept() override;
@@ -54,6 +60,7 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
   kj::Own<Connection> as_connection() { return {this, kj::NullDisposer::instance}; }
   void send(kj::Own<Outgoing> message);
   kj::Promise<void> flush();
+  kj::Promise<Received> parse(kj::Array<capnp::word> words, bool is_block);
 
   kj::AsyncIoStream& stream_;
   capnp::MallocMessageBuilder peer_{4};
@@ -64,6 +71,8 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
   kj::Array<capnp::word> in_;
   std::size_t in_begin_ = 0;  // the unparsed bytes of in_; they begin at a word boundary
   std::size_t in_end_ = 0;
+  std::deque<kj::Array<capnp::word>> unpacked_;  // the further messages of a compressed block
+  bool compresses_ = false;
 
   std::deque<kj::Own<Outgoing>> queued_;
   // The write in progress: its messages, copies of their small parts, and what the stream writes.

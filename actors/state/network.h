@@ -5,7 +5,7 @@
 // for each Channel, so that a snapshot delays no heartbeat. Without a direct connection, a third
 // node that reaches both relays the frames (gossip/relay_path.h).
 //
-// Guarantee: while the connection lasts, frames to one node on one channel arrive in the order of
+// Guarantee: while the connection lasts, frames to one port on one channel arrive in the order of
 // send(), each at most once. Frames are silently lost when the connection breaks or the receiving
 // process is stopped. An actor that needs more (Raft, delivery channels, routers) must retry
 // itself.
@@ -20,6 +20,8 @@
 
 #include "actors/state/peer_stats.h"
 #include "config/base/ids.h"
+#include "config/base/link_state.h"
+#include "config/base/store_kind.h"
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX
 
@@ -42,6 +44,11 @@ enum class Port : std::uint16_t {
   admin = 7,         ///< operators' questions that go to all nodes
   loops = 16,        ///< the first of the loops' ports: see port_of_loop
 };
+
+constexpr Port port_of(StoreKind kind) {
+  if (kind == StoreKind::dist) return Port::dist_store;
+  return kind == StoreKind::inbox ? Port::inbox_store : Port::retain_store;
+}
 
 /// Returns the port of a delivery channel (mqtt/wire/delivery_channel.h), which carries publishes
 /// to another node's clients, and the answers. On each node, channel N is served by loop N modulo
@@ -104,8 +111,10 @@ class Network {
   }
   /// Microseconds since `node` last answered, or UINT64_MAX if it is unreachable. A node is pinged
   /// after timing::kPingControlUs of silence. Only answers count, because other traffic does not
-  /// prove that `node` hears us.
+  /// prove that `node` hears us. The time that the distance explains is left out.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
+  /// The caller's own frames are those for `port`. Thread-safe.
+  virtual LinkState link(NodeId /*node*/, Port /*port*/) const { return {}; }
   /// Declares that this node has permanently founded or joined `cluster`. Until then it talks to
   /// all nodes with the same `cluster.env` setting. Afterwards it disconnects from nodes of other
   /// clusters, and both sides log why. The default does nothing, because test networks hold only

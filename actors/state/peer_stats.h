@@ -27,7 +27,8 @@ struct PeerStats {
   bool connected = false;
   bool by_relay = false;  ///< reached only by way of a third node
   std::uint64_t connects = 0;
-  std::uint64_t round_trip_us = 0;  ///< smoothed round-trip time of pings
+  std::uint64_t round_trip_us = 0;  ///< the least of the last three pings
+  std::uint64_t delay_us = 0;       ///< see LinkState
   std::array<ChannelStats, kChannels> channels;
 };
 

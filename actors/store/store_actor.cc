@@ -25,11 +25,6 @@ namespace {
 
 constexpr int kStepsPerRound = 8;
 
-Port port_of(StoreKind kind) {
-  if (kind == StoreKind::dist) return Port::dist_store;
-  return kind == StoreKind::inbox ? Port::inbox_store : Port::retain_store;
-}
-
 }  // namespace
 
 StoreActor::StoreActor(caf::actor_config& config, NodeState& node,

@@ -14,6 +14,7 @@
 #include "config/base/hex.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/retain_service.h"
 
@@ -199,6 +200,19 @@ admin::Part part(host::Store& store, const admin::ListCopies&, const std::string
   return {std::move(found), {}};
 }
 
+std::uint64_t follower_lag(host::Store& store) {
+  std::uint64_t lag = 0;
+  for (const auto& [id, replica] : store.replicas()) {
+    const raft::Raft& raft = replica->range().raft();
+    if (!raft.leads()) continue;
+    raft::Index least = raft.commit();
+    for (const auto& [follower, progress] : raft.progress())
+      least = std::min(least, progress.match);
+    lag += raft.commit() - least;
+  }
+  return lag;
+}
+
 void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
   if (kind == StoreKind::dist) {
     to.load.routes += stores::routes_of(range).size();
@@ -261,6 +275,8 @@ StoreReport report_of(stores::Service& service) {
                  .operations_total = service.operations(),
                  .elections_total = store.elections(),
                  .garbage = data.garbage_intervals};
+  if (const stores::InboxPeers* peers = service.sessions()) report.load.shed_total = peers->shed();
+  report.load.follower_lag = follower_lag(store);
   if (const stores::Cleanups* cleanups = service.cleanups())
     report.load.deletions = cleanups->size();
   if (!store.options().in_memory) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "balancers/cluster/lag.h"
 #include "balancers/cluster/margin.h"
 #include "balancers/guards.h"
 #include "config/base/hex.h"
@@ -76,6 +77,7 @@ void Cluster::tick() {
   landscapes_.share();
   record_counts();
   gossip_.set(kUnlinkedKey, gossip::encode(states_.unlinked()));
+  gossip_.set(kLagsKey, lags(states_) ? "yes" : "no");
   gossip_.set(kServesKey, serves_ && !is_vacated() ? "yes" : "no");
   if (serves_ && !status_.has_its_seats) {
     const std::string lacks = lacks_for_seats();
@@ -345,7 +347,10 @@ std::string Cluster::lacks_for_seats() const {
     std::vector<std::vector<StoreInfo>> outcomes = {states_.as_heard(view.stores), view.stores};
     for (const std::size_t with_zones : {0U, 1U}) {
       outcomes.push_back(outcomes[with_zones]);
-      for (StoreInfo& seen : outcomes.back()) seen.zone.clear();
+      for (StoreInfo& seen : outcomes.back()) {
+        seen.zone.clear();
+        seen.is_outside_leader_zone = false;
+      }
     }
     for (std::vector<StoreInfo>& stores : outcomes) {
       for (StoreInfo& seen : stores) seen.is_suspect = false;
@@ -442,10 +447,10 @@ Result<std::string> Cluster::may_stop(NodeId node) const {
   if (left >= 0) {
     return name + " may stop; nodes that may fail besides it: " + std::to_string(left);
   }
-  return Error{
-      "without " + name +
-      ", a range would have no quorum now. Wait until the other "
-      "nodes are ready and have direct links, add one, or `remove` those that are gone for good"};
+  return Error{"without " + name +
+               ", a range would have no quorum now. Wait until the other "
+               "nodes are ready and have direct links that keep up, add one (it takes three), or "
+               "`remove` those that are gone for good"};
 }
 
 // -- the balancers' views -------------------------------------------------------------------------
@@ -522,7 +527,7 @@ void Cluster::count_voters(StoreKind store, const balancers::View& view) {
 }
 
 void Cluster::warn_if_not_spared(const balancers::View& inboxes) {
-  if (self_.is_edge && landscapes_.votes(self_.node) && std::exchange(is_spared_, false)) {
+  if (self_.is_edge && !states_.is_edge(self_.node) && std::exchange(is_spared_, false)) {
     note(Level::warning,
          "[node] role = \"edge\" has no effect, because this node is a voter; `remove` it, and "
          "start it with an empty data directory");
@@ -623,8 +628,10 @@ Result<std::string> Cluster::remove(NodeId node) {
   if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   learn_removals({peers_.find(node)});
-  return "the clients and ranges of " + name +
-         " move to the other nodes; keep it running until no range names it. " +
+  return "the clients and ranges of " + name + " move to the other nodes" +
+         (node == self_.node || peers_.is_heard(node)
+              ? "; keep it running until no range names it. "
+              : ". ") +
          balancers::describe_rest(states_.as_heard(states_.stores(StoreKind::dist)),
                                   controls_.count(StoreKind::inbox));
 }

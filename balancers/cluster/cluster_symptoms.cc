@@ -25,6 +25,7 @@ constexpr std::uint64_t kMoveUs = 30'000'000;
 
 std::vector<problem::Symptom> ClusterSymptoms::look(const Ready& ready) {
   add_nodes();
+  add_links();
   add_redundancy(ready);
   std::map<NodeId, Moves> moves;
   for (const auto& [store, view] : ready.views) {
@@ -68,16 +69,33 @@ void ClusterSymptoms::add_nodes() {
     symptoms_.add(has_stopped ? Kind::node_stopped : Kind::node_silent, {}, name_of(node),
                   "no answer from " + states_.peers.find(node).endpoint);
   }
-  for (const NodeId node : states_.unlinked()) {
-    const std::string other = name_of(node);
-    symptoms_.add(Kind::link_broken, {},
-                  std::min(own_name_, other) + " and " + std::max(own_name_, other),
-                  own_name_ + " has no direct connection to " + states_.peers.find(node).endpoint);
-  }
   if (states_.landscapes.has_slow_disk(states_.self) &&
       !states_.landscapes.cannot_write(states_.self))
     symptoms_.add(Kind::disk_slow, {}, own_name_,
                   "it is far slower than the disks of the other nodes");
+}
+
+void ClusterSymptoms::add_links() {
+  const auto add = [this](Kind kind, NodeId node, const std::string& detail) {
+    const std::string other = name_of(node);
+    symptoms_.add(kind, {}, std::min(own_name_, other) + " and " + std::max(own_name_, other),
+                  detail);
+  };
+  for (const NodeId node : states_.unlinked()) {
+    add(Kind::link_broken, node,
+        own_name_ + " has no direct connection to " + states_.peers.find(node).endpoint);
+  }
+  const auto in_ms = [this](std::uint64_t us) {
+    return std::to_string(us * states_.controls.time_scale() / 1000) + " ms";
+  };
+  for (const NodeId node : states_.peers.connected()) {
+    const LinkState link = states_.environment.link(node);
+    if (link.delay_us >= timing::kCrowdedUs) {
+      add(Kind::link_crowded, node, "messages take up to " + in_ms(link.delay_us));
+    } else if (link.round_trip_us >= timing::kFarUs) {
+      add(Kind::node_far, node, "a round trip takes " + in_ms(link.round_trip_us));
+    }
+  }
 }
 
 void ClusterSymptoms::add_redundancy(const Ready& ready) {
@@ -123,10 +141,19 @@ void ClusterSymptoms::add_leaders(StoreKind store, const balancers::View& view) 
 
 /// Only a majority that the ReplicaCnt balancer cannot improve counts.
 void ClusterSymptoms::add_zones(StoreKind store, const balancers::View& view) {
+  const auto may_lead = [](const auto& seen) {
+    return seen.may_vote() && !seen.is_outside_leader_zone;
+  };
+  const auto is_silent = [](const auto& seen) { return seen.silent_us != 0; };
+  const std::string& leader_zone = states_.controls.leader_zone();
+  if (!leader_zone.empty() && store == StoreKind::dist &&
+      std::ranges::none_of(view.stores, may_lead) && std::ranges::none_of(view.stores, is_silent))
+    symptoms_.add(Kind::zone_unknown, {}, leader_zone, "it is the leader_zone of " + own_name_);
+  balancers::ReplicaCount count = states_.controls.count(store);
+  count.learners = view.learner_count();
   for (const auto& [id, range] : view.ranges()) {
     const std::string zone = balancers::zone_with_majority(range, view.stores);
-    if (zone.empty() || balancers::replica_cnt(range, view.stores, states_.controls.count(store),
-                                               view.weight_of(id).size))
+    if (zone.empty() || balancers::replica_cnt(range, view.stores, count, view.weight_of(id).size))
       continue;
     symptoms_.add(Kind::zone_majority, {}, zone,
                   std::string("it has most voters of ") + store_name(store) + " ranges");

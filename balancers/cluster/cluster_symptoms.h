@@ -38,6 +38,7 @@ class ClusterSymptoms {
   std::string name_of(NodeId node) const;
   bool is_dead(NodeId node) const;
   void add_nodes();
+  void add_links();
   void add_redundancy(const Ready& ready);
   void add_leaders(StoreKind store, const balancers::View& view);
   void add_zones(StoreKind store, const balancers::View& view);

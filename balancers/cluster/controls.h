@@ -58,6 +58,8 @@ class Controls {
   };
   /// Returns every setting that tune() can change.
   std::vector<Number> numbers() const;
+  std::uint32_t time_scale() const { return options_.cluster.time_scale; }
+  const std::string& leader_zone() const { return options_.cluster.leader_zone; }
   /// The configured options, overridden by tune().
   const config::StoreOptions& options(StoreKind store) const {
     return balancers::options_of(store, tuned_);

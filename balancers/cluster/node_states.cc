@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "balancers/cluster/lag.h"
 #include "balancers/guards.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
@@ -34,8 +35,14 @@ bool NodeStates::is_edge(NodeId node) const {
   // know of a dead one.
   const bool is_stranger = role.empty() && peers.find(node).name.empty() &&
                            environment.level() >= balancers::kSpreadLevel;
-  return (role == "edge" || is_stranger) && !landscapes.votes(node) &&
-         SKALD_GUARD(Guard::kEdgeNeverVotes);
+  if ((role != "edge" && !is_stranger) || !SKALD_GUARD(Guard::kEdgeNeverVotes)) return false;
+  if (!landscapes.votes(node)) return true;
+  // `recover` makes an edge node a voter if it has the best copy, and it must pass that vote on.
+  // But a core node whose role was changed keeps its votes. Only that one has sessions.
+  const balancers::Ranges& inboxes = landscapes.ranges(StoreKind::inbox);
+  return !is_stranger && !inboxes.empty() && std::ranges::none_of(inboxes, [node](const auto& one) {
+    return one.second.on(store_of(node)) != nullptr;
+  });
 }
 
 gossip::Nodes NodeStates::unlinked() const {
@@ -79,6 +86,8 @@ std::vector<StoreInfo> NodeStates::stores(StoreKind of) const {
          .is_suspect = silent == 0 && is_unheard && !is_edge(node),
          .is_replaced = has_successor,
          .zone = entry_of(node, kZoneKey),
+         .is_outside_leader_zone =
+             !controls.leader_zone().empty() && controls.leader_zone() != entry_of(node, kZoneKey),
          .is_edge = is_edge(node),
          .lingers = of != StoreKind::inbox && silent == 0 && entry_of(node, kServesKey) == "yes" &&
                     SKALD_GUARD(Guard::kClientsLeaveFirst),
@@ -108,7 +117,8 @@ gossip::Nodes NodeStates::able(NodeId without) const {
         node != self && entry_of(self, kStopsKey) != "yes" &&
         environment.now_us() - peers.connected_us(node) < 2 * timing::kGossipRoundUs;
     return node == without || starts(node) || landscapes.cannot_write(node) || has_just_come ||
-           entry_of(node, kStopsKey) == "yes" || !landscapes.votes(node);
+           entry_of(node, kStopsKey) == "yes" || entry_of(node, kLagsKey) == "yes" ||
+           !landscapes.votes(node);
   });
   // Two nodes without a direct link count as one, because their relay may be the next to stop.
   const auto broken_links = [&](NodeId node) {

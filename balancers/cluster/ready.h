@@ -12,6 +12,7 @@
 
 #include "balancers/range_bootstrap.h"
 #include "balancers/view.h"
+#include "config/base/link_state.h"
 #include "config/base/notice.h"
 #include "config/base/store_kind.h"
 #include "config/problems/symptoms.h"
@@ -34,6 +35,7 @@ class Environment {
   virtual std::uint64_t wall_us() const = 0;  ///< the node's wall-clock time
   /// The time since a connected node last answered.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
+  virtual LinkState link(NodeId /*node*/) const { return {}; }
   /// True if a connected node is reached only by way of a third one.
   virtual bool is_relayed(NodeId /*node*/) const { return false; }
   /// The number of MQTT connections to this node.

@@ -23,12 +23,15 @@ enum class Kind : std::uint8_t {
   disk_slow,
   // the cluster
   link_broken,
+  link_crowded,
+  node_far,
   no_leader,
   replica_halted,
   redundancy_low,
   leader_changes,
   move_waits,
   zone_majority,
+  zone_unknown,
   balancer_off,
   // room
   tenant_full,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/link_state.h"
 #include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
 
@@ -21,6 +22,8 @@ class Environment {
   virtual std::uint64_t wall_us() const = 0;
   /// The time since the node last answered; ~0 if it is unreachable. Called only in a cluster.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
+  /// Called only in a cluster.
+  virtual LinkState link(NodeId /*node*/) const { return {}; }
   /// True while all nodes answer and there is no traffic on the bulk connections. Called only in a
   /// cluster.
   virtual bool network_is_idle() const = 0;

@@ -1,6 +1,7 @@
 #include "kv/host/hand_over.h"
 
 #include "kv/host/guards.h"
+#include "kv/host/store_id.h"
 #include "kv/timing.h"
 
 namespace skald::host {
@@ -13,12 +14,16 @@ HandOver::HandOver(const range::StoreHost* host, std::uint64_t now_ms)
   }
 }
 
-bool HandOver::step(range::StoreHost* host, std::uint64_t now_ms) {
+bool HandOver::step(range::StoreHost* host, const Environment& environment, std::uint64_t now_ms) {
   if (host == nullptr) return true;
-  std::erase_if(left_, [host](RangeId id) {
+  const auto round_trip_us = [&environment](range::StoreId to) {
+    return environment.link(node_of(to)).round_trip_us;
+  };
+  std::erase_if(left_, [&](RangeId id) {
     const range::Range* range = host->find(id);
     if (range == nullptr || (!range->leads() && range->raft().leader())) return true;
-    if (const auto next = range->successor(); next && SKALD_GUARD(Guard::kHandOverAsks)) {
+    if (const auto next = range->successor(round_trip_us);
+        next && SKALD_GUARD(Guard::kHandOverAsks)) {
       host->manage(id, {0, range->epoch(), range::TransferTo{*next}});
     }
     return !SKALD_GUARD(Guard::kHandOverWaits);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <set>
 
+#include "kv/host/environment.h"
 #include "kv/range/store_host.h"
 
 namespace skald::host {
@@ -19,7 +20,7 @@ class HandOver {
 
   /// Call it after construction and on every tick. Returns true when the hand-over has ended,
   /// successfully or not.
-  bool step(range::StoreHost* host, std::uint64_t now_ms);
+  bool step(range::StoreHost* host, const Environment& environment, std::uint64_t now_ms);
 
  private:
   std::set<RangeId> left_;

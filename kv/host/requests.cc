@@ -33,6 +33,12 @@ void in_frames(std::map<NodeId, std::vector<Item>>& gathered, Ready& ready) {
   gathered.clear();
 }
 
+auto command_of(const wire::Request& request) -> decltype(Requests::Open::command) {
+  const auto* data = std::get_if<range::DataRequest>(&request.body);
+  if (data == nullptr || data->channel == range::CommandChannelId{}) return {};
+  return {data->seq, request.range, data->boundary_ver, data->channel};
+}
+
 range::Reply unknown() { return {range::Outcome::kUnknown, {}, 0, {}, {}}; }
 
 }  // namespace
@@ -45,10 +51,20 @@ void Requests::open(wire::Request request, Origin origin, NodeId at, std::uint64
   const auto* data = std::get_if<range::DataRequest>(&request.body);
   const bool may_be_lost = data != nullptr && data->may_be_lost;
   unpromised_ += may_be_lost;
-  open_.push_back({++last_id_, std::move(origin), at, now_ms, may_be_lost});
+  open_.push_back(
+      {++last_id_, std::move(origin), at, now_ms, may_be_lost, false, command_of(request)});
   std::visit([this](auto& body) { body.id = last_id_; }, request.body);
   (at ? forwarding_ : proposing_).add(weight(request), data == nullptr ? 0 : data->senders);
   (at ? to_peers_[at] : local_).push_back(std::move(request));
+}
+
+Requests::Open* Requests::original_of(const wire::Request& request, NodeId at) {
+  const auto command = command_of(request);
+  if (std::get<0>(command) == 0) return nullptr;
+  const auto found = std::find_if(open_.rbegin(), open_.rend(), [&](const Open& one) {
+    return one.command == command && !one.is_answered && one.at == at && !one.origin.done;
+  });
+  return found == open_.rend() ? nullptr : &*found;
 }
 
 std::vector<wire::Request> Requests::take_local(std::uint64_t wall_us) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,8 @@ class Requests {
     std::uint64_t since_ms = 0;
     bool may_be_lost = false;
     bool is_answered = false;
+    /// Identifies a command of a channel: its seq, which is 0 for any other request, and so on.
+    std::tuple<std::uint64_t, RangeId, std::uint64_t, range::CommandChannelId> command{};
   };
 
   /// `last_id` must be at least as high as every request id used before a restart, because replies
@@ -51,6 +54,9 @@ class Requests {
   /// Registers the request and assigns its id. `at` is the node that will handle it, or 0 for this
   /// node.
   void open(wire::Request request, Origin origin, NodeId at, std::uint64_t now_ms);
+  /// Finds the open request to `at` of which `request` is a repetition; null if there is none. To
+  /// let the repetition have its reply, replace its origin.
+  Open* original_of(const wire::Request& request, NodeId at);
   bool has_local() const { return !local_.empty(); }
   /// Returns the requests for this node if their turn has come. `wall_us` is node time.
   std::vector<wire::Request> take_local(std::uint64_t wall_us);

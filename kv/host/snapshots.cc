@@ -38,13 +38,13 @@ Status Snapshots::carry_out(const range::HostReady& from, std::uint64_t now_us) 
 }
 
 Status Snapshots::poll(std::uint64_t now_us) {
-  range::SnapshotSenders::Out out = senders_.poll(now_us);
+  range::SnapshotSenders::Out out = senders_.poll(now_us, delay_us_);
   for (auto& [to, chunk] : out.chunks) send(to, false, std::move(chunk));
   for (const auto& [range, to] : out.progress) host_.snapshot_progress(range, to);
   for (const auto& done : out.finished) {
     host_.snapshot_finished(done.range, done.to, done.index, done.ok);
   }
-  return receivers_.drop_idle(now_us);
+  return receivers_.drop_idle(now_us - std::min(now_us, delay_us_));
 }
 
 void Snapshots::hear(const range::Packet& packet) {

@@ -175,6 +175,7 @@ void Store::tick() {
 /// and their other inputs.
 void Store::finish_tick() {
   if (!options_.alone) {
+    snapshots_->set_delay(longest_delay_us());
     if (fail(snapshots_->poll(environment_.now_us()))) return;
     const bool has_caught_up =
         catch_up_.step(*host_, placement_.known(), [this](RangeId range, Done done) {
@@ -197,7 +198,7 @@ void Store::hand_over() {
 }
 
 void Store::continue_hand_over() {
-  if (!hand_over_ || !hand_over_->step(host_.get(), now_ms_)) return;
+  if (!hand_over_ || !hand_over_->step(host_.get(), environment_, now_ms_)) return;
   hand_over_.reset();
   ready_.handed_over = true;
 }
@@ -220,6 +221,28 @@ void Store::pass_requests() {
       host_->manage(request.range, std::get<range::ManageRequest>(request.body));
     }
   }
+}
+
+/// A router repeats a command after a fixed time. But while the first copy may still be on its way,
+/// to the leader or from there to the followers, a second one would only crowd the link.
+void Store::ask(wire::Request request, Requests::Origin origin, NodeId at) {
+  Requests::Open* const first = options_.alone ? nullptr : requests_.original_of(request, at);
+  if (first != nullptr && !origin.done) {
+    const std::uint64_t delay_us = at ? environment_.link(at).delay_us : longest_delay_us();
+    if (now_ms_ < first->since_ms + 2 * delay_us / 1000) {
+      first->origin = std::move(origin);
+      return;
+    }
+  }
+  requests_.open(std::move(request), std::move(origin), at, now_ms_);
+}
+
+std::uint64_t Store::longest_delay_us() const {
+  std::uint64_t longest_us = 0;
+  if (placement_.others() == nullptr) return longest_us;
+  for (const auto& [store, view] : placement_.others()->stores())
+    longest_us = std::max(longest_us, environment_.link(node_of(store)).delay_us);
+  return longest_us;
 }
 
 void Store::request(Requester requester, const std::vector<route::Router::Request>& requests) {
@@ -329,7 +352,7 @@ void Store::give_up(NodeId node, std::uint64_t age_ms) {
 /// * The node is stalled: it keeps its connections but answers nothing.
 /// * The node answers, but its store is starting or has a failed disk. Such a store leads no range.
 void Store::give_up_silent() {
-  give_up({}, timing::kPassedOnMs);
+  give_up({}, timing::kPassedOnMs + 2 * longest_delay_us() / 1000);
   if (placement_.others() == nullptr || !SKALD_GUARD(Guard::kSilentGivenUp)) return;
   for (const auto& [store, view] : placement_.others()->stores()) {
     if (store == host_->store()) continue;

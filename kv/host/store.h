@@ -160,9 +160,8 @@ class Store {
   bool can_catch_up(std::size_t bytes, std::uint64_t room);
   bool takes(const range::Body& body);
   Status write_chunk();
-  void ask(wire::Request request, Requests::Origin origin, NodeId at) {
-    requests_.open(std::move(request), std::move(origin), at, now_ms_);
-  }
+  void ask(wire::Request request, Requests::Origin origin, NodeId at);
+  std::uint64_t longest_delay_us() const;
   void pass_requests();
   void answer(std::uint64_t id, NodeId from, range::Reply reply);
   void give_up(NodeId node, std::uint64_t age_ms);

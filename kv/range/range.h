@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -192,7 +193,9 @@ class Range {
   void campaign() { raft_.campaign(); }
   /// Returns the best store to transfer leadership to: the store of the most up-to-date live voter.
   /// Returns nothing if this replica is not the leader, or has not heard from another voter lately.
-  std::optional<StoreId> successor() const;
+  /// A near one goes before a far one, unless it is still catching up.
+  std::optional<StoreId> successor(
+      const std::function<std::uint64_t(StoreId)>& round_trip_us) const;
   void store_disconnected(StoreId store);
   void written(std::uint64_t write_number);
   /// Reports that the data store has flushed everything up to `applied`. May be repeated.

@@ -59,17 +59,22 @@ void Range::manage_body(std::uint64_t id, const TransferTo& transfer, std::uint6
   reply(id, refusal(raft_.transfer(target->id)));
 }
 
-std::optional<StoreId> Range::successor() const {
+std::optional<StoreId> Range::successor(
+    const std::function<std::uint64_t(StoreId)>& round_trip_us) const {
   if (!raft_.leads()) return std::nullopt;
-  ReplicaId best;
-  raft::Index match = 0;
+  std::optional<StoreId> best;
+  std::pair<bool, raft::Index> best_rank;
   for (const auto& [replica, progress] : raft_.progress()) {
-    const bool may = raft_.config().is_voter(replica) && progress.recently_active;
-    if (replica == id() || !may || (best && progress.match <= match)) continue;
-    best = replica;
-    match = progress.match;
+    const std::optional<StoreId> store = store_of(replica);
+    if (!store || replica == id() || !raft_.config().is_voter(replica) || !progress.recently_active)
+      continue;
+    const std::pair rank(progress.match >= raft_.commit() && round_trip_us(*store) < timing::kFarUs,
+                         progress.match);
+    if (best && rank <= best_rank) continue;
+    best = store;
+    best_rank = rank;
   }
-  return best ? store_of(best) : std::nullopt;
+  return best;
 }
 
 void Range::manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t wall_us) {

@@ -107,7 +107,7 @@ Result<SnapshotAck> SnapshotReceivers::refuse(const SnapshotChunk& chunk, StoreH
 
 Status SnapshotReceivers::drop_idle(std::uint64_t now_us) {
   for (auto at = staging_.begin(); at != staging_.end();) {
-    if (now_us - at->second.heard_us < idle_us_) {
+    if (now_us < at->second.heard_us + idle_us_) {
       ++at;
       continue;
     }

@@ -48,6 +48,7 @@ void SnapshotSenders::start(const HostReady::Snapshot& request, std::uint64_t no
   }
   running.snapshot = std::move(*snapshot);
   running.id = next_id_++;
+  running.window = options_.window;
   running.heard_us = now_us;
   running.positions.emplace_back();
   running_.emplace(key, std::move(running));
@@ -80,6 +81,9 @@ void SnapshotSenders::on_ack(const SnapshotAck& ack, std::uint64_t now_us) {
   }
   while (running.acked < ack.next && running.positions.size() > 1) {
     ++running.acked;
+    const bool is_soon = now_us < running.positions.front().sent_us + timing::kSnapshotQueueUs;
+    running.window = std::clamp(is_soon ? running.window + 1 : running.window - 1, options_.window,
+                                options_.window_max);
     running.positions.pop_front();
     running.heard_us = now_us;
   }
@@ -92,24 +96,28 @@ void SnapshotSenders::rewind(Running& running) {
   running.positions.resize(1);
 }
 
-SnapshotSenders::Out SnapshotSenders::poll(std::uint64_t now_us) {
+SnapshotSenders::Out SnapshotSenders::poll(std::uint64_t now_us, std::uint64_t delay_us) {
   const std::uint64_t most = std::max(options_.bytes_per_second / 10, options_.chunk_bytes);
   const std::uint64_t earned = (now_us - budget_us_) * (options_.bytes_per_second / 1000) / 1000;
   budget_ = std::min(most, budget_ + earned);
   budget_us_ = now_us;
   for (auto at = running_.begin(); at != running_.end();) {
     Running& running = at->second;
-    if (now_us - running.heard_us > options_.give_up_us) {
+    if (now_us - running.heard_us > options_.give_up_us + delay_us) {
       finish(running, false);
       at = running_.erase(at);
       continue;
     }
-    if (running.next > running.acked && now_us > running.sent_us + options_.retry_us) {
+    if (running.next > running.acked && now_us > running.sent_us + options_.retry_us + delay_us) {
       rewind(running);
+      running.window = options_.window;
     }
+    // Raft must not give up while a large chunk is on its way.
+    if (now_us > running.heard_us + options_.retry_us && now_us < running.heard_us + 2 * delay_us)
+      out_.progress.push_back(at->first);
     bool ok = true;
     // Send only the first chunk until it is accepted, because the receiver would refuse the others.
-    const std::uint64_t window = running.acked == 0 ? 1 : options_.window;
+    const std::uint64_t window = running.acked == 0 ? 1 : running.window;
     while (ok && budget_ > 0 && now_us >= running.wait_until_us &&
            running.next < running.acked + window && !running.positions.back().end) {
       ok = send_one(running, now_us);
@@ -133,6 +141,7 @@ bool SnapshotSenders::send_one(Running& running, std::uint64_t now_us) {
   budget_ -= std::min(budget_, bytes);
   chunk->checksum = checksum(*chunk);
   out_.chunks.emplace_back(running.request.to, std::move(*chunk));
+  running.positions.back().sent_us = now_us;
   running.positions.push_back(std::move(after));
   ++running.next;
   running.sent_us = now_us + bytes / kBytesPerUs;

@@ -23,7 +23,10 @@ namespace skald::range {
 
 struct SnapshotOptions {
   std::uint64_t chunk_bytes = 64 << 10;
-  std::uint64_t window = 4;                   ///< limit on unacked chunks
+  /// The limit on unacked chunks. It grows up to `window_max` while acks come soon, because the log
+  /// entries of other ranges wait behind these chunks.
+  std::uint64_t window = 4;
+  std::uint64_t window_max = 64;
   std::uint64_t bytes_per_second = 64 << 20;  ///< limit for all snapshots together
   std::uint64_t retry_us = timing::kSnapshotRetryUs;
   std::uint64_t give_up_us = timing::kSnapshotGiveUpUs;
@@ -49,8 +52,9 @@ class SnapshotSenders {
 
   void start(const HostReady::Snapshot& request, std::uint64_t now_us);
   void on_ack(const SnapshotAck& ack, std::uint64_t now_us);
-  /// Returns chunks to send now, and the results of finished snapshots.
-  Out poll(std::uint64_t now_us);
+  /// Returns chunks to send now, and the results of finished snapshots. `delay_us` extends the
+  /// timeouts.
+  Out poll(std::uint64_t now_us, std::uint64_t delay_us = 0);
   std::size_t running() const { return running_.size(); }
 
  private:
@@ -58,11 +62,13 @@ class SnapshotSenders {
     store::DataSnapshot::Part part = store::DataSnapshot::Part::kLocal;
     std::string from;
     bool end = false;
+    std::uint64_t sent_us = 0;  ///< of the chunk that begins here
   };
   struct Running {
     HostReady::Snapshot request;
     std::shared_ptr<store::DataSnapshot> snapshot;
     std::uint64_t id = 0;
+    std::uint64_t window = 0;
     std::uint64_t acked = 0;         ///< the receiver wants this chunk next
     std::uint64_t next = 0;          ///< the next chunk to send
     std::deque<Position> positions;  ///< where chunks `acked`, `acked` + 1, ... begin

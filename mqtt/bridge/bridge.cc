@@ -173,7 +173,7 @@ void Bridge::tick(std::uint64_t now_ms) {
 
 void Bridge::ping(Side side) {
   relay_.pending(side).pinged();
-  end(side).send(codec::Pingreq{});
+  end(side).ping();
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -186,8 +186,7 @@ void Bridge::check_releasing(std::uint64_t now_ms) {
 /// half full.
 void Bridge::check_backlog(std::uint64_t now_ms) {
   if (relay_.retained().is_caught_up()) return;
-  const std::size_t window =
-      std::min(settings_.options.max_inflight, link(Side::remote).receive_maximum);
+  const std::size_t window = window_of(settings_, link(Side::remote));
   if (!relay_.subscriber(Side::local).is_done() || !reads(Side::local) ||
       2 * relay_.pending(Side::remote).in_flight() >= window) {
     relay_.retained().backlog_seen(now_ms);
@@ -197,7 +196,10 @@ void Bridge::check_backlog(std::uint64_t now_ms) {
 void Bridge::check_stuck(Side to, std::uint64_t now_ms) {
   const Request* oldest = relay_.pending(to).longest_waiting();
   std::string& report = stuck_[to];
-  if (oldest == nullptr || now_ms - oldest->since_ms < kStuckMs) {
+  const bool is_under_way = oldest != nullptr && to == Side::remote && phase_ == Phase::up &&
+                            oldest->since_ms >= up_ms_ && oldest->overtaken_ms == 0 &&
+                            now_ms < moved_ms_ + kStuckMs / 2;
+  if (oldest == nullptr || now_ms - oldest->since_ms < kStuckMs || is_under_way) {
     if (!report.empty()) log(false, std::string("no longer stuck towards ") + name_of(to));
     return report.clear();
   }
@@ -248,7 +250,7 @@ void Bridge::connected(Side side, std::uint64_t now_ms) {
     end(side).connect(hello_to_remote(settings_, dialects_.current()));
     enter(Phase::greeting_remote, now_ms + kAnswerMs);
   } else if (side == Side::local && phase_ == Phase::calling_local) {
-    end(side).connect(hello_to_node(settings_, link(Side::remote).receive_maximum));
+    end(side).connect(hello_to_node(settings_, window_of(settings_, link(Side::remote))));
     enter(Phase::greeting_local, now_ms + kAnswerMs);
   } else if (side == Side::local && phase_ == Phase::calling_teller) {
     end(side).connect(hello_to_node(settings_, 1));

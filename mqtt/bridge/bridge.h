@@ -89,6 +89,11 @@ class Bridge {
   /// payload, so neither troubles() nor the log has it.
   const std::string& remote_text() const { return remote_text_; }
   std::vector<LogLine> take_lines() { return std::exchange(lines_, {}); }
+  /// The progress of the output to the other broker; see client::Client.
+  void set_taken(std::uint64_t bytes) { end(Side::remote).set_taken(bytes); }
+  void set_acknowledged(std::uint64_t bytes, std::uint64_t now_ms) {
+    if (end(Side::remote).set_acknowledged(bytes)) moved_ms_ = now_ms;
+  }
 
  private:
   enum class Phase : std::uint8_t {
@@ -166,6 +171,7 @@ class Bridge {
   std::string remote_text_;
   // The session expiry that the other broker granted.
   std::optional<std::uint32_t> granted_expiry_s_;
+  std::uint64_t moved_ms_ = 0;   // when TCP last acknowledged output to the other broker
   std::uint64_t up_ms_ = 0;      // when Phase::up began
   bool awaits_connack_ = false;  // the other broker has not answered the last CONNECT
   bool announced_ = false;       // this connection has been announced as up

@@ -9,6 +9,15 @@ namespace {
 /// might be published after the new connection has announced that the bridge is up.
 constexpr std::uint32_t kDownAfterS = 3;
 
+/// The defaults of `max_inflight`. Mosquitto takes no more than the second, and in MQTT 3 it cannot
+/// say so.
+constexpr std::uint16_t kWideWindow = 256;
+constexpr std::uint16_t kSafeWindow = 20;
+
+std::uint16_t inflight_or(const Settings& settings, std::uint16_t automatic) {
+  return settings.options.max_inflight == 0 ? automatic : settings.options.max_inflight;
+}
+
 codec::Will down_at(const std::string& topic) {
   codec::Will will;
   will.topic = topic;
@@ -20,6 +29,12 @@ codec::Will down_at(const std::string& topic) {
 }
 
 }  // namespace
+
+std::uint16_t window_of(const Settings& settings, const client::Link& remote) {
+  const std::uint16_t wanted =
+      inflight_or(settings, remote.states_receive_maximum ? kWideWindow : kSafeWindow);
+  return std::min({wanted, remote.receive_maximum, settings.send_maximum});
+}
 
 codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect) {
   const config::BridgeOptions& options = settings.options;
@@ -36,7 +51,7 @@ codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect)
     connect.will->retain = options.outgoing_retain;
   }
   connect.session_expiry_s = options.clean_start ? 0 : options.session_expiry_s;
-  connect.receive_maximum = std::min(options.max_inflight, settings.receive_maximum);
+  connect.receive_maximum = std::min(inflight_or(settings, kWideWindow), settings.receive_maximum);
   connect.maximum_packet_size = settings.max_packet_size;
   return connect;
 }
@@ -48,7 +63,7 @@ codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_max
   connect.client_id = settings.local_client_id();
   connect.will = down_at(settings.local_state_topic());
   connect.session_expiry_s = settings.options.session_expiry_s;
-  connect.receive_maximum = std::min(settings.options.max_inflight, receive_maximum);
+  connect.receive_maximum = receive_maximum;
   return connect;
 }
 

@@ -15,7 +15,9 @@ namespace skald::bridge {
 /// Builds the CONNECT for the other broker. Unless `clean_start` is configured, it asks for a
 /// persistent session, so that the broker queues messages while the link is down.
 codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect);
-/// The CONNECT for the local node. `receive_maximum` must be that of the other broker, because
+/// The most messages in flight to the other broker.
+std::uint16_t window_of(const Settings& settings, const client::Link& remote);
+/// The CONNECT for the local node. `receive_maximum` must be window_of() the other broker, because
 /// every message in flight from the node is also in flight to that broker.
 codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_maximum);
 

@@ -78,8 +78,11 @@ std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
   // QoS 0 messages are never resent, so suspect them only if two connections in a row were
   // short-lived.
   const bool again = std::exchange(ended_young_, young) && young;
+  // Most closes are the network's, and each careful message costs a round trip.
+  constexpr std::size_t kCarefulAtFirst = 20;
   const std::size_t messages =
-      open_.size() + (again ? std::min(2 * without_ack_, kCarefulWithoutAckMax) : 0);
+      again ? open_.size() + std::min(2 * without_ack_, kCarefulWithoutAckMax)
+            : std::min(open_.size(), kCarefulAtFirst);
   const bool otherwise =
       (young && told_state_) || (careful_otherwise_ && !is_idle()) ||
       std::ranges::any_of(open_, [](const auto& one) { return !is_message(one.second); });

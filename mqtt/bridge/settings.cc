@@ -14,7 +14,8 @@ Settings Settings::of(const config::BridgeOptions& options, const config::MqttOp
   Settings made{.options = options,
                 .topics = {},
                 .max_packet_size = mqtt.max_packet_size,
-                .receive_maximum = mqtt.receive_maximum};
+                .receive_maximum = mqtt.receive_maximum,
+                .send_maximum = mqtt.max_inflight};
   for (const std::string& line : options.topics) {
     if (const auto topic = config::parse_bridge_topic(line)) made.topics.push_back(*topic);
   }

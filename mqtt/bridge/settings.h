@@ -22,6 +22,7 @@ struct Settings {
   std::vector<config::BridgeTopic> topics;  // parsed from options.topics
   std::uint32_t max_packet_size = 0;        // the local node's Maximum Packet Size
   std::uint16_t receive_maximum = 65535;    // the local node's Receive Maximum
+  std::uint16_t send_maximum = 65535;       // its `mqtt.max_inflight`
   /// The local node's retained message of a topic, and the seconds that it has left, if it expires.
   using Retained = std::pair<mqtt::PublicationRef, std::optional<std::uint64_t>>;
   std::function<Retained(std::string_view topic)> retained = [](std::string_view) {

@@ -85,7 +85,7 @@ void StaleIds::tick(std::uint64_t now_ms) {
   pinged_ms_ = now_ms;
   awaits_pong_ = true;
   relay_.pending(Side::remote).pinged();
-  relay_.client(Side::remote).send(codec::Pingreq{});
+  relay_.client(Side::remote).ping();
 }
 
 }  // namespace skald::bridge

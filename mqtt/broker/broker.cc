@@ -326,6 +326,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
     connection.persistent = std::make_shared<PersistentSession>();
     connection.persistent->user = connection.identity()->user;
     connection.persistent->birth = state->birth;
+    connection.persistent->routed_after = state->routed_after;
     connection.persistent->stuck = stuck;
     connection.persistent->subscriptions.insert(state->subscriptions.begin(),
                                                 state->subscriptions.end());

@@ -25,8 +25,9 @@ dispatch::Dispatch::Options dispatch_options(const Node& node, std::uint16_t loo
           .epoch = node.epoch,
           .seed = node.seed + loop,
           .alone = node.is_alone() || !SKALD_GUARD(Guard::kKnownAgain),
-          .back_pressure = {.slow_receiver_timeout_ms = mqtt.slow_receiver_timeout_ms,
-                            .publisher_credit_bytes = mqtt.publisher_credit},
+          .back_pressure = {.slow_receiver_timeout_ms = mqtt.receiver_timeout_ms(),
+                            .publisher_credit_bytes = mqtt.publisher_credit,
+                            .waits_for_qos0 = mqtt.waits_for_qos0()},
           .fleet_above = node.fleet.above};
 }
 

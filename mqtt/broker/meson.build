@@ -16,7 +16,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'streams/histories.cc', 'streams/restored_streams.cc', 'streams/stream_fetches.cc',
   'streams/stream_reader.cc', 'streams/stream_readers.cc',
   'direct/direct_messages.cc', 'direct/receipt_calls.cc',
-  'sessions/persistent_sessions.cc', 'sessions/restored_sessions.cc',
+  'sessions/persistent_sessions.cc', 'sessions/read_ahead.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
   'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',

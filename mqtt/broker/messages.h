@@ -45,6 +45,7 @@ struct RouteRequest {
   std::uint64_t token = 0;
   dist::Receiver receiver;        // for add and remove
   bool leaves_tombstone = false;  // for remove: see dist::RouteChange
+  bool qos0 = false;              // for subscribe: see NodeRoutes::subscribe()
 };
 struct RouteRequests {
   std::uint16_t loop = 0;

@@ -86,6 +86,8 @@ class Shared {
   virtual std::uint32_t nodes() const { return 1; }
   /// The time since another node was last heard from; ~0 if it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
+  /// LinkState::delay_us of the link to that node; for node 0, the longest of all.
+  virtual std::uint64_t delay_us(NodeId) const { return 0; }
   /// Returns the given node's newest liveness epoch that is known to have ended, or 0 if there is
   /// none.
   virtual EpochNumber ended(NodeId) const { return {}; }

@@ -1,5 +1,6 @@
 #include "mqtt/client/client.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -61,12 +62,14 @@ void Client::disconnect(ReasonCode reason, std::optional<std::uint32_t> session_
 
 /// Accepts packets of any size, because the broker may not know or respect the client's limit.
 Event Client::read(std::string_view in) {
-  heard_ |= !in.empty();
+  heard_ |= in.size() > unfinished_;
   const codec::FrameResult next = codec::next_frame(in, std::size_t{codec::kMaxVarint} + 5);
+  unfinished_ = next.status == codec::FrameStatus::need_more ? in.size() : 0;
   if (next.status == codec::FrameStatus::need_more) return {};
   if (next.status != codec::FrameStatus::complete) return broken(" sends data that is not MQTT");
   Event event = accepted_ ? on_packet(next.frame) : on_connack(next.frame);
   event.frame = next.frame;
+  if (event.kind == Kind::pong && !pings_.empty()) pings_.pop_front();
   return open_ > 0 ? on_answer(std::move(event)) : event;
 }
 
@@ -97,7 +100,8 @@ Event Client::on_connack(const codec::Frame& frame) {
           .retains = connack.retain_available.value_or(true),
           .takes_subscription_ids = connack.subscription_identifiers_available.value_or(true),
           .receive_maximum = connack.receive_maximum.value_or(link.receive_maximum),
-          .session_expiry_s = connack.session_expiry_s};
+          .session_expiry_s = connack.session_expiry_s,
+          .states_receive_maximum = connack.receive_maximum.has_value()};
   return {.kind = Kind::accepted, .user_properties = connack.user_properties};
 }
 
@@ -179,6 +183,19 @@ void Client::send(const codec::PublishHead& head, std::string_view payload) {
 void Client::send(PacketType ack, std::uint16_t id, ReasonCode reason) {
   if (reason == ReasonCode::success) return codec::encode_plain_ack(ack, id, out_);
   send(codec::Ack{ack, id, reason, {}, {}});
+}
+
+bool Client::set_acknowledged(std::uint64_t bytes) {
+  const bool moves = bytes > acknowledged_ && (pings_.empty() || acknowledged_ < pings_.front());
+  acknowledged_ = std::max(acknowledged_, bytes);
+  heard_ |= moves;
+  return moves;
+}
+
+void Client::ping() {
+  constexpr std::size_t kPingsMax = 1024;
+  if (pings_.size() < kPingsMax) pings_.push_back(taken_ + out_.size());
+  send(codec::Pingreq{});
 }
 
 bool Client::is_ping_due(std::uint64_t now_ms, bool& heard) {

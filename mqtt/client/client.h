@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ struct Link {
   bool takes_subscription_ids = true;
   std::uint16_t receive_maximum = 65535;
   std::optional<std::uint32_t> session_expiry_s{};  // absent: the requested expiry applies
+  bool states_receive_maximum = false;
 };
 
 /// One packet from the broker.
@@ -100,9 +102,15 @@ class Client {
   void send(codec::PacketType ack, std::uint16_t id,
             codec::ReasonCode reason = codec::ReasonCode::success);
 
-  /// Returns true when the caller must send PINGREQ; poll it often. `heard` is then set if bytes
-  /// have arrived since the previous ping. Pings are due twice per keep-alive interval, even while
-  /// we are sending, because a dead link may still accept writes.
+  /// Tells how many bytes of this connection the owner has taken from output() in all.
+  void set_taken(std::uint64_t bytes) { taken_ = bytes; }
+  /// Tells how many of those TCP has acknowledged. Returns true if that is a sign of life: they are
+  /// more than before, and no PINGREQ has arrived without an answer.
+  bool set_acknowledged(std::uint64_t bytes);
+  void ping();
+  /// Returns true when the caller must ping(); poll it often. `heard` is then set if there has been
+  /// a sign of life since the previous ping. Pings are due twice per keep-alive interval, even
+  /// while we are sending, because a dead link may still accept writes.
   bool is_ping_due(std::uint64_t now_ms, bool& heard);
 
   std::string& output() { return out_; }
@@ -124,6 +132,10 @@ class Client {
   std::uint16_t keep_alive_s_ = 0;
   std::optional<std::uint64_t> ping_ms_;
   bool heard_ = false;
+  std::size_t unfinished_ = 0;  // the bytes of a partial packet, at the last read()
+  std::uint64_t taken_ = 0;
+  std::uint64_t acknowledged_ = 0;
+  std::deque<std::uint64_t> pings_;  // where each unanswered PINGREQ lies among the bytes
   std::uint16_t last_id_ = 0;
   std::size_t open_ = 0;
   std::string scratch_;

@@ -33,7 +33,7 @@ bool OperatorTask::tick(std::uint64_t now_ms) {
   const bool is_overdue = deadline_ms_ && now_ms >= *deadline_ms_;
   if (is_overdue) finish(Error{"the node does not answer"});
   bool heard = false;
-  if (client_.is_ping_due(now_ms, heard)) client_.send(codec::Pingreq{});
+  if (client_.is_ping_due(now_ms, heard)) client_.ping();
   return !is_overdue && (!result_ || result_->ok());
 }
 

@@ -98,7 +98,7 @@ void Publisher::tick(std::uint64_t now_ms) {
   if (now_ms >= lingers_until_ms_) lingers_until_ms_ = 0;
   if (state_ == State::connecting && requests_.empty()) closed();
   bool heard = false;
-  if (client_.is_ping_due(now_ms, heard)) client_.send(codec::Pingreq{});
+  if (client_.is_ping_due(now_ms, heard)) client_.ping();
 }
 
 }  // namespace skald::client

@@ -77,38 +77,40 @@ Session* Dispatch::find(std::uint64_t number) const {
   return found == sessions_.end() ? nullptr : found->second;
 }
 
-bool Dispatch::subscribe(Session& session, std::string_view filter,
-                         const Session::Subscription& subscription, bool replace) {
+std::pair<RouteNeed, bool> Dispatch::subscribe(Session& session, std::string_view filter,
+                                               const Session::Subscription& subscription,
+                                               bool replace) {
   const LocalSubscription added{
       .session = &session, .options = subscription.options, .id = subscription.id};
-  bool first = false;
+  RouteNeed before = RouteNeed::none, now = before;
   receivers_.change([&](ReceiverTries& tries) {
     const Receivers* present = tries.local.find(session.tenant(), filter);
     LoopSubscribers* here = present == nullptr ? nullptr : present->find(options_.loop);
-    first = here == nullptr;
-    if (first) {
-      auto subscribers = LoopSubscribersRef::adopt(new LoopSubscribers(options_.loop));
-      subscribers->sessions.push_back(added);
+    if (here == nullptr) {
+      auto subscribers = LoopSubscribersRef::adopt(here = new LoopSubscribers(options_.loop));
       tries.local.change(session.tenant(), filter).add(std::move(subscribers));
-      return true;
     }
+    before = here->need();
+    here->with_acks += added.options.qos != QoS::at_most_once;
     auto& sessions = here->sessions;
     const auto at = std::find_if(sessions.begin(), sessions.end(), [&](const auto& one) {
       return replace && one.session == &session;
     });
     if (at != sessions.end()) {
-      *at = added;
+      here->with_acks -= std::exchange(*at, added).options.qos != QoS::at_most_once;
     } else {
       sessions.push_back(added);
     }
-    return false;
+    now = here->need();
+    return before == RouteNeed::none;
   });
-  changed_here(session.tenant(), first);
-  return first;
+  changed_here(session.tenant(), before == RouteNeed::none);
+  return {now, now != before};
 }
 
-bool Dispatch::unsubscribe(Session& session, std::string_view filter) {
+std::pair<RouteNeed, bool> Dispatch::unsubscribe(Session& session, std::string_view filter) {
   bool last = false;
+  RouteNeed before = RouteNeed::none, now = before;
   receivers_.change([&](ReceiverTries& tries) {
     const Receivers* present = tries.local.find(session.tenant(), filter);
     LoopSubscribers* here = present == nullptr ? nullptr : present->find(options_.loop);
@@ -116,7 +118,12 @@ bool Dispatch::unsubscribe(Session& session, std::string_view filter) {
     auto& sessions = here->sessions;
     const auto at = std::find_if(sessions.begin(), sessions.end(),
                                  [&](const auto& one) { return one.session == &session; });
-    if (at != sessions.end()) sessions.erase(at);
+    before = here->need();
+    if (at != sessions.end()) {
+      here->with_acks -= at->options.qos != QoS::at_most_once;
+      sessions.erase(at);
+    }
+    now = here->need();
     last = sessions.empty();
     if (!last) return false;
     Receivers& receivers = tries.local.change(session.tenant(), filter);
@@ -125,7 +132,13 @@ bool Dispatch::unsubscribe(Session& session, std::string_view filter) {
     return true;
   });
   changed_here(session.tenant(), last);
-  return last;
+  return {now, now != before};
+}
+
+const dist::InboxRoute* Dispatch::inbox_route(std::string_view tenant, std::string_view filter,
+                                              std::string_view client_id) {
+  refresh();
+  return tries_.routes.find_inbox(tenant, filter, client_id);
 }
 
 /// Invalidates the tenant's cached matches.
@@ -404,26 +417,20 @@ void Dispatch::deliver_to_no_local(mqtt::PublicationView& publication, Session& 
 void Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
   session.deliver(forms_, delivery);
   mark_dirty(session);
-  if (!session.pressed &&
-      (session.output().size() > options_.flush_from_bytes || session.behind())) {
-    session.pressed = true;
+  if (session.output().size() <= options_.flush_from_bytes && !session.behind()) return;
+  if (!std::exchange(session.pressed, true)) {
+    session.pressed_by[0] = session.pressed_by[1] = false;
     pressed_.push_back(&session);
   }
+  session
+      .pressed_by[std::min(forms_.publication().info.qos, delivery.granted) == QoS::at_most_once] =
+      true;
 }
 
 std::vector<Session*> Dispatch::take_pressed() {
   std::erase(pressed_, nullptr);
   for (Session* session : pressed_) session->pressed = false;
   return std::exchange(pressed_, {});
-}
-
-void Dispatch::return_credit(const Credit& credit, const std::vector<Session*>& pressed,
-                             mqtt::TimeMs now_ms) {
-  std::vector<Session*> behind;
-  for (Session* session : pressed) {
-    if (still_behind(*session)) behind.push_back(session);
-  }
-  back_pressure_.wait(credit, behind, now_ms);
 }
 
 void Dispatch::batch(std::uint16_t loop, LoopItem item) {

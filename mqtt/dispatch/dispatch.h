@@ -113,12 +113,16 @@ class Dispatch {
   session::Session* find(std::uint64_t number) const;
 
   /// Adds a subscription, which takes effect on all loops of this node at once. Use it only for
-  /// unshared subscriptions of transient sessions, and for $SYS. Returns true if it is this loop's
-  /// first subscription to the filter; the node may then need a route.
-  bool subscribe(session::Session& session, std::string_view filter,
-                 const session::Session::Subscription& subscription, bool replace);
-  /// Removes a subscription. Returns true if it was this loop's last subscription to the filter.
-  bool unsubscribe(session::Session& session, std::string_view filter);
+  /// unshared subscriptions of transient sessions, and for $SYS. Returns what the loop now needs
+  /// for the filter, and whether that has changed.
+  std::pair<RouteNeed, bool> subscribe(session::Session& session, std::string_view filter,
+                                       const session::Session::Subscription& subscription,
+                                       bool replace);
+  /// Removes a subscription. Returns the same.
+  std::pair<RouteNeed, bool> unsubscribe(session::Session& session, std::string_view filter);
+  /// The route to an inbox, as this node has it, or null. Valid until the next match or lookup.
+  const dist::InboxRoute* inbox_route(std::string_view tenant, std::string_view filter,
+                                      std::string_view client_id);
 
   /// A local member of a `$share` group, for direct delivery of QoS 0 messages.
   struct Member {
@@ -218,14 +222,14 @@ class Dispatch {
   template <class Publisher>
   void settle(Publisher& publisher, const std::vector<session::Session*>& pressed,
               mqtt::TimeMs now_ms) {
-    for (session::Session* one : pressed) {
-      if (still_behind(*one)) back_pressure_.wait(publisher, *one, now_ms);
-    }
+    for (session::Session* one : pressed) back_pressure_.wait(publisher, *one, now_ms);
   }
   /// Confirms a batch to the loop that sent it. Flush the sessions in `pressed` first. If any of
   /// them is still behind, the confirmation is delayed until it catches up.
   void return_credit(const Credit& credit, const std::vector<session::Session*>& pressed,
-                     mqtt::TimeMs now_ms);
+                     mqtt::TimeMs now_ms) {
+    back_pressure_.wait(credit, pressed, now_ms);
+  }
   /// True if batches for other loops are pending. Take them after each burst of input.
   bool has_batches() const { return batched_ != 0; }
   std::vector<std::pair<std::uint16_t, LoopBatch>> take_batches(session::Session* publisher);
@@ -264,11 +268,6 @@ class Dispatch {
     FanOut fan_out;
   };
 
-  /// True if publishers must wait for the session. They never wait for one that has ended during
-  /// the flush.
-  static bool still_behind(const session::Session& session) {
-    return session.state() == session::Session::State::connected && session.behind();
-  }
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
   void changed_here(std::string_view tenant, bool in_tries);
   void refresh();

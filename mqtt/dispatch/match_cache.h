@@ -124,7 +124,7 @@ class MatchCache {
     entry.weight = entry.receivers.capacity() * sizeof(LocalReceiver) +
                    entry.ids.capacity() * sizeof(std::uint32_t) +
                    entry.groups.capacity() * sizeof(SharedTarget) +
-                   entry.routes.nodes.capacity() * sizeof(LivenessEpoch) +
+                   entry.routes.nodes.capacity() * sizeof(dist::NodeReceiver) +
                    (entry.routes.inboxes ? entry.routes.inboxes->size_bytes() : 0);
     bytes_ += entry.weight;
     if (++made_ == entries_max_) judge();

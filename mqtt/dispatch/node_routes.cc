@@ -33,7 +33,14 @@ NodeRoutes::Transition& NodeRoutes::begin(const Filter& filter) {
 
 void NodeRoutes::enqueue(Transition& transition, Phase phase) {
   transition.phase = phase;
+  transition.is_update &= phase == Phase::adding;
   to_propose_.push_back(&transition);
+}
+
+void NodeRoutes::update(const Filter& filter) {
+  Transition& transition = filter.transition ? *filter.transition : begin(filter);
+  transition.may_exist = transition.is_update = true;
+  enqueue(transition, Phase::adding);
 }
 
 void NodeRoutes::finish(Transition& transition) {
@@ -54,7 +61,7 @@ void NodeRoutes::answer_all(Transition& transition, SubscribeOutcome outcome) {
 }
 
 void NodeRoutes::subscribe(std::string_view tenant, std::string_view filter, std::uint32_t loop,
-                           std::uint64_t token) {
+                           std::uint64_t token, bool qos0) {
   SKALD_ASSERT(loop < kMaxLoops);
   const std::string key = key_of(tenant, filter);
   auto at = filters_.find(std::string_view(key));
@@ -66,9 +73,13 @@ void NodeRoutes::subscribe(std::string_view tenant, std::string_view filter, std
     at = filters_.emplace(std::string_view(key)).first;
     enqueue(begin(*at), Phase::adding);
   }
-  at->loops |= LoopMask{1} << loop;
+  const LoopMask bit = LoopMask{1} << loop;
+  const bool was_qos0 = at->with_acks == 0;
+  at->loops |= bit;
+  at->with_acks = qos0 ? at->with_acks & ~bit : at->with_acks | bit;
+  if (!at->transition && was_qos0 != (at->with_acks == 0)) update(*at);
   Transition* transition = at->transition.get();
-  if (transition == nullptr) {  // the route is present
+  if (transition == nullptr || (qos0 && transition->is_update)) {  // the route is present
     answers_.push_back({loop, token, SubscribeOutcome::done});
     return;
   }
@@ -86,12 +97,15 @@ void NodeRoutes::unsubscribe(std::string_view tenant, std::string_view filter, s
   const auto at = filters_.find(std::string_view(key_of(tenant, filter)));
   const LoopMask bit = LoopMask{1} << loop;
   if (at == filters_.end() || (at->loops & bit) == 0) return;
+  const bool was_qos0 = at->with_acks == 0;
   at->loops &= ~bit;
+  at->with_acks &= ~bit;
   Transition* transition = at->transition.get();
   if (transition == nullptr) {
-    if (at->loops != 0) return;
+    if (at->loops != 0) return was_qos0 == (at->with_acks == 0) ? void() : update(*at);
     Transition& removal = begin(*at);
     removal.may_exist = removal.is_intact = true;
+    removal.qos0 = was_qos0;
     enqueue(removal, Phase::removing);
     return;
   }
@@ -127,20 +141,18 @@ void NodeRoutes::on_refused(std::uint64_t batch) {
 }
 
 void NodeRoutes::on_added(Transition& transition, Outcome outcome) {
+  const Filter& filter = filter_of(transition);
   if (outcome == Outcome::visible) {
     transition.may_exist = true;
-    answer_all(transition, SubscribeOutcome::done);
-    if (filter_of(transition).loops != 0) {
-      finish(transition);
-    } else {
-      enqueue(transition, Phase::removing);
-    }
-    return;
+    if (!transition.qos0 || filter.with_acks == 0) answer_all(transition, SubscribeOutcome::done);
+    if (filter.loops == 0) return enqueue(transition, Phase::removing);
+    return transition.qos0 == (filter.with_acks == 0) ? finish(transition) : update(filter);
   }
+  if (transition.is_update) return update(filter);  // its earlier subscribers must keep the route
   // Adding the route has failed. All loops that want the filter were waiting for this route, so
   // report the failure to all of them and unregister them.
   answer_all(transition, SubscribeOutcome::failed);
-  filter_of(transition).loops = 0;
+  filter.loops = filter.with_acks = 0;
   transition.may_exist |= outcome == Outcome::unknown;
   if (transition.may_exist) {
     enqueue(transition, Phase::removing);
@@ -202,13 +214,15 @@ NodeRoutes::Batch NodeRoutes::next_batch() {
         continue;
       }
       transition.phase = Phase::removing;
+      transition.is_update = false;
     }
     const bool adding = transition.phase == Phase::adding;
+    transition.qos0 = adding && filter_of(transition).with_acks == 0;
     const std::size_t end = transition.key.find('\0');
     batch.command.changes.push_back(
         {adding ? dist::RouteChange::Kind::add : dist::RouteChange::Kind::remove,
          {std::string(transition.key.substr(0, end)), std::string(transition.key.substr(end + 1)),
-          dist::NodeReceiver{self_}}});
+          dist::NodeReceiver{self_, transition.qos0}}});
     changes.push_back(&transition);
   }
   if (changes.empty()) return batch;
@@ -237,7 +251,7 @@ void NodeRoutes::check_invariants() const {
     SKALD_ASSERT(transition->phase == Phase::adding || transition->may_exist);
     LoopMask waiting = 0;
     for (const Waiter& waiter : transition->waiters) waiting |= LoopMask{1} << waiter.loop;
-    SKALD_ASSERT(waiting == at->loops);
+    SKALD_ASSERT(waiting == at->loops || transition->is_update);
   }
 }
 

@@ -11,7 +11,8 @@
 // * absent: No loop wants the filter, and there is no route. subscribe() leads to "adding".
 // * adding: An add is queued or in flight. Success leads to "present". A failure leads to
 //   "removing" if the route may exist anyway, and to "absent" if not.
-// * present: The route is applied. The last unsubscribe() leads to "removing".
+// * present: The route is applied. The last unsubscribe() leads to "removing". When the first
+//   subscription of QoS 1 or 2 comes or the last one goes, the route is added again.
 // * removing: A removal is queued or in flight. Success leads to "absent", or to "adding" if a loop
 //   has subscribed meanwhile. If a loop subscribes before the removal is proposed, the route just
 //   stays. A failed removal is proposed again by retry(), so that no route is left behind.
@@ -100,9 +101,9 @@ class NodeRoutes {
 
   /// Call this when a loop gets its first subscriber of `filter`. The filter must be valid and have
   /// no `$share/` prefix. Repeated calls are allowed. Each call gets one answer, which carries its
-  /// `token`.
+  /// `token`. Call it again when `qos0` changes: whether all those subscribers have QoS 0.
   void subscribe(std::string_view tenant, std::string_view filter, std::uint32_t loop,
-                 std::uint64_t token);
+                 std::uint64_t token, bool qos0 = false);
 
   /// Call when the loop's last subscriber of `filter` has gone. No effect if the loop is not
   /// subscribed.
@@ -146,6 +147,8 @@ class NodeRoutes {
     std::string_view key;  // points to Filter::key
     Phase phase = Phase::adding;
     bool may_exist = false;  // earlier changes may have left the route in place
+    bool is_update = false;  // the route is present, and only its `qos0` is to change
+    bool qos0 = false;       // of the route as it was last proposed
     bool is_intact = false;  // the route is present, and its removal has not been proposed yet
     // Subscribe requests that wait for the route to be added. If a removal is pending, the route is
     // added again afterwards.
@@ -158,6 +161,7 @@ class NodeRoutes {
 
     PackedString key;  // the tenant and filter, joined by key_of()
     mutable LoopMask loops = 0;
+    mutable LoopMask with_acks = 0;  // those of them that have subscribers of QoS 1 or 2
     // The pending change of the route, or null if the route is present and no change is pending.
     mutable std::unique_ptr<Transition> transition{};
   };
@@ -183,6 +187,7 @@ class NodeRoutes {
   const Filter& filter_of(const Transition& transition) const;
   Transition& begin(const Filter& filter);
   void enqueue(Transition& transition, Phase phase);
+  void update(const Filter& filter);
   void finish(Transition& transition);
   void answer_all(Transition& transition, SubscribeOutcome outcome);
   void on_added(Transition& transition, Outcome outcome);

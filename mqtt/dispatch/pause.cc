@@ -16,6 +16,8 @@ const char* describe(PauseReason reason) {
       return "a subscriber on another node is behind";
     case PauseReason::inbox_behind:
       return "a subscriber with a persistent session is behind";
+    case PauseReason::qos0_behind:
+      return "another node, or a subscriber there, is behind with its messages of QoS 0";
     case PauseReason::room:
       return "the node finds out whether there is room for its publish";
     case PauseReason::queue_behind:

@@ -30,6 +30,8 @@ enum class PauseReason : std::uint8_t {
   earlier_publishes,
   authorization,
   room,
+  /// Unlike the others, this pause holds only while the client has time left to wait for QoS 0.
+  qos0_behind,
 };
 
 /// The reason as a sentence about the client, for `skald ctl waits`.

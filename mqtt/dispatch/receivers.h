@@ -43,13 +43,23 @@ struct LocalSubscription {
   std::uint32_t id = 0;  // subscription identifier; 0: none
 };
 
+/// The route to their node that a loop's subscribers of one filter need.
+enum class RouteNeed : std::uint8_t { none, qos0, any_qos };
+
 /// The sessions of one loop that subscribe to one filter, in order of subscription; usually just
 /// one. Other loops may read only `loop`. Old snapshots see an empty list once the last session has
 /// left.
 struct LoopSubscribers : topic::Counted {
   explicit LoopSubscribers(std::uint16_t of) : loop(of) {}
 
+  RouteNeed need() const {
+    return sessions.empty() ? RouteNeed::none
+           : with_acks == 0 ? RouteNeed::qos0
+                            : RouteNeed::any_qos;
+  }
+
   const std::uint16_t loop;
+  std::uint32_t with_acks = 0;  // the `sessions` with QoS 1 or 2
   absl::InlinedVector<LocalSubscription, 1> sessions;
 };
 using LoopSubscribersRef = topic::Ref<LoopSubscribers>;

@@ -113,8 +113,8 @@ void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
       group.members[chooser_.choose(target.hash, group.members.size(), ready, turn)];
   const wire::Member member{chosen.session, target.hash, chosen.loop};
   if (chosen.epoch.node != options_.epoch.node) {
-    to_nodes_.add({&chosen.epoch, 1}, publication, publisher == nullptr ? 0 : publisher->number,
-                  member);
+    const dist::NodeReceiver node{chosen.epoch};
+    to_nodes_.add({&node, 1}, publication, publisher == nullptr ? 0 : publisher->number, member);
   } else if (chosen.epoch != options_.epoch) {
     no_member_for(publication, "the chosen member has left");
   } else if (chosen.loop != options_.loop) {

@@ -4,16 +4,23 @@
 
 namespace skald::dispatch {
 
-void ToNodes::add(std::span<const LivenessEpoch> nodes, const mqtt::PublicationView& publication,
-                  std::uint64_t sender, const wire::Member& member) {
+void ToNodes::add(std::span<const dist::NodeReceiver> nodes,
+                  const mqtt::PublicationView& publication, std::uint64_t sender,
+                  const wire::Member& member) {
   constexpr std::size_t kRunBytes = 16 << 10;  // limits how far a batch can exceed its target size
-  const bool continues = open_ > 0 && std::ranges::equal(open_runs(), nodes, {}, &Run::to) &&
+  const bool qos0 = publication.info.qos == codec::QoS::at_most_once;
+  const auto fits = [qos0](const Run& run, const dist::NodeReceiver& node) {
+    return run.to == node.epoch && run.qos0 == (qos0 || node.qos0);
+  };
+  const bool continues = open_ > 0 && std::ranges::equal(open_runs(), nodes, fits) &&
                          bytes_.size() - runs_.back().begin + publication.size_bytes() <= kRunBytes;
   if (!continues) {
     writer_.restart();
-    for (const LivenessEpoch node : nodes)
-      runs_.push_back(
-          {.to = node, .begin = bytes_.size(), .tenant = std::string(publication.tenant)});
+    for (const dist::NodeReceiver& node : nodes)
+      runs_.push_back({.to = node.epoch,
+                       .begin = bytes_.size(),
+                       .tenant = std::string(publication.tenant),
+                       .qos0 = qos0 || node.qos0});
     open_ = nodes.size();
   }
   writer_.put(bytes_, publication, sender, member);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "mqtt/dist/types.h"
 #include "mqtt/publication.h"
 #include "mqtt/wire/delivery_item.h"
 
@@ -26,10 +27,11 @@ class ToNodes {
     std::size_t begin = 0;    ///< the offset of their bytes; see items()
     std::size_t end = 0;
     std::string tenant{};  ///< of the first publication; a burst has only one tenant
+    bool qos0 = false;     ///< all receivers there get QoS 0
   };
 
   /// For `sender` and `member`, see wire::DeliveryItemView.
-  void add(std::span<const LivenessEpoch> nodes, const mqtt::PublicationView& publication,
+  void add(std::span<const dist::NodeReceiver> nodes, const mqtt::PublicationView& publication,
            std::uint64_t sender, const wire::Member& member = {});
   /// The runs for each node are in the order of their publications.
   const std::vector<Run>& runs() const { return runs_; }

@@ -110,7 +110,9 @@ void Collector::add(const topic::Ref<RouteSet>& set) {
 void Collector::finish(std::string_view tenant, std::size_t fleet_above) {
   if (node_sets_ > 1) {
     std::sort(out_.nodes.begin(), out_.nodes.end());
-    out_.nodes.erase(std::unique(out_.nodes.begin(), out_.nodes.end()), out_.nodes.end());
+    // The first route of each node stays, so it has `qos0` only if all have.
+    out_.nodes.erase(std::ranges::unique(out_.nodes, {}, &NodeReceiver::epoch).begin(),
+                     out_.nodes.end());
   }
   std::vector<const InboxRoute*> found;
   for (const InboxRoutes& set : inbox_sets_) {
@@ -143,6 +145,12 @@ std::vector<const RouteSet*> RouteSnapshot::find_all(std::string_view tenant,
   if (const auto* trie = tries_.find(tenant))
     trie->match_names(pattern, [&all](const topic::Ref<RouteSet>& set) { all.push_back(&*set); });
   return all;
+}
+
+const InboxRoute* RouteSnapshot::find_inbox(std::string_view tenant, std::string_view filter,
+                                            std::string_view client_id) const {
+  const RouteSet* const set = find(tenant, filter);
+  return set == nullptr ? nullptr : set->inboxes.find_entry(tries_.hashed(client_id));
 }
 
 const RouteSet* RouteSnapshot::find(std::string_view tenant, std::string_view filter) const {

@@ -51,7 +51,7 @@ using InboxRoutes = topic::PersistentMap<InboxSubscription>;  // by client id
 class RouteSet : public topic::Counted {
  public:
   struct Others {
-    std::vector<LivenessEpoch> nodes;    // sorted
+    std::vector<NodeReceiver> nodes;     // sorted
     topic::PersistentMap<Group> groups;  // by the id of their queue
   };
 
@@ -60,7 +60,7 @@ class RouteSet : public topic::Counted {
     if (set.others_) others() = *set.others_;
   }
 
-  const std::vector<LivenessEpoch>& nodes() const { return (others_ ? *others_ : kNone).nodes; }
+  const std::vector<NodeReceiver>& nodes() const { return (others_ ? *others_ : kNone).nodes; }
   const topic::PersistentMap<Group>& groups() const { return (others_ ? *others_ : kNone).groups; }
   Others& others() { return *(others_ ? others_ : others_ = std::make_unique<Others>()); }
   bool empty() const { return inboxes.empty() && nodes().empty() && groups().empty(); }
@@ -152,7 +152,7 @@ class Matches {
     const Group* group = nullptr;
   };
 
-  std::vector<LivenessEpoch> nodes;             // sorted, each once
+  std::vector<NodeReceiver> nodes;              // sorted, each once
   std::shared_ptr<const InboxMatches> inboxes;  // null if no inbox matches
   std::vector<SharedGroup> groups;              // one for each (filter, group), in no useful order
 
@@ -211,6 +211,8 @@ class RouteSnapshot {
 
   /// Returns the receivers of exactly this tenant and filter, or null if there are none.
   const RouteSet* find(std::string_view tenant, std::string_view filter) const;
+  const InboxRoute* find_inbox(std::string_view tenant, std::string_view filter,
+                               std::string_view client_id) const;
   /// The sets of the filters that `pattern` matches, if they are taken as topic names.
   std::vector<const RouteSet*> find_all(std::string_view tenant, std::string_view pattern) const;
 

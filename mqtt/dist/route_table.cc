@@ -80,7 +80,8 @@ std::optional<Route> RouteTable::find(const Route& route) const {
   if (set == nullptr) return std::nullopt;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
     const auto& nodes = (*set)->nodes();
-    if (!std::binary_search(nodes.begin(), nodes.end(), node->epoch)) return std::nullopt;
+    if (!std::ranges::binary_search(nodes, node->epoch, {}, &NodeReceiver::epoch))
+      return std::nullopt;
     return route;
   }
   Route found{route.tenant, route.filter, {}};
@@ -157,10 +158,10 @@ void RouteTable::put(const Route& route) {
   bool added = false;
   std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    const auto at =
-        std::lower_bound(set.others().nodes.begin(), set.others().nodes.end(), node->epoch);
-    added = at == set.others().nodes.end() || *at != node->epoch;
-    if (added) set.others().nodes.insert(at, node->epoch);
+    auto& nodes = set.others().nodes;
+    const auto at = std::ranges::lower_bound(nodes, node->epoch, {}, &NodeReceiver::epoch);
+    added = at == nodes.end() || at->epoch != node->epoch;
+    nodes.insert(added ? at : nodes.erase(at), *node);
     if (!added) before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     added = set.inboxes.assign(hashed(inbox->inbox), hash_, subscription_of(*inbox),
@@ -192,7 +193,8 @@ void RouteTable::remove(const Route& route) {
   RouteSet& set = own(route);
   std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
-    SKALD_ASSERT(std::erase(set.others().nodes, node->epoch) == 1);
+    const auto is_it = [node](const NodeReceiver& one) { return one.epoch == node->epoch; };
+    SKALD_ASSERT(std::erase_if(set.others().nodes, is_it) == 1);
     before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     SKALD_ASSERT(set.inboxes.erase(hashed(inbox->inbox)));
@@ -238,7 +240,7 @@ std::vector<Route> RouteTable::routes() const {
       const auto add = [&](Receiver receiver) {
         routes.push_back({std::string(tenant), filter, std::move(receiver)});
       };
-      for (const LivenessEpoch& epoch : set->nodes()) add(NodeReceiver{epoch});
+      for (const NodeReceiver& node : set->nodes()) add(NodeReceiver{node.epoch});
       for (const auto* entry : set->inboxes.sorted_entries()) {
         add(receiver_of(*entry));
       }

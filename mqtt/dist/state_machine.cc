@@ -93,7 +93,10 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   if (!tombstones_.empty() && tombstones_.outdates(tombstone_prefix() + key, number)) {
     return RouteResult::newer_present;
   }
-  if (present && present->receiver == route.receiver) return RouteResult::unchanged;
+  // The table keeps only the keys of its own node's routes, and all replicas must decide alike.
+  const bool may_differ =
+      context.level >= kNodeQosLevel && std::holds_alternative<NodeReceiver>(route.receiver);
+  if (present && present->receiver == route.receiver && !may_differ) return RouteResult::unchanged;
   const auto* group = std::get_if<GroupReceiver>(&route.receiver);
   if (!present && group != nullptr &&
       table_.group_size(route.tenant, route.filter, group->group) >= kMaxGroupMembers) {

@@ -31,11 +31,16 @@ namespace skald::dist {
 // The field list of a receiver is the value of its route's record. The other members are in the key
 // (keys.h).
 
+inline constexpr std::uint32_t kNodeQosLevel = 3;
+
 struct NodeReceiver {
   LivenessEpoch epoch;
+  bool qos0 = false;  // all its subscriptions to the filter have QoS 0
 
   auto operator<=>(const NodeReceiver&) const = default;
-  void fields(auto&) {}
+  void fields(auto& f) {
+    if (f.since(kNodeQosLevel)) f(qos0);
+  }
 };
 
 struct InboxReceiver {

@@ -122,6 +122,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   session.will = {};
   if (was_online) {
     --usage_of(session).online;
+    if (session.inbox != nullptr) session.inbox->routed_after = 0;
     session.has_fenced = work.context.level >= kCleanupLevel;
     session.reason = resumes ? EndReason::takenover : EndReason::discarded;
     if (SKALD_GUARD(presence::Guard::kForcedTold)) tell_disconnected(work, session, resumes, {});
@@ -151,6 +152,9 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
   if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
+  if (session.inbox != nullptr && session.inbox->routed_after == 0 &&
+      work.context.level >= kRoutedLevel)
+    session.inbox->routed_after = session.incarnation;
   table_.set_owner(session, attach.owner);
   if (resumes) hide_expired(work, session);
   ++usage_of(attach.name.tenant).online;

@@ -114,6 +114,7 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   if (record->quota) {
     session.inbox = std::make_unique<Inbox>(usage);
     session.inbox->quota = &*quotas_.insert(*record->quota).first;
+    session.inbox->routed_after = record->routed_after;
     rebuilt_ = &session;
     ++usage.persistent;
     touch(session);

@@ -57,6 +57,7 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
                        session.will_due_us};
   if (session.inbox != nullptr) {
     record.quota = *session.inbox->quota;
+    record.routed_after = session.inbox->routed_after;
     record.end_due_us = session.inbox->end_due_us;
   }
   if (session.origin) record.origin = *session.origin;

@@ -146,6 +146,7 @@ class Inbox {
   Seq last = 0;
   Seq sent_up_to = 0;
   std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
+  Incarnation routed_after = 0;  // see SessionState
 
  private:
   static const Traffic kNoTraffic;
@@ -194,6 +195,7 @@ struct SessionRecord : SessionBase {
   std::optional<Quota> quota{};  // present for a persistent session
   std::uint64_t end_due_us = 0;
   std::optional<std::string_view> origin{};
+  Incarnation routed_after = 0;
 
   void fields(auto& f) {
     bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
@@ -211,6 +213,7 @@ struct SessionRecord : SessionBase {
     bool fenced_bit = has_fenced;
     if (f.since(kCleanupLevel)) f(fenced_bit);
     if (f.reads()) has_fenced = fenced_bit;
+    if (quota && f.since(kRoutedLevel)) f(routed_after);
   }
 };
 

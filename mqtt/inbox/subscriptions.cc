@@ -44,6 +44,9 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   work.put(subscription_key(found.key, subscribe.filter),
            subscription_value(subscription, work.context.level));
   inbox.subscriptions.put(subscribe.filter, subscription);
+  // No Detach follows an operator's change of an offline session.
+  if (!found.session->online() && std::exchange(inbox.routed_after, 0) != 0)
+    put_session(work, *found.session);
   if (is_new) {
     needs_place ? ++inbox.usage.subscriptions : --positions->unsubscribed;
     inbox.usage.record_bytes += subscribe.filter.size();

@@ -748,6 +748,7 @@ struct Accepted {
   void fields(auto& f) { f(sequence, handed_out); }
 };
 
+inline constexpr std::uint32_t kRoutedLevel = 3;  ///< see SessionState::routed_after
 struct SessionState {
   Incarnation incarnation = 0;
   Incarnation birth = 0;
@@ -758,12 +759,16 @@ struct SessionState {
   Seq last = 0;               // the newest message; 0: never had one
   Seq sent_up_to = 0;         // messages up to here may have been sent, and so need DUP
   std::vector<std::pair<std::string, stream::Position>> positions{};  // by filter; see Advance
+  /// Every connection since this incarnation has detached by itself, which it does only after its
+  /// changes of routes. So all later subscriptions have their routes. 0: unknown.
+  Incarnation routed_after = 0;
 
   void fields(auto& f) {
     f(incarnation, birth, subscriptions);
     f.list(accepted, [&f](Accepted& one) { f(one.packet_id, one); });
     f(received, head, last, sent_up_to);
     if (f.since(stream::kStreamLevel)) f(positions);
+    if (f.since(kRoutedLevel)) f(routed_after);
   }
 };
 

@@ -48,6 +48,7 @@ Limits node_limits(const config::MqttOptions& mqtt) {
   if (mqtt.v3_session_expiry_s != 0) limits.v3_session_expiry_s = mqtt.v3_session_expiry_s;
   limits.set_aside_after = mqtt.set_aside_after;
   limits.output_high_water_bytes = mqtt.write_buffer_low;
+  limits.waits_for_qos0 = mqtt.waits_for_qos0();
   limits.output_max_bytes = mqtt.write_buffer_high;
   limits.max_keep_alive_s = mqtt.max_keep_alive_s;
   limits.server_keep_alive_s = mqtt.server_keep_alive_s;

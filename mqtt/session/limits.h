@@ -63,11 +63,13 @@ struct Limits {
   // enforced only once the client is slow.
   std::uint32_t max_queued_messages = kAnyNumber;
   std::size_t max_queued_bytes = 64 * 1024 * 1024;
-  /// A receiver with more unsent bytes than this counts as behind, so its publishers wait.
+  /// A receiver with more unsent bytes than this is behind for QoS 0.
   std::size_t output_high_water_bytes = 256 * 1024;
   /// If a receiver has more unsent bytes than this, QoS 0 messages to it are dropped without
   /// waiting for the slow-receiver timeout.
   std::size_t output_max_bytes = 16 * 1024 * 1024;
+
+  bool waits_for_qos0 = false;  // see config::MqttOptions
 
   bool operator==(const Limits&) const = default;
 };

@@ -34,10 +34,6 @@ bool is_too_late(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms) {
   return info.expiry_ms != 0 && std::max(info.expiry_ms, info.stamp_ms + 1000) <= now_ms;
 }
 
-/// Publishers are paused when a receiver has more than this queued, even if its queue limit is much
-/// higher. This is because the queue is held in memory.
-constexpr std::uint32_t kBehindMessages = 500;
-constexpr std::size_t kBehindBytes = 8 * 1024 * 1024;
 /// A session may hold this much, however full its tenant is.
 constexpr std::size_t kAlwaysBytes = 16 * 1024;
 
@@ -57,11 +53,14 @@ bool Session::nears_share() const {
 
 /// Publishers wait for a session before it has its share, so a client that keeps reading needs the
 /// allowance only for messages that were already under way. Retained messages wait for their turn.
+/// Publishers of QoS 0 may not wait, so their messages must leave the allowance to the others.
 inline bool Session::is_within_share(const mqtt::PublicationView& publication,
-                                     const Delivery& delivery) {
+                                     const Delivery& delivery, QoS qos) {
+  const bool qos0 = qos == QoS::at_most_once;
+  const bool is_awaited = !slow(qos0) && (!qos0 || delivery.owed || limits_->waits_for_qos0);
   const std::size_t held = waiting_bytes();
   return held + (delivery.owed ? 0 : publication.size_bytes()) <= kAlwaysBytes ||
-         own_queue().account.room_for(held, !slow_) > 0;
+         own_queue().account.room_for(held, is_awaited) > 0;
 }
 
 Session::Outcome Session::drop_for_room(const mqtt::PublicationView& publication, QoS qos) {
@@ -96,12 +95,13 @@ inline void Session::give_back(const Queued& queued) {
                          workspace_->payloads.remove(*queued.publication));
 }
 
-bool Session::behind() const {
-  if (output_.size() > limits_->output_high_water_bytes) return true;
+bool Session::behind(bool qos0) const {
+  if (qos0 && output_.size() > limits_->output_high_water_bytes) return true;
   if (!queue_) return false;
-  return queued() - queue_->retained >
-             std::min(limits_->max_queued_messages / 2, kBehindMessages) ||
-         queue_->bytes > std::min(limits_->max_queued_bytes / 2, kBehindBytes) || nears_share();
+  if (nears_share()) return true;
+  if (qos0 && queue_->at_most_once == 0) return false;  // such messages pass the queue
+  return queued() - queue_->retained > limits_->max_queued_messages / 2 ||
+         queue_->bytes > limits_->max_queued_bytes / 2;
 }
 
 /// A packet id for a message of the session's own, or 0 if it must wait.
@@ -126,13 +126,13 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
     return Outcome::dropped;
   }
   if ((queue_ && queue_->is_tight) || forms.publication().payload.size() > kAlwaysBytes) {
-    if (!is_within_share(forms.publication(), delivery))
+    if (!is_within_share(forms.publication(), delivery, qos))
       return drop_for_room(forms.publication(), qos);
   }
   const bool is_held = right == auth::Decision::unknown;
   const std::size_t limit = limits_->output_max_bytes;
   if (qos == QoS::at_most_once) {
-    const bool must_drop = (slow_ && behind()) || output_.size() > limit;
+    const bool must_drop = (slow() && behind(true)) || output_.size() > limit;
     if (must_drop) {
       lose(kQos0Slow, forms.publication());
       return Outcome::dropped;
@@ -344,7 +344,7 @@ std::optional<std::uint32_t> Session::stalled_at() const {
   }
   if (persistent_) {
     const StoredFlow& out = persistent_->out;
-    if (out.free() > 0 || !out.behind()) return std::nullopt;
+    if ((out.free() > 0 && output_.empty()) || !out.behind()) return std::nullopt;
     return static_cast<std::uint32_t>(out.next());
   }
   if (!queue_ || queue_->messages.empty() || !window_.is_shut()) return std::nullopt;

@@ -207,18 +207,22 @@ class Session {
     output_.consume(bytes);
     if (scheduler_) scheduler_->drained(bytes);
   }
-  /// True if too much data waits for the socket or for the client's acks. Publishers should then
-  /// wait.
-  bool behind() const;
+  /// True if the publishers of such deliveries should wait: for QoS 0 when much output waits for
+  /// the socket, and otherwise when half of the queue is used.
+  bool behind(bool qos0) const;
+  bool behind() const {
+    return output_.size() > limits_->output_high_water_bytes || (queue_ && behind(false));
+  }
   /// While set, the client's permission is checked for each message (Workspace::receive_rights). A
   /// queued message is checked again when it leaves the queue.
   void set_restricted(bool restricted) { restricted_ = restricted; }
   /// Call when a permission lookup has finished. Messages that waited for it proceed with the next
   /// flush.
   void rights_known() { awaits_rights_ = false; }
-  /// While set, QoS 0 messages are dropped as long as the session is behind.
-  void set_slow(bool slow) { slow_ = slow; }
-  bool slow() const { return slow_; }
+  /// Nobody waits for a slow session. While it is behind, it drops QoS 0. Unless it is slow only
+  /// for `qos0`, it also drops the other messages that its queue has no room for.
+  void set_slow(bool slow, bool qos0 = false) { (qos0 ? slow_for_qos0_ : slow_) = slow; }
+  bool slow(bool qos0 = true) const { return slow_ || (qos0 && slow_for_qos0_); }
   /// Call when the socket has accepted data. Sends messages that were queued because the output was
   /// full, since no ack would trigger that. True if there is new output to flush.
   bool drained(mqtt::TimeMs now_ms) {
@@ -427,6 +431,12 @@ class Session {
   bool awaits_acks() const;
   std::uint16_t keep_alive_s() const { return keep_alive_s_; }
   mqtt::TimeMs last_received_ms() const { return last_received_ms_; }
+  /// Bytes count for the keep-alive before their packet is whole (P14). Each buys 10 ms, so that a
+  /// trickle cannot hold the packet's memory for ever.
+  void bytes_arrived(std::size_t bytes, mqtt::TimeMs now_ms) {
+    if (state_ == State::connected)
+      last_received_ms_ = std::min(now_ms, last_received_ms_ + 10 * bytes);
+  }
   /// Call when the broker has left input from the client unread. That input counts as activity for
   /// the keep-alive.
   void was_not_read(mqtt::TimeMs now_ms) {
@@ -462,10 +472,12 @@ class Session {
   bool remove_subscription(const std::string& filter);
 
   // Fields that the shell and the dispatch core maintain.
-  void* shell = nullptr;     // the connection this session belongs to; null for a stand-in
-  std::uint64_t number = 0;  // identifies the session in its loop's dispatch core
-  bool dirty = false;        // on the list of sessions whose output is to be flushed
-  bool pressed = false;      // on the list of sessions with a lot of output in this burst
+  void* shell = nullptr;       // the connection this session belongs to; null for a stand-in
+  std::uint64_t number = 0;    // identifies the session in its loop's dispatch core
+  mqtt::TimeMs rested_ms = 0;  // when this publisher has earned back its waits for QoS 0
+  bool dirty = false;          // on the list of sessions whose output is to be flushed
+  bool pressed = false;        // on the list of sessions with a lot of output in this burst
+  bool pressed_by[2] = {};     // by deliveries of QoS 1 or 2; by those of QoS 0
 
  private:
   struct PendingAck {
@@ -572,7 +584,8 @@ class Session {
   void lose(const Loss& why, const trace::Message& message);
   Queue& own_queue();
   bool nears_share() const;
-  bool is_within_share(const mqtt::PublicationView& publication, const Delivery& delivery);
+  bool is_within_share(const mqtt::PublicationView& publication, const Delivery& delivery,
+                       codec::QoS qos);
   Outcome drop_for_room(const mqtt::PublicationView& publication, codec::QoS qos);
   void recount_output();
   void give_back(const Queued& queued);
@@ -599,6 +612,7 @@ class Session {
   bool subscribing_ = false;
   bool rate_held_ = false;  // the client may burst because we paused it; see too_fast()
   bool slow_ = false;
+  bool slow_for_qos0_ = false;
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits for a permission lookup
   bool bridge_ = false;

@@ -52,7 +52,7 @@ bool Session::takes_retained(codec::QoS qos, std::size_t bytes) {
   const bool needs_slot = qos != codec::QoS::at_most_once;
   if (awaits_rights_ || (queue_ && nears_share())) return false;
   if (persistent_ && needs_slot) return persistent_->out.next() > persistent_->retained_up_to;
-  if (output_.size() > limits_->output_max_bytes || (!needs_slot && slow_ && behind()) ||
+  if (output_.size() > limits_->output_max_bytes || (!needs_slot && slow() && behind(true)) ||
       !may_write(Source::retained, limits_->output_high_water_bytes))
     return false;
   if (needs_slot && (queued() > 0 || !may_take_slot(Source::own)) && !queues_retained(bytes))

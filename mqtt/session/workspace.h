@@ -103,7 +103,7 @@ struct Workspace {
   WireForms queue_forms;            // for messages sent from a session's queue
   std::string properties_scratch;
   std::string encode_scratch;
-  mqtt::TimeMs now_ms = 0;  // the loop's time, for Session::blocked_ms()
+  mqtt::TimeMs now_ms = 0;  // the loop's time, for the pauses of publishers
 };
 
 }  // namespace skald::session

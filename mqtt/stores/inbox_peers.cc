@@ -3,9 +3,11 @@
 #include <utility>
 #include <variant>
 
+#include "config/problems/kinds.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::stores {
 
@@ -90,6 +92,29 @@ void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
 
 // -- messages to connections
 
+bool InboxPeers::is_far_behind(NodeId node) const {
+  const LinkState link = service_.node().link(node);
+  return wire::sheds_qos0(link.queued_bytes, link.queued_us);
+}
+
+void InboxPeers::count_shed(const mqtt::Publication& publication) {
+  ++shed_;
+  symptoms_.add(problem::Kind::messages_skipped, publication.tenant(), "clients of another node",
+                "too many bytes wait for the link to their node");
+}
+
+void InboxPeers::thin_out(NodeId to, inbox::PeerBatch& batch) {
+  if (batch.deliveries.empty() || !is_far_behind(to)) return;
+  std::map<std::uint64_t, inbox::Waiting> waiting;  // by session
+  std::erase_if(batch.deliveries, [&](const inbox::Deliver& one) {
+    if (inbox::is_direct(one.publication->info())) return false;
+    if (one.seq == 0) count_shed(*one.publication);
+    if (one.seq != 0) waiting[one.owner.session] = {one.owner, one.incarnation, one.seq};
+    return true;
+  });
+  for (const auto& [session, one] : waiting) batch.waiting.push_back(one);
+}
+
 void InboxPeers::pass_on(const broker::PassOn& pass) {
   std::map<NodeId, inbox::PassOnQos0> elsewhere;
   for (const inbox::Unlogged& item : pass.items) {
@@ -99,7 +124,13 @@ void InboxPeers::pass_on(const broker::PassOn& pass) {
       pass_on_here(item);
     }
   }
-  for (auto& [node, items] : elsewhere) send(node, std::move(items));
+  for (auto& [node, passed] : elsewhere) {
+    if (is_far_behind(node)) {
+      for (const inbox::Unlogged& item : passed.items) count_shed(*item.publication);
+    } else {
+      send(node, std::move(passed));
+    }
+  }
 }
 
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {

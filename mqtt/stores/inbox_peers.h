@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/problems/symptoms.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/stores/inbox_replica.h"
@@ -52,6 +53,13 @@ class InboxPeers {
   /// Fails the unanswered queries that were sent to `node` (0: any node) before `before_ms`.
   void lose(NodeId node, std::uint64_t before_ms);
 
+  /// Shortens a batch for a node whose link is far behind. It drops QoS 0, and only announces
+  /// stored messages, which their sessions then fetch at the pace of the link.
+  void thin_out(NodeId to, inbox::PeerBatch& batch);
+  /// The messages of QoS 0 that were dropped for such links: all, and those since the last call.
+  std::uint64_t shed() const { return shed_; }
+  std::vector<problem::Symptom> take_symptoms() { return symptoms_.take(); }
+
   void end_round() { streams_.end_round(); }
 
  private:
@@ -66,6 +74,8 @@ class InboxPeers {
   void put(const Question& question, const inbox::PeerMessage& message);
   std::optional<Question> take(std::uint64_t id, NodeId from);
   void send(NodeId to, const inbox::PeerMessage& message, std::uint32_t least_level = 1);
+  bool is_far_behind(NodeId node) const;
+  void count_shed(const mqtt::Publication& publication);
   void done_here(RangeId range, const std::vector<std::uint64_t>& intents);
   void pass_on_here(const inbox::Unlogged& item);
 
@@ -87,6 +97,8 @@ class InboxPeers {
   Ready& ready_;
   InboxReplica::Out& out_;
   StreamReads streams_;
+  problem::Symptoms symptoms_;
+  std::uint64_t shed_ = 0;
   std::map<std::uint64_t, Question> questions_;
   std::uint64_t last_question_;
 };

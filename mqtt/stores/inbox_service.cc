@@ -36,6 +36,7 @@ std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range:
 void InboxService::on_round_end() {
   sessions_.end_round();
   for (auto& [node, batch] : std::exchange(out_.elsewhere, {})) {
+    sessions_.thin_out(node, batch);
     store().tell(node, host::Frame::Channel::bulk,
                  inbox::encode_peer_message(std::move(batch), this->node().level()), kPeerBatch);
   }

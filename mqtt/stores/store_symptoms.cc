@@ -9,6 +9,7 @@
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/cost.h"
 #include "mqtt/queue/envelope.h"
+#include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stream/quota.h"
 #include "mqtt/tenant/outlook.h"
 
@@ -69,7 +70,10 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
       look_at(static_cast<InboxReplica&>(*replica), options);
   }
   add_sizes(totals);
-  return symptoms_.take();
+  std::vector<problem::Symptom> all = symptoms_.take();
+  if (InboxPeers* peers = service_.sessions())
+    std::ranges::move(peers->take_symptoms(), std::back_inserter(all));
+  return all;
 }
 
 void StoreSymptoms::add_sizes(tenant::Totals& totals) {

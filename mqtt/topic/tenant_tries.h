@@ -85,14 +85,13 @@ class TenantTries {
   std::size_t size() const { return size_; }
 
   std::uint64_t last_version() const { return last_version_; }
+  HashedKey hashed(std::string_view text) const { return {text, hash_(text)}; }
 
  private:
   struct Tenant {
     std::uint64_t version = 0;
     FilterTrie<V> trie;
   };
-
-  HashedKey hashed(std::string_view tenant) const { return {tenant, hash_(tenant)}; }
 
   PersistentMap<Tenant> tenants_;
   SeededHash hash_;

@@ -8,7 +8,8 @@
 namespace skald::wire {
 
 bool DeliverySender::add(LivenessEpoch to, std::string_view tenant, std::string_view items,
-                         std::uint32_t count, std::uint64_t waiter) {
+                         std::uint32_t count, std::uint64_t waiter, bool qos0) {
+  qos0 = qos0 && !options_.waits_for_qos0;
   DeliveryChannel& channel = channels_[to.node];
   // The channel is new, or the node has begun a new liveness epoch.
   if (channel.to.number < to.number) {
@@ -20,6 +21,10 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view tenant, std::string_
   }
   if (channel.to != to || channel.ended) return false;
   if (channel.bytes == 0) channel.moved_us = now_us_;
+  if (qos0 && sheds_qos0(channel.qos0_bytes, age_us(channel))) {
+    channel.sheds_until_us = now_us_ + 5 * timing::kShedUs;
+    return false;
+  }
   tenant::Pool::Holder& memory = channel.memory->of(tenant);
   const bool passes = holds_up(channel) && channel.bytes < options_.passing_bytes;
   if (!passes && memory.room() == 0) return false;
@@ -33,16 +38,27 @@ bool DeliverySender::add(LivenessEpoch to, std::string_view tenant, std::string_
   channel.bytes += items.size();
   bytes_ += items.size();
   if (frame.items->size() >= options_.batch_bytes) has_full_batch_ = true;
-  if (channel.bytes > options_.crowded_bytes && holds_up(channel)) added_to_crowded_ = true;
-  if (waiter != 0) (channel.silent ? done_ : frame.waiters).push_back(waiter);
+  if (qos0) {
+    frame.qos0_bytes += items.size();
+    channel.qos0_bytes += items.size();
+  }
+  added_to_crowded_[qos0] |= crowding_bytes(channel, qos0) > options_.crowded_bytes;
+  const bool is_awaited = !channel.silent && !(qos0 && now_us_ < channel.lags_until_us);
+  if (waiter != 0) (is_awaited ? frame.waiters[qos0] : done_).push_back(waiter);
   channel.next += count;
   return true;
 }
 
-std::uint64_t DeliverySender::room() const {
+/// The bytes for which the publishers of such deliveries may be paused.
+std::uint64_t DeliverySender::crowding_bytes(const DeliveryChannel& channel, bool qos0) const {
+  if (!holds_up(channel) || (qos0 && now_us_ < channel.sheds_until_us)) return 0;
+  return qos0 ? channel.bytes : channel.bytes - channel.qos0_bytes;
+}
+
+std::uint64_t DeliverySender::room(bool qos0) const {
   std::uint64_t most = 0;
   for (const auto& [node, channel] : channels_) {
-    if (holds_up(channel)) most = std::max(most, channel.bytes);
+    most = std::max(most, crowding_bytes(channel, qos0));
   }
   return options_.crowded_bytes - std::min(most, options_.crowded_bytes);
 }
@@ -68,7 +84,9 @@ std::shared_ptr<std::string> DeliverySender::fresh_buffer() {
 void DeliverySender::take_front(DeliveryChannel& channel) {
   constexpr std::size_t kSpareBuffers = 16;
   Frame& front = channel.kept.front();
-  done_.insert(done_.end(), front.waiters.begin(), front.waiters.end());
+  for (const auto& waiters : front.waiters)
+    done_.insert(done_.end(), waiters.begin(), waiters.end());
+  channel.qos0_bytes -= front.qos0_bytes;
   for (const auto& [memory, bytes] : front.charges) memory->remove(bytes);
   channel.bytes -= front.items->size();
   bytes_ -= front.items->size();
@@ -140,20 +158,31 @@ std::vector<LivenessEpoch> DeliverySender::epochs() const {
   return epochs;
 }
 
-/// Releases the publishers that wait for a silent node.
-void DeliverySender::let_go(DeliveryChannel& channel) {
-  if (!SKALD_GUARD(Guard::kSilentLetGo)) return;
+/// Releases the acks that wait for such deliveries.
+void DeliverySender::let_go(DeliveryChannel& channel, bool qos0) {
   for (Frame& frame : channel.kept) {
-    done_.insert(done_.end(), frame.waiters.begin(), frame.waiters.end());
-    frame.waiters.clear();
+    done_.insert(done_.end(), frame.waiters[qos0].begin(), frame.waiters[qos0].end());
+    frame.waiters[qos0].clear();
   }
 }
 
 void DeliverySender::tick_channel(DeliveryChannel& channel, std::uint64_t silent_us) {
   const bool silent = silent_us >= timing::kSilentUs;
-  if (silent && !channel.silent) let_go(channel);
+  if (silent && !channel.silent && SKALD_GUARD(Guard::kSilentLetGo)) {
+    for (const bool qos0 : {false, true}) let_go(channel, qos0);
+  }
+  // An outage says nothing about what the link can carry, so frames do not age in it.
+  for (auto frame = channel.kept.rbegin();
+       frame != channel.kept.rend() && (silent || !frame->since_us); ++frame)
+    frame->since_us = now_us_;
+  if (age_us(channel) >= timing::kLagUs) {
+    if (now_us_ >= channel.lags_until_us) let_go(channel, true);
+    channel.lags_until_us = now_us_ + 5 * timing::kShedUs;
+  }
   channel.silent = silent;
-  if (channel.sent == 0 || silent || now_us_ < channel.sent_us + channel.timeout_us) return;
+  if (channel.sent == 0 || silent ||
+      now_us_ < channel.sent_us + channel.timeout_us + 2 * channel.delay_us)
+    return;
   channel.timeout_us = std::min(2 * channel.timeout_us, options_.repeat_max_us);
   rewind(channel);
 }

@@ -20,6 +20,10 @@
 // keeps the data in flight small enough for the CPU caches, and the delay within milliseconds. A
 // node that makes no progress blocks publishers only for timing::kStuckUs.
 //
+// Deliveries of QoS 0 must not hold up anybody for long (design.md section 15). They do not count
+// for the pauses of others, no ack waits for them while the channel *lags* (timing::kLagUs), and
+// they are dropped once it is far behind (sheds_qos0()).
+//
 // The buffered bytes count for their tenants. add() refuses the publications of a tenant that has
 // no room, and the caller counts the refusals.
 #pragma once
@@ -77,6 +81,7 @@ struct HeldList {
   std::uint16_t channel = 0;
   std::uint16_t loop = 0;  ///< the loop of the receiving node that sends this list
   std::vector<std::uint64_t> sessions{};
+  std::vector<std::uint64_t> for_qos0{};  ///< see dispatch::PauseReason::qos0_behind
 };
 
 /// Everything that loops of two nodes send each other.
@@ -94,7 +99,16 @@ struct DeliveryChannelOptions {
   /// Timeout for resending unacknowledged batches; it doubles with each retry.
   std::uint64_t repeat_us = timing::kDeliveryRepeatUs;
   std::uint64_t repeat_max_us = timing::kDeliveryRepeatMaxUs;
+  bool waits_for_qos0 = false;  ///< treat those deliveries like all others
 };
+
+/// True if further deliveries of QoS 0 are dropped while `bytes` wait for a link, the oldest of
+/// them for `age_us`.
+constexpr bool sheds_qos0(std::uint64_t bytes, std::uint64_t age_us) {
+  return bytes > (age_us >= timing::kShedUs  ? 128U << 10
+                  : age_us >= timing::kLagUs ? 4U << 20
+                                             : 32U << 20);
+}
 
 /// Returns `silent_us` if another node's silence is certainly that node's fault, and 0 otherwise.
 /// `silent_us` is how long the node has been silent. A majority last answered this node at most
@@ -119,21 +133,24 @@ class DeliverySender {
 
   /// Queues `count` consecutive `items`, one sequence of an ItemWriter. take_done() later returns
   /// `waiter`, an id that the caller chooses (0: nobody waits). Returns false and queues nothing if
-  /// `tenant` has no room or the epoch has ended.
+  /// `tenant` has no room, the epoch has ended, or they are shed. `qos0`: all their receivers there
+  /// get QoS 0.
   bool add(LivenessEpoch to, std::string_view tenant, std::string_view items, std::uint32_t count,
-           std::uint64_t waiter);
+           std::uint64_t waiter, bool qos0 = false);
   /// Returns and clears a flag that add() sets when its channel buffers more than `crowded_bytes`.
   /// If it is true, the publisher must pause.
-  bool take_crowded() { return std::exchange(added_to_crowded_, false); }
+  bool take_crowded(bool qos0 = false) { return std::exchange(added_to_crowded_[qos0], false); }
   /// Returns how many bytes can be added before any channel exceeds `crowded_bytes`; 0 if one
   /// already does. Channels to silent or stuck nodes are ignored (see holds_up()).
-  std::uint64_t room() const;
+  std::uint64_t room(bool qos0 = false) const;
   void on_ack(const DeliveryAck& ack);
   /// Call this after a reconnect to the node, because batches in flight may have been lost.
   void connected(NodeId node);
   /// Call this when another node's `epoch` has ended. Drops the publications queued for that epoch
   /// or an earlier one, and releases their waiters.
   void end(LivenessEpoch epoch);
+  /// Extends the timeouts for this node by LinkState::delay_us.
+  void set_delay(NodeId node, std::uint64_t delay_us) { channels_.at(node).delay_us = delay_us; }
   /// Releases the publishers that wait for silent nodes, and schedules overdue batches for
   /// resending. `silent_us(node)` must return how long that node has been silent, or ~0 if it is
   /// not connected.
@@ -168,7 +185,9 @@ class DeliverySender {
     std::uint32_t count = 0;
     bool closed = false;  ///< already sent, so nothing more may be added
     std::shared_ptr<std::string> items;
-    std::vector<std::uint64_t> waiters;
+    std::optional<std::uint64_t> since_us;  ///< set by the next tick
+    std::uint64_t qos0_bytes = 0;
+    std::vector<std::uint64_t> waiters[2];                                          ///< by `qos0`
     absl::InlinedVector<std::pair<tenant::Pool::Holder*, std::size_t>, 1> charges;  ///< in bytes
 
     std::uint64_t last() const { return first + count - 1; }
@@ -182,6 +201,10 @@ class DeliverySender {
     std::uint64_t sent_us = 0;   ///< time of the last send, or of the last ack that made progress
     std::uint64_t moved_us = 0;  ///< last time the node made progress or the channel was empty
     std::uint64_t timeout_us = 0;
+    std::uint64_t delay_us = 0;
+    std::uint64_t qos0_bytes = 0;  ///< a part of `bytes`
+    std::uint64_t lags_until_us = 0;
+    std::uint64_t sheds_until_us = 0;  ///< until then, no publisher is paused for QoS 0
     /// The number of the first missing publication in the last gap that triggered a resend.
     std::uint64_t gap_at = 0;
     bool silent = false;
@@ -193,14 +216,19 @@ class DeliverySender {
   /// True if publishers can be made to wait for this channel. They never wait for a node that is
   /// silent or makes no progress.
   bool holds_up(const DeliveryChannel& channel) const {
-    return !channel.silent && !channel.ended && now_us_ < channel.moved_us + timing::kStuckUs;
+    return !channel.silent && !channel.ended &&
+           now_us_ < channel.moved_us + timing::kStuckUs + channel.delay_us;
+  }
+  std::uint64_t crowding_bytes(const DeliveryChannel& channel, bool qos0) const;
+  std::uint64_t age_us(const DeliveryChannel& channel) const {
+    return channel.kept.empty() ? 0 : now_us_ - channel.kept.front().since_us.value_or(now_us_);
   }
   Frame& open_frame(DeliveryChannel& channel);
   std::shared_ptr<std::string> fresh_buffer();
   void tick_channel(DeliveryChannel& channel, std::uint64_t silent_us);
   void rewind(DeliveryChannel& channel);
   void take_front(DeliveryChannel& channel);
-  void let_go(DeliveryChannel& channel);
+  void let_go(DeliveryChannel& channel, bool qos0);
   void end(DeliveryChannel& channel);
   void fill(DeliveryChannel& channel, bool only_full, std::vector<DeliveryBatch>& batches);
 
@@ -212,7 +240,7 @@ class DeliverySender {
   std::vector<std::uint64_t> done_;
   std::vector<std::shared_ptr<std::string>> spare_;  ///< buffers of old frames, for reuse
   bool has_full_batch_ = false;
-  bool added_to_crowded_ = false;
+  bool added_to_crowded_[2] = {};  ///< by `qos0`
   std::uint64_t now_us_ = 0;
   bool has_ticked_ = false;  ///< the first tick() initialises the channels' time stamps
   std::uint64_t bytes_ = 0;

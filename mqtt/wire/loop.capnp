@@ -33,6 +33,7 @@ struct HeldList {
   id @0 :DeliveryChannelId;
   loop @1 :UInt16;
   sessions @2 :List(UInt64);
+  forQos0 @3 :List(UInt64);
 }
 
 struct DeliveryAck @0x892de9252e4842c8 {

@@ -38,6 +38,7 @@ Result<LoopFrame> read_held(schema::HeldList::Reader from) {
   read_id(from.getId(), list);
   list.loop = from.getLoop();
   for (const std::uint64_t session : from.getSessions()) list.sessions.push_back(session);
+  for (const std::uint64_t session : from.getForQos0()) list.for_qos0.push_back(session);
   return LoopFrame(std::move(list));
 }
 
@@ -84,6 +85,8 @@ std::string encode(const HeldList& list) {
   to.setLoop(list.loop);
   auto sessions = to.initSessions(static_cast<unsigned>(list.sessions.size()));
   for (unsigned i = 0; i < sessions.size(); ++i) sessions.set(i, list.sessions[i]);
+  if (!list.for_qos0.empty())
+    to.setForQos0(kj::arrayPtr(list.for_qos0.data(), list.for_qos0.size()));
   return to_bytes(message);
 }
 

@@ -156,6 +156,7 @@ BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided,
     const auto any_zone = [&random] { return std::to_string(random.below(3)); };
     Scene scene;
     scene.settings.voter_count = seed % 2 == 0 ? 0 : 3;
+    if (seed % 3 == 0) scene.leader_zone = "0";
     for (std::uint64_t node = 1; node <= 20; ++node) scene.zones[node] = any_zone();
     for (std::uint64_t node = random.between(3, 7); node > 0; --node) scene.silent_us[node] = 0;
     for (std::uint64_t id = 1; id <= kRanges; ++id) {
@@ -178,6 +179,29 @@ BOOST_AUTO_TEST_CASE(at_rest_no_zone_has_a_majority_that_can_be_avoided,
     }
   }
   BOOST_TEST(judged > seeds());
+}
+
+BOOST_AUTO_TEST_CASE(of_two_zones_that_of_the_leaders_has_the_majority_and_the_other_a_copy) {
+  for (std::uint64_t nodes = 2; nodes <= 6; ++nodes) {
+    Scene scene;
+    scene.spreads = true;
+    scene.leader_zone = "first";
+    for (std::uint64_t node = 1; node <= nodes; ++node) {
+      scene.zones[node] = node <= nodes / 2 ? "second" : "first";
+      scene.silent_us[node] = 0;
+    }
+    for (std::uint64_t id = 1; id <= kRanges; ++id)
+      scene.ranges[id] = {{1}, {}, 1, 1, {}, 1, key(id * kKeys), key((id + 1) * kKeys)};
+    settle(scene, balancers_of(StoreKind::inbox, {}));
+    const View view = scene.look();
+    for (const auto& [id, range] : view.ranges()) {
+      BOOST_TEST(zone_with_majority(range, view.stores) == "first");
+      BOOST_TEST(view.is_in_leader_zone(view.leader_of(id)));
+      BOOST_TEST(std::ranges::any_of(range.replicas, [&view](const range::Replica& one) {
+        return !view.is_in_leader_zone(one.store);
+      }));
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_zone_with_most_voters_is_named_if_there_are_others) {

@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(the_operator_is_told_what_is_left) {
   };
   BOOST_TEST(told(5, 0) == "5 nodes are left; each range is to have 5 voters");
   BOOST_TEST(told(3, 1) == "4 nodes are left, 1 of them silent; each range is to have 3 voters");
-  BOOST_TEST(told(2, 0).starts_with("2 nodes are left: sessions are kept on one node only"));
+  BOOST_TEST(told(2, 0).starts_with("2 nodes are left: only one of them votes"));
   BOOST_TEST(told(1, 2).starts_with("3 nodes are left, 2 of them silent: sessions may be kept on"));
 }
 

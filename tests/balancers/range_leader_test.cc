@@ -33,6 +33,23 @@ BOOST_AUTO_TEST_CASE(the_founder_gives_two_thirds_away) {
   for (const auto& [store, count] : leaders(scene)) BOOST_TEST((count == 2 || count == 3));
 }
 
+BOOST_AUTO_TEST_CASE(leaders_stay_in_their_zone_under_any_load) {
+  Scene scene = founded();
+  scene.ranges[1].end = "1z";
+  scene.zones = {{1, "far"}, {2, "near"}, {3, "near"}};
+  scene.leader_zone = "near";
+  for (const Command& command : leaders_into_zone(scene.look())) scene.carry_out(command);
+  for (const std::uint32_t mib_per_s : {0, 100, 0}) {
+    scene.logged_mib_per_s = mib_per_s;
+    for (int moves = 0; const auto command = range_leader(scene.look()); ++moves) {
+      BOOST_REQUIRE(moves < 8);
+      scene.carry_out(*command);
+    }
+    BOOST_TEST(!leaders(scene).contains(1));
+    BOOST_TEST(leaders(scene).size() == (mib_per_s == 0 ? 1U : 2U));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(leaders_spread_under_load_and_gather_below_half_of_it) {
   Scene scene = founded();
   scene.ranges[1].end = "1z";  // makes it begin with the first key

@@ -40,6 +40,7 @@ class Scene {
   std::map<std::uint64_t, std::uint64_t> disks;  ///< the sizes of those that are small
   std::uint32_t logged_mib_per_s = 100;          ///< the load of every store
   std::map<std::uint64_t, std::string> zones;    ///< the zone of each node
+  std::string leader_zone;
   /// (range, store) pairs whose replica is in the configuration, but missing on the store.
   std::set<std::pair<std::uint64_t, std::uint64_t>> missing;
 
@@ -68,6 +69,8 @@ class Scene {
     for (const auto& [store, silent] : silent_us) {
       view.stores.push_back({range::StoreId{store}, silent, false, drained.contains(store)});
       if (zones.contains(store)) view.stores.back().zone = zones.at(store);
+      view.stores.back().is_outside_leader_zone =
+          !leader_zone.empty() && zones.at(store) != leader_zone;
     }
     view.count_held();
     for (StoreInfo& seen : view.stores) {

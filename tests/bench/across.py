@@ -20,6 +20,7 @@ from tools.testbed import ROOT, Cluster, Node, elapse, until
 
 PERSISTENT = ("--mqtt-version", "5", "--clean-start", "false", "--session-expiry", "600")
 STORED = ("--qos", "1", *PERSISTENT)
+LOSSLESS = {"mqtt.slow_receiver_timeout_ms": 5000}  # a dropped message would seem cheap
 VISITORS = 200  # at a time, on all nodes together
 VISITS = 6000  # for each of --seconds
 # `most`: the highest ratio of CPU, by the number of nodes. Without `pairs`, clients come and go.
@@ -135,7 +136,7 @@ def run(programs, options, found):
                 if count == 1:
                     cluster.configure(0, None)
                 for index in range(count):
-                    cluster.start(index, program=program)
+                    cluster.start(index, program=program, env=LOSSLESS)
                 clusters[count, build] = cluster
         for (count, build), cluster in clusters.items():
             cluster.wait()

@@ -56,6 +56,7 @@ sim_runs = {
   'ranges': ['', 1, 300],
   'mqtt': ['--world mqtt', 1, 60],
   'skewed clocks': ['--world mqtt --nodes 3', 1000001, 30],
+  'distance': ['--world mqtt --nodes 3', 400001, 30],
   'splits': ['--world splits --nodes 3', 1, 30],
   'kills': ['--world kills --nodes 3', 1, 20],
   'members': ['--world members', 1, 30],

@@ -468,6 +468,15 @@ void pin_level_3() {
   pin_fields(
       "level3.returned",
       Returned{1, false, {}, 2, Returned::Awaits::dead_letters, 3, Reason::rejected, "words"}, 3);
+  pin("level3.node_route", dist::route_value({"t", "f", dist::NodeReceiver{kEpoch, flag(1)}}, 3));
+  inbox::SessionRecord record;
+  record.quota = kQuota;
+  record.routed_after = 301;
+  pin("level3.inbox.session", encoded(record, 3));
+  pin_fields(
+      "level3.inbox.state",
+      inbox::SessionState{.subscriptions = {}, .accepted = {}, .received = {}, .routed_after = 301},
+      3);
   Claims pushed = claims();
   pushed.topics = "topics";
   pin_fields("level3.claims", pushed, 3);

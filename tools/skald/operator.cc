@@ -146,7 +146,9 @@ Status confirm(const Command& command, const std::string& what) {
 /// Asks only at a terminal, because scripts for 1.0.0 have no --yes.
 Status confirm_single_copy(const Command& command) {
   if (isatty(STDIN_FILENO) == 0) return {};
-  return confirm(command, "This leaves one copy of the data, which is lost with its disk.\n");
+  return confirm(
+      command,
+      "This leaves one copy of the data that votes. If it is lost, so are the latest writes.\n");
 }
 
 // add_words() declares a command's extra arguments, and perform() runs the command. By default

@@ -92,6 +92,7 @@ void Connection::received(std::size_t n) {
   if (phase_ != Phase::open) return;
   if (n == 0) return;
   session_.counters().bytes_received += n;
+  session_.bytes_arrived(n, loop().now_ms);
   connections().counts(position).received_bytes += n;
   const std::uint64_t rate = session_.limits().bytes_in_per_second;
   if (rate != 0 && in_.passed(n, rate, loop().now_ms)) [[unlikely]] {

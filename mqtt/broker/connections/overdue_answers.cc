@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/overdue.h"
 
 namespace skald::broker {
 
@@ -19,10 +20,11 @@ void OverdueAnswers::look_at(Connection& client) {
       std::max(owed.publishes.look(client.session().first_deferred(), ticks_),
                owed.others.look(other, ticks_));
   const std::uint64_t timeout_ms =
-      std::max<std::uint64_t>(kTimeoutMs, 2ULL * loop_.node.options.mqtt.slow_receiver_timeout_ms);
-  if (ticks * TimingWheel::kTickMs < timeout_ms) return;
+      std::max<std::uint64_t>(kTimeoutMs, 2ULL * loop_.node.options.mqtt.receiver_timeout_ms());
+  const std::uint64_t waited_ms = ticks * TimingWheel::kTickMs;
+  if (waited_ms < timeout_ms || !is_overdue(loop_, loop_.now_ms + timeout_ms - waited_ms)) return;
   client.close(codec::ReasonCode::server_busy, session::End::server_busy,
-               "an ack is overdue: a range has no quorum, or its disk does not respond");
+               "an ack is overdue: a range has no quorum, or its disk or a link is too slow");
 }
 
 }  // namespace skald::broker

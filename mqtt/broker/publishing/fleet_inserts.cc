@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/overdue.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
 
 namespace skald::broker {
@@ -136,7 +137,7 @@ void InboxInserts::tick_fleets() {
     session::Session* publisher = loop_.dispatch.find(fleet->session);
     if (has_progressed && publisher != nullptr && publisher->shell != nullptr)
       Connection::of(*publisher).owed.publishes = {};
-    if (loop_.now_ms < std::max(progress_ms_, fleet->since_ms) + kTimeoutMs) continue;
+    if (!is_overdue(loop_, std::max(progress_ms_, fleet->since_ms) + kTimeoutMs)) continue;
     const PublisherKey key = publisher_of(fleet->message.delivery);
     if (!staying.contains(key) && parts_.open.give_up(fleet->message.publish, kHolder)) {
       if (fleet->message.delivery.publication->info().qos == codec::QoS::at_most_once)

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/overdue.h"
 
 namespace skald::broker {
 
@@ -185,7 +186,7 @@ void InboxInserts::completed(const InsertWait& wait, const inbox::Completion& co
 /// publisher may retry.
 void InboxInserts::tick() {
   tick_fleets();
-  while (!deadlines_.empty() && deadlines_.front().first <= loop_.now_ms) {
+  while (!deadlines_.empty() && is_overdue(loop_, deadlines_.front().first)) {
     const std::uint64_t token = deadlines_.front().second;
     deadlines_.pop_front();
     InsertWait* wait = parts_.inbox.waiting<InsertWait>(token);

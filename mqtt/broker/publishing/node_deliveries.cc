@@ -30,7 +30,8 @@ NodeDeliveries::NodeDeliveries(LoopState& loop, OpenPublishes& open)
               route::CommitInterval::Stage::leader),
       sender_(loop.node.epoch, loop.index, loop.transit_memory,
               {.crowded_bytes = crowded_bytes(loop),
-               .batch_bytes = std::min<std::uint64_t>(crowded_bytes(loop) / 4, 256 << 10)}),
+               .batch_bytes = std::min<std::uint64_t>(crowded_bytes(loop) / 4, 256 << 10),
+               .waits_for_qos0 = loop.node.options.mqtt.waits_for_qos0()}),
       receiver_(loop.node.epoch),
       unasked_bytes_(loop.node.loops) {}
 
@@ -51,14 +52,14 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
   dispatch::ToNodes& pending = loop_.dispatch.to_nodes();
   std::uint32_t taken = 0;
   for (const dispatch::ToNodes::Run& run : pending.runs()) {
-    if (sender_.add(run.to, run.tenant, pending.items(run), run.count, publish)) {
+    if (sender_.add(run.to, run.tenant, pending.items(run), run.count, publish, run.qos0)) {
       ++taken;
       period_.add(pending.items(run).size());
     } else {
       dropped_ += run.count;
-      loop_.workspace.symptoms.add(problem::Kind::messages_dropped, run.tenant,
-                                   "clients of another node",
-                                   "too many bytes wait for the link to their node", run.count);
+      loop_.workspace.symptoms.add(
+          run.qos0 ? problem::Kind::messages_skipped : problem::Kind::messages_dropped, run.tenant,
+          "clients of another node", "too many bytes wait for the link to their node", run.count);
       if (loop_.is_traced()) trace_dropped(pending.items(run));
     }
   }
@@ -73,7 +74,7 @@ void NodeDeliveries::trace_dropped(std::string_view items) {
   wire::DeliveryItemView item;
   while (reader.next(item)) {
     loop_.tell_tracer(trace::What::dropped, item.publication.tenant, item.publication, {},
-                      "for another node, which does not answer");
+                      "for another node, which does not answer or is behind");
   }
 }
 
@@ -160,6 +161,7 @@ void NodeDeliveries::pay(const wire::DeliveryAck& ack) {
 void NodeDeliveries::tick(std::uint64_t now_us) {
   std::vector<NodeId> silent;
   sender_.tick(now_us, [&](NodeId node) {
+    sender_.set_delay(node, loop_.node.shared.delay_us(node));
     const std::uint64_t unheard_us = loop_.node.shared.silent_us(node);
     const std::uint64_t silent_us = loop_.node.shared.leases().certain_silence_us(unheard_us);
     if (silent_us >= timing::kSilentUs) silent.push_back(node);
@@ -180,20 +182,31 @@ void NodeDeliveries::burst_done(Connection& publisher) {
     send_rest();
   }
   if (sender_.has_full_batch()) flush();
-  if (!sender_.take_crowded()) return;
-  if (publisher.session().state() != session::Session::State::connected) return;
-  pauses_.push_back(loop_.dispatch.back_pressure().pause(publisher.session(),
-                                                         dispatch::PauseReason::channel_full));
+  for (const bool qos0 : {false, true}) {
+    if (!sender_.take_crowded(qos0) ||
+        publisher.session().state() != session::Session::State::connected ||
+        (qos0 && !paused_for_qos0_.insert(publisher.session_id).second))
+      continue;
+    const auto reason =
+        qos0 ? dispatch::PauseReason::qos0_behind : dispatch::PauseReason::channel_full;
+    pauses_[qos0].emplace_back(publisher.session_id,
+                               loop_.dispatch.back_pressure().pause(publisher.session(), reason));
+  }
 }
 
 /// Resumes paused publishers, oldest first, but only as many as the channels have room for. Each
 /// one may immediately send a whole read buffer of messages.
 void NodeDeliveries::resume_publishers() {
-  if (pauses_.empty()) return;
-  const std::uint64_t room = sender_.room();
-  const bool all = room == crowded_bytes(loop_);
-  std::size_t count = all ? pauses_.size() : room == 0 ? 0 : 1 + room / Connection::kReadSize;
-  for (; count > 0 && !pauses_.empty(); --count) pauses_.pop_front();
+  for (const bool qos0 : {false, true}) {
+    auto& pauses = pauses_[qos0];
+    if (pauses.empty()) continue;
+    const std::uint64_t room = sender_.room(qos0);
+    const bool all = room == crowded_bytes(loop_);
+    std::size_t count = all ? pauses.size() : room == 0 ? 0 : 1 + room / Connection::kReadSize;
+    for (; count > 0 && !pauses.empty(); --count, pauses.pop_front()) {
+      if (qos0) paused_for_qos0_.erase(pauses.front().first);
+    }
+  }
 }
 
 void NodeDeliveries::flush() {

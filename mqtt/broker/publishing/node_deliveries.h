@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -103,8 +104,10 @@ class NodeDeliveries final : public ReceiverKind {
   /// For each other loop, the bytes sent to it since we last asked it for a confirmation.
   std::vector<std::uint64_t> unasked_bytes_;
   std::uint64_t lent_bytes_ = 0;
-  // Publishers paused because a channel has too many unacked bytes.
-  std::deque<dispatch::PausePtr> pauses_;
+  // Publishers paused because a channel has too many unacked bytes, oldest first: for QoS 1 and 2,
+  // and for QoS 0. The second kind of pause may not hold, so a set prevents further ones.
+  std::deque<std::pair<std::uint64_t, dispatch::PausePtr>> pauses_[2];
+  std::set<std::uint64_t> paused_for_qos0_;
   std::uint64_t dropped_ = 0;
 };
 

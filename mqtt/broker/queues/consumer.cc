@@ -56,9 +56,12 @@ void Consumer::fetch() {
   if (!is_active_ || !buffer_.has_gap() || buffer_.bytes() > 2 * queue::kClaimsBytes ||
       loop_.now_ms < fetch_ms_)
     return;
+  const std::uint32_t scale = loop_.node.options.cluster.time_scale;
+  if (fetch_ms_ != 0 && loop_.now_ms < fetch_ms_ + loop_.node.shared.delay_us({}) / 1000 * scale)
+    return;
   fetch_pause_ms_ =
       std::clamp(2 * fetch_pause_ms_, timing::kFetchClaimsAgainMs, timing::kFetchClaimsAgainMaxMs);
-  fetch_ms_ = loop_.now_ms + fetch_pause_ms_ * loop_.node.options.cluster.time_scale;
+  fetch_ms_ = loop_.now_ms + fetch_pause_ms_ * scale;
   loop_.ready.inbox.emplace_back(FetchMessages{
       {std::string(session_.tenant()), queue::inbox_of(queue_)}, number(), buffer_.wanted()});
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/base/random.h"
+#include "mqtt/broker/overdue.h"
 #include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/guards.h"
@@ -52,10 +53,9 @@ RefusalRef refusal_by_limit(const QueueAppends::Pipeline& queue, std::size_t byt
 }  // namespace
 
 queue::Append QueueAppends::begin(std::uint64_t route) const {
-  return {
-      .route = route,
-      .group_bytes = group_bytes_,
-      .timeout_ms = static_cast<std::uint32_t>(loop_.node.options.mqtt.slow_receiver_timeout_ms)};
+  return {.route = route,
+          .group_bytes = group_bytes_,
+          .timeout_ms = loop_.node.options.mqtt.receiver_timeout_ms()};
 }
 
 std::uint64_t QueueAppends::own_part(std::uint64_t room) const {
@@ -333,7 +333,7 @@ void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,
   if (pipeline.held.empty()) behind_.push_back(&pipeline);
   pipeline.held.push_back(
       {loop_.dispatch.back_pressure().pause(*publisher, dispatch::PauseReason::queue_behind),
-       loop_.now_ms + loop_.node.options.mqtt.slow_receiver_timeout_ms, bytes});
+       loop_.now_ms + loop_.node.options.mqtt.receiver_timeout_ms(), bytes});
   loop_.ready.watch_throttle = true;
 }
 
@@ -448,7 +448,7 @@ void QueueAppends::watch() {
 
 void QueueAppends::tick() {
   for (auto at = blocks_.upper_bound(given_up_);
-       at != blocks_.end() && at->second.give_up_ms <= loop_.now_ms; ++at) {
+       at != blocks_.end() && is_overdue(loop_, at->second.give_up_ms); ++at) {
     given_up_ = at->first;
     for (Message& message : at->second.messages) {
       if (message.publish == 0 ||

@@ -11,7 +11,7 @@ namespace {
 /// the timeout by that.
 inbox::InsertThrottle::Options throttle_options(const Node& node) {
   return {.loops = node.loops,
-          .wait_us = std::uint64_t{1000} * node.options.mqtt.slow_receiver_timeout_ms /
+          .wait_us = std::uint64_t{1000} * node.options.mqtt.receiver_timeout_ms() /
                      node.options.cluster.time_scale};
 }
 

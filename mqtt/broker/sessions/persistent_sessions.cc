@@ -109,10 +109,14 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
   loop_.dispatch.mark_dirty(session);
 }
 
-void PersistentSessions::on_fetched(Connection& connection, const MessagesFetched& fetched) {
+/// Answers the session's fetch with `messages`, the last ones of `fetched`. Returns the seq from
+/// which on it has had no room.
+inbox::Seq PersistentSessions::send_fetched(Connection& connection, const MessagesFetched& fetched,
+                                            std::span<const inbox::Message> messages) {
   Session* session = &connection.session();
+  inbox::Seq next = fetched.next;
   const session::Stuck& stuck = connection.persistent->stuck;
-  for (const inbox::Message& message : fetched.messages) {
+  for (const inbox::Message& message : messages) {
     if (message.seq == stuck.seq && stuck.is_proven() && set_aside(connection, message)) continue;
     mqtt::PublicationView publication = mqtt::PublicationView::of(message.publication);
     forms_.reset(publication, loop_.now_ms);
@@ -124,19 +128,49 @@ void PersistentSessions::on_fetched(Connection& connection, const MessagesFetche
          .is_superseded = message.shared_group.empty() &&
                           !feeds_.takes_stored(*session, publication, message.retain)},
         message.seq);
-    if (stored == session::Stored::no_room) break;
+    if (stored == session::Stored::no_room) {
+      next = message.seq;
+      break;
+    }
     if (stored != session::Stored::sent) continue;
     direct_.sent(connection, *message.publication);
     if (!message.shared_group.empty()) consumers_.sent_from_inbox(connection, message);
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
-  loop_.dispatch.mark_dirty(*session);
+  return next;
+}
+
+void PersistentSessions::on_fetched(Connection& connection, const MessagesFetched& fetched) {
+  const inbox::Seq next = send_fetched(connection, fetched, fetched.messages);
+  loop_.dispatch.mark_dirty(connection.session());
   connection.read_failed = fetched.failed;
-  if (fetched.failed) {
-    try_later(connection);
-  } else {
-    collect(connection);
+  if (fetched.failed) return try_later(connection);
+  if (!loop_.node.is_alone() && connection.session().is_behind_in_queue()) {
+    ahead_.try_emplace(connection.session_id, fetched, next,
+                       memory_.of(connection.session().tenant()), loop_.now_ms);
   }
+  collect(connection);
+}
+
+/// Gives the session more messages if it has room: those that were read ahead, or else new ones.
+void PersistentSessions::read_on(Connection& connection) {
+  Session& session = connection.session();
+  std::optional<session::Fetch> fetch = session.take_fetch(loop_.now_ms);
+  if (!fetch) return session.is_behind_in_queue() ? try_later(connection) : void();
+  if (const auto ahead = ahead_.find(connection.session_id); ahead != ahead_.end()) {
+    const std::span<const inbox::Message> kept = ahead->second.from(fetch->from);
+    if (kept.empty()) {
+      fetch = ahead->second.widened(*fetch, loop_.now_ms);
+    } else if (!ahead->second.has_expired(loop_.now_ms) && loop_.node.shared.leases().may_act()) {
+      if (send_fetched(connection, ahead->second.fetched(), kept) == kept.front().seq)
+        return try_later(connection);
+      loop_.dispatch.mark_dirty(session);
+      return collect(connection);
+    }
+    ahead_.erase(ahead);
+  }
+  loop_.ready.inbox.emplace_back(FetchMessages{name_of(session), connection.session_id, fetch->from,
+                                               fetch->max_messages, fetch->max_bytes});
 }
 
 /// Handles a message on which the client keeps disconnecting. Reports it to the operator, and drops
@@ -215,14 +249,7 @@ void PersistentSessions::collect(Connection& connection) {
                     ReleaseWait{connection.session_id, packet_id});
     }
   }
-  if (session.state() != Session::State::connected || connection.read_failed) return;
-  if (const auto fetch = session.take_fetch(loop_.now_ms)) {
-    loop_.ready.inbox.emplace_back(FetchMessages{name_of(session), connection.session_id,
-                                                 fetch->from, fetch->max_messages,
-                                                 fetch->max_bytes});
-  } else if (session.is_behind_in_queue()) {
-    try_later(connection);  // the client is slow: fetch again on the next tick
-  }
+  if (session.state() == Session::State::connected && !connection.read_failed) read_on(connection);
 }
 
 void PersistentSessions::completed(const ReceivedWait& wait, const inbox::Completion& completion) {
@@ -281,6 +308,7 @@ void PersistentSessions::tell(Connection& connection) {
 // -- ticks and disconnects
 
 void PersistentSessions::tick() {
+  std::erase_if(ahead_, [this](const auto& one) { return one.second.has_expired(loop_.now_ms); });
   for (Connection* session : std::exchange(lazy_, {})) {
     session->lazy = false;
     tell(*session);
@@ -302,6 +330,7 @@ void PersistentSessions::leave(Connection& connection) {
 }
 
 void PersistentSessions::drop(Connection& connection) {
+  ahead_.erase(connection.session_id);
   if (std::exchange(connection.lazy, false)) std::erase(lazy_, &connection);
   if (std::exchange(connection.behind, false)) std::erase(behind_, &connection);
 }

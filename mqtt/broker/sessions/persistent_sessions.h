@@ -7,13 +7,16 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "mqtt/broker/direct/direct_messages.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/publishing/publish.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/sessions/read_ahead.h"
 #include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/session/session.h"
 
@@ -53,6 +56,9 @@ class PersistentSessions {
 
  private:
   void deliver_unlogged(session::Session& session, const inbox::Deliver& delivery);
+  inbox::Seq send_fetched(Connection& connection, const MessagesFetched& fetched,
+                          std::span<const inbox::Message> messages);
+  void read_on(Connection& connection);
   void try_later(Connection& connection);
   bool set_aside(Connection& connection, const inbox::Message& message);
   void tell_sometime(Connection& connection);
@@ -66,6 +72,8 @@ class PersistentSessions {
   std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick
   std::vector<Connection*> behind_;  // connections that try to read their queues on the next tick
   session::WireForms forms_;
+  tenant::Pool memory_{loop_.transit_memory};
+  std::map<std::uint64_t, ReadAhead> ahead_;  // by session; only in a cluster
 };
 
 }  // namespace skald::broker

@@ -153,6 +153,15 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   ready(id);
 }
 
+bool RetainedFeeds::may_owe(std::string_view tenant, std::string_view filter) {
+  if (!loop_.node.shared.leases().has_retained()) return true;
+  if (auto retained = loop_.node.shared.newer_retained(retained_version_))
+    retained_ = std::move(retained);
+  const bool has_any = retained_ && may_match(retained_, tenant, filter);
+  release_snapshot();
+  return has_any;
+}
+
 void RetainedFeeds::resume(Connection& connection) {
   for (const auto& [filter, subscription] : connection.persistent->subscriptions) {
     if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;

@@ -73,6 +73,8 @@ class RetainedFeeds final : public MessageSource {
 
   const RetainedOrder& order() const { return order_; }
   std::size_t size() const { return owed_.size(); }
+  /// False if certainly no retained message matches the filter.
+  bool may_owe(std::string_view tenant, std::string_view filter);
 
  private:
   bool is_overtaken(const session::Session& session, const mqtt::PublicationView& fed) const;

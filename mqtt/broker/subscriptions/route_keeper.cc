@@ -139,7 +139,8 @@ void RouteKeeper::on_route_requests(const RouteRequests& route_requests) {
   for (const RouteRequest& request : route_requests.route_requests) {
     switch (request.kind) {
       case RouteRequest::Kind::subscribe:
-        core_.subscribe(request.tenant, request.filter, route_requests.loop, request.token);
+        core_.subscribe(request.tenant, request.filter, route_requests.loop, request.token,
+                        request.qos0);
         break;
       case RouteRequest::Kind::unsubscribe:
         core_.unsubscribe(request.tenant, request.filter, route_requests.loop);

@@ -75,6 +75,24 @@ void Subscriptions::next_change(PersistentSession& persistent, const std::string
 
 // -- subscribing
 
+/// True if the session has exactly this subscription, and every serving node has its route.
+/// Requires: no earlier change of the filter is pending.
+bool Subscriptions::is_routed(const PendingAck& pending, const std::string& filter,
+                              const Session::Subscription& wanted) {
+  const PersistentSession& persistent = *pending.persistent;
+  const auto found = persistent.subscriptions.find(filter);
+  if (found == persistent.subscriptions.end() || persistent.routed_after == 0) return false;
+  const inbox::Subscription& has = found->second;
+  if (has.incarnation <= persistent.routed_after || has.options != wanted.options ||
+      has.id != wanted.id)
+    return false;
+  // A recovery of the dist range may have lost the route. Groups and streams have none.
+  const dist::InboxRoute* route =
+      loop_.dispatch.inbox_route(pending.name.tenant, filter, pending.name.client_id);
+  return route != nullptr && route->value.incarnation == has.incarnation &&
+         route->tail() == persistent.user;
+}
+
 ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& filter,
                                          const SubscriptionChange& change, PendingAck& pending) {
   const std::string_view tenant = from.session().tenant();
@@ -83,6 +101,14 @@ ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& fi
     loop_.stats.refused(EventKind::out_of_tenant_resource, tenant, from, "subscribe rate");
     return ReasonCode::quota_exceeded;
   }
+  // Most devices repeat their subscriptions at each reconnect. Only retained messages that are owed
+  // then need a record.
+  const bool wants_retained = pending.of_bridge || change.subscription.options.retain_handling ==
+                                                       codec::RetainHandling::send;
+  const auto& changes = pending.persistent->changes;
+  if (!(changes && changes->contains(filter)) && is_routed(pending, filter, change.subscription) &&
+      !(wants_retained && parts_.feeds.may_owe(tenant, filter)))
+    return ReasonCode::success;
   if (!enqueue_change(pending, filter, change)) {
     from.close(ReasonCode::quota_exceeded, session::End::quota, "too many changes of a filter");
     return ReasonCode::quota_exceeded;
@@ -155,6 +181,7 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   }
   const inbox::Subscription subscription{wait.subscription.options, wait.subscription.id,
                                          result.incarnation};
+  const bool was_routed = is_routed(pending, wait.filter, wait.subscription);
   const bool had = pending.persistent->subscriptions.contains(wait.filter);
   pending.persistent->subscriptions[wait.filter] = subscription;
   const topic::Filter parsed = parsed_again(wait.filter);
@@ -180,11 +207,22 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
     answer(token, dispatch::SubscribeOutcome::done);
     return;
   }
-  loop_.request_route({.kind = RouteRequest::Kind::add,
-                       .tenant = loop_.stats.intern(pending.name.tenant),
-                       .filter = std::string(parsed.filter),
-                       .token = wait_for(token),
-                       .receiver = route_of(pending, subscription)});
+  add_route(pending, token, subscription, was_routed);
+}
+
+/// If the route only gets a new incarnation, the ack need not wait for that.
+void Subscriptions::add_route(const PendingAck& pending, const Token& token,
+                              const inbox::Subscription& subscription, bool was_routed) {
+  loop_.request_route(
+      {.kind = RouteRequest::Kind::add,
+       .tenant = loop_.stats.intern(pending.name.tenant),
+       .filter = token.filter,
+       .token =
+           wait_for(was_routed ? Token{.ack = {}, .filter = {}, .holds = pending.session} : token),
+       .receiver = route_of(pending, subscription)});
+  if (!was_routed) return;
+  parts_.departures.hold(pending.session);
+  answer(token, dispatch::SubscribeOutcome::done);
 }
 
 // -- unsubscribing

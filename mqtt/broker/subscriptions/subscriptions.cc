@@ -372,13 +372,13 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
     return ReasonCode::success;
   }
   want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
-  const bool first =
+  const auto [need, is_new_need] =
       loop_.dispatch.subscribe(session, parsed.filter, change.subscription, replaced);
   // No route is needed for $SYS, or on a node without a cluster.
   if (is_sys(parsed.filter) || loop_.node.is_alone()) return ReasonCode::success;
   const std::string key = key_of(session.tenant(), parsed.filter);
   const bool added = !adding_.contains(key) || !SKALD_GUARD(Guard::kAddedMeanwhile);
-  if (!first && added) return ReasonCode::success;
+  if (!is_new_need && added) return ReasonCode::success;
   ++pending.waiting;
   ++adding_[key];
   loop_.commits.count(session.number);
@@ -386,7 +386,8 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
                        .tenant = session.tenant(),
                        .filter = std::string(parsed.filter),
                        .token = wait_for({.ack = change.ack, .filter = filter, .adding = key}),
-                       .receiver = {}});
+                       .receiver = {},
+                       .qos0 = need == dispatch::RouteNeed::qos0});
   return ReasonCode::success;
 }
 
@@ -458,13 +459,16 @@ void Subscriptions::drop(Session& session, const std::string& filter) {
   } else if (topic::is_stream(filter)) {
     parts_.readers.stop(session.number, filter);
   } else {
-    const bool last = loop_.dispatch.unsubscribe(session, parsed.filter);
-    if (last && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
-      loop_.request_route({.kind = RouteRequest::Kind::unsubscribe,
+    const auto [need, is_new_need] = loop_.dispatch.unsubscribe(session, parsed.filter);
+    if (is_new_need && !is_sys(parsed.filter) && !loop_.node.is_alone()) {
+      loop_.request_route({.kind = need == dispatch::RouteNeed::none
+                                       ? RouteRequest::Kind::unsubscribe
+                                       : RouteRequest::Kind::subscribe,
                            .tenant = session.tenant(),
                            .filter = std::string(parsed.filter),
                            .token = 0,
-                           .receiver = {}});
+                           .receiver = {},
+                           .qos0 = true});
     }
     parts_.feeds.cancel(session.number, parsed.filter);
   }
@@ -499,7 +503,7 @@ void Subscriptions::on_answers(const RouteAnswers& answers) {
       const auto adding = adding_.find(done.adding);
       if (--adding->second == 0) adding_.erase(adding);
     }
-    routed(done, route.outcome);
+    done.holds != 0 ? parts_.departures.release(done.holds) : routed(done, route.outcome);
   }
 }
 

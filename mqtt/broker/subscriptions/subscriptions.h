@@ -110,9 +110,10 @@ class Subscriptions {
   /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.
   struct Token {
     AckEntry ack;
-    std::string filter;    // the full filter, including any `$share` prefix
-    std::string adding{};  // key in adding_; empty if the request is not counted there
-    bool inbox = false;    // true for a persistent session, whose inbox must learn of a removal
+    std::string filter;       // the full filter, including any `$share` prefix
+    std::string adding{};     // key in adding_; empty if the request is not counted there
+    bool inbox = false;       // true for a persistent session, whose inbox must learn of a removal
+    std::uint64_t holds = 0;  // if set, only the Detach of this session waits, and no ack
   };
 
   void subscribe(Connection& from);
@@ -147,12 +148,16 @@ class Subscriptions {
                                    const SubscriptionChange& change, PendingAck& pending);
   codec::ReasonCode unsubscribe_kept(Connection& from, const std::string& filter, AckEntry ack,
                                      PendingAck& pending);
+  bool is_routed(const PendingAck& pending, const std::string& filter,
+                 const session::Session::Subscription& wanted);
   bool enqueue_change(const PendingAck& pending, const std::string& filter,
                       const SubscriptionChange& change);
   bool begin_change(const PendingAck& pending, const std::string& filter,
                     const SubscriptionChange& change);
   void next_change(PersistentSession& persistent, const std::string& filter);
   void submit_subscribe(const PendingAck& pending, SubscribeWait wait);
+  void add_route(const PendingAck& pending, const Token& token,
+                 const inbox::Subscription& subscription, bool was_routed);
   bool try_again(const SubscribeWait& wait);
   bool begin_removal(const PendingAck& pending, const std::string& filter, AckEntry ack);
   bool finish_in_inbox(const Token& done, dispatch::SubscribeOutcome outcome);

@@ -20,6 +20,8 @@ std::set<StoreId> stores(std::initializer_list<std::uint64_t> list) {
   return set;
 }
 
+std::uint64_t no_delay(StoreId) { return 0; }
+
 BOOST_AUTO_TEST_SUITE(host)
 
 /// A deposed leader must immediately stop reporting that it leads. Otherwise its store would
@@ -337,17 +339,19 @@ BOOST_AUTO_TEST_CASE(a_leader_knows_its_successor) {
   c.write(kFirst, "a", 1);
   c.run(4);
   const std::uint64_t first = c.leader(kFirst);
-  const auto next = c.node(first).host().find(kFirst)->successor();
+  const auto next = c.node(first).host().find(kFirst)->successor(no_delay);
   BOOST_REQUIRE(next.has_value());
   BOOST_CHECK(next->value != first && next->value <= 3);
+  const auto next_is_far = [&next](StoreId to) { return to == *next ? timing::kFarUs : 0; };
+  BOOST_CHECK(c.node(first).host().find(kFirst)->successor(next_is_far) != next);
   // Only a leader names a successor.
-  BOOST_CHECK(!c.node(next->value).host().find(kFirst)->successor());
+  BOOST_CHECK(!c.node(next->value).host().find(kFirst)->successor(no_delay));
   BOOST_CHECK(c.manage(kFirst, TransferTo{*next}).outcome == Outcome::kDone);
   c.run(2);  // too few ticks for an election timeout, so only the transfer can change the leader
   BOOST_CHECK_EQUAL(c.leader(kFirst), next->value);
   Cluster alone(1);
   alone.genesis(1);
-  BOOST_CHECK(!alone.node(1).host().find(kFirst)->successor());
+  BOOST_CHECK(!alone.node(1).host().find(kFirst)->successor(no_delay));
 }
 
 BOOST_AUTO_TEST_CASE(an_entry_that_cannot_be_applied_is_left_out_by_hand) {
@@ -463,7 +467,7 @@ BOOST_AUTO_TEST_CASE(a_leadership_that_is_handed_over_delays_no_reply) {
   c.genesis(3);
   c.write(kFirst, "a", 1);
   c.run(40);
-  const StoreId next = *c.node(c.leader(kFirst)).host().find(kFirst)->successor();
+  const StoreId next = *c.node(c.leader(kFirst)).host().find(kFirst)->successor(no_delay);
   c.manage(kFirst, TransferTo{next});
   c.until([&] { return c.leader(kFirst) == next.value; });
   std::uint64_t before = c.now_us();
@@ -473,8 +477,8 @@ BOOST_AUTO_TEST_CASE(a_leadership_that_is_handed_over_delays_no_reply) {
   // still hold a serve lease from the previous leader.
   c.run(40);
   const std::uint64_t silent =
-      6 - next.value - c.node(next.value).host().find(kFirst)->successor()->value;
-  const StoreId third = *c.node(next.value).host().find(kFirst)->successor();
+      6 - next.value - c.node(next.value).host().find(kFirst)->successor(no_delay)->value;
+  const StoreId third = *c.node(next.value).host().find(kFirst)->successor(no_delay);
   c.cut = {silent};
   c.manage(kFirst, TransferTo{third});
   c.until([&] { return c.leader(kFirst) == third.value; });

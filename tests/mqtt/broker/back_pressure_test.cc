@@ -12,11 +12,11 @@ const std::string kTopic(500, 't');  // a long topic makes the messages large
 constexpr int kBurst = 60;
 
 struct Pair {
-  Pair(std::uint16_t loops, std::uint64_t seed, std::uint32_t timeout_ms)
+  Pair(std::uint16_t loops, std::uint64_t seed, std::int32_t timeout_ms)
       : world(options(loops, timeout_ms), seed) {
     world.subscribe(sink, kTopic, QoS::at_most_once);
   }
-  static sim::MqttNodeOptions options(std::uint16_t loops, std::uint32_t timeout_ms) {
+  static sim::MqttNodeOptions options(std::uint16_t loops, std::int32_t timeout_ms) {
     sim::MqttNodeOptions options;
     options.loops = loops;
     options.socket_bytes = 1000;
@@ -42,7 +42,7 @@ struct Pair {
   MqttConnection& sink = world.connect("sink");
 };
 
-void on_all_loops(std::uint32_t timeout_ms, const std::function<void(Pair&)>& test) {
+void on_all_loops(std::int32_t timeout_ms, const std::function<void(Pair&)>& test) {
   for (const std::uint16_t loops : {std::uint16_t{1}, std::uint16_t{2}}) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
       BOOST_TEST_CONTEXT(loops << " loops, seed " << seed) {
@@ -96,6 +96,32 @@ BOOST_AUTO_TEST_CASE(a_receiver_that_ends_lets_its_publishers_go) {
     pair.world.pass(kSecond);
     BOOST_TEST(!pair.is_held());
     BOOST_TEST(pair.world.delivered(other) == std::size_t{kBurst});
+  });
+}
+
+/// Each new receiver would be worth a second of its own.
+BOOST_AUTO_TEST_CASE(by_default_a_publisher_waits_one_second_for_all_receivers_of_qos_0) {
+  on_all_loops(-1, [](Pair& pair) {
+    const auto late_ms = [&pair](const std::string& name) {
+      MqttConnection& stalled = pair.world.connect(name);
+      pair.world.subscribe(stalled, kTopic, QoS::at_most_once);
+      stalled.set_reading(false);
+      int waited_ms = 0;
+      for (int i = 0; i < 20; ++i) {
+        const std::size_t before = pair.world.stage.history.acked;
+        pair.source.publish(kTopic, QoS::at_least_once);
+        for (pair.world.pass(20 * kMillisecond); pair.world.stage.history.acked == before;
+             ++waited_ms)
+          pair.world.pass(kMillisecond);
+      }
+      return waited_ms;
+    };
+    BOOST_TEST(late_ms("first") > 900);
+    BOOST_TEST(late_ms("second") + late_ms("third") + late_ms("fourth") <= 200);
+    pair.world.pass(60 * kSecond);
+    const int rested = late_ms("fifth");
+    BOOST_TEST((rested > 900 && rested <= 1200), rested);
+    BOOST_TEST(pair.world.delivered(pair.sink) == 100U);
   });
 }
 

@@ -29,7 +29,7 @@ const char* row_of(Origin origin) {
   return nullptr;
 }
 /// A client's publish of QoS 0.
-constexpr const char* kAtQos0 =      "DDCDCG DDDGGG DDDCCC DLCCLG DLCC-G DDLCLG D-CCL- D--C-C";
+constexpr const char* kAtQos0 =      "DDDDCG DDDGGG DDDCCC DLCCLG DLCC-G DDLCLG D-CCL- D--C-C";
 // clang-format on
 
 Receiver column_of(queue::Kind kind) {

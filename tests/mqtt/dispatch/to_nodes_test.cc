@@ -12,8 +12,9 @@ namespace {
 BOOST_AUTO_TEST_SUITE(to_nodes)
 
 BOOST_AUTO_TEST_CASE(each_run_can_be_read_alone_and_each_node_gets_its_own_in_order) {
-  const std::vector<LivenessEpoch> all{
-      {NodeId{1}, EpochNumber{1}}, {NodeId{2}, EpochNumber{1}}, {NodeId{3}, EpochNumber{1}}};
+  const std::vector<dist::NodeReceiver> all{{{NodeId{1}, EpochNumber{1}}},
+                                            {{NodeId{2}, EpochNumber{1}}, true},
+                                            {{NodeId{3}, EpochNumber{1}}}};
   const std::string packet(500, 'x');
   mqtt::PublicationView publication;
   publication.frame = packet;
@@ -22,13 +23,13 @@ BOOST_AUTO_TEST_CASE(each_run_can_be_read_alone_and_each_node_gets_its_own_in_or
   Random random(1);
   ToNodes pending;
   std::map<NodeId, std::vector<std::uint64_t>> sent, got;
-  std::span<const LivenessEpoch> nodes(all);
+  std::span<const dist::NodeReceiver> nodes(all);
   for (int burst = 0; burst < 20; ++burst) {
     for (int i = 0; i < 200; ++i) {
       if (random.one_in(30)) nodes = std::span(all).subspan(random.below(2), 1 + random.below(2));
       ++publication.info.sequence;
       pending.add(nodes, publication, 0);
-      for (const LivenessEpoch to : nodes) sent[to.node].push_back(publication.info.sequence);
+      for (const auto& to : nodes) sent[to.epoch.node].push_back(publication.info.sequence);
     }
     BOOST_TEST(pending.runs().size() < 50U);
     for (const ToNodes::Run& run : pending.runs()) {

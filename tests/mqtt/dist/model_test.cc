@@ -101,7 +101,7 @@ std::set<std::string> match(const RouteSnapshot& snapshot, const std::string& te
   Matches matches;
   snapshot.match(tenant, topic, matches);
   std::set<std::string> found;
-  for (const LivenessEpoch& node : matches.nodes) {
+  for (const auto& [node, qos0] : matches.nodes) {
     BOOST_REQUIRE(found.insert(Model::liveness_epoch_text(node)).second);
   }
   for (const std::string& inbox : texts(matches.inboxes.get())) {

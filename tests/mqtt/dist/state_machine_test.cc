@@ -74,7 +74,7 @@ BOOST_AUTO_TEST_CASE(node_routes) {
   BOOST_CHECK(add(machine, route) == RouteResult::unchanged);
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
-  BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
+  BOOST_CHECK(matches.nodes == std::vector{NodeReceiver{epoch(1)}});
   machine.snapshot().match("u", "a/b", matches);
   BOOST_CHECK(matches.empty());
   BOOST_CHECK(remove(machine, route) == RouteResult::done);
@@ -227,7 +227,7 @@ BOOST_AUTO_TEST_CASE(overlapping_filters_give_each_receiver_once) {
   add(machine, {"t", "a/+", GroupReceiver{"g", SessionMember{epoch(1), 1}}});
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
-  BOOST_CHECK(matches.nodes == std::vector<LivenessEpoch>{epoch(1)});
+  BOOST_CHECK(matches.nodes == std::vector{NodeReceiver{epoch(1)}});
   const std::vector<std::string> want{"b 1 q1", "c 5 q2", "d 5 q2"};
   BOOST_TEST(texts(matches.inboxes.get()) == want);
   // One group name used with two filters makes two separate groups [MQTT-4.8.2].

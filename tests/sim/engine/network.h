@@ -34,6 +34,7 @@ struct NetworkOptions {
   std::uint32_t reset_per_mille = 0;      ///< share of stream messages that trigger a reset
   /// One in this many connection resets goes unnoticed by a machine for up to 3 s. 0 disables this.
   std::uint32_t half_open_one_in = 8;
+  std::uint64_t bytes_per_s = 0;  ///< for the bulk frames of MqttLinks; 0: no limit
 };
 
 class Network {

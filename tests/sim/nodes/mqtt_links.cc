@@ -23,6 +23,7 @@ NetworkOptions without_half_open(NetworkOptions options) {
 
 MqttLinks::MqttLinks(Scheduler& scheduler, Random random, const NetworkOptions& options)
     : scheduler_(scheduler),
+      options_(options),
       random_(random),
       network_(scheduler, random_.fork(), without_half_open(options),
                [this](Machine machine, Machine peer) { broken(machine, peer); }) {}
@@ -95,21 +96,65 @@ void MqttLinks::broken(Machine machine, Machine peer) {
 }
 
 bool MqttLinks::send(Machine from, Machine to, bool control, std::size_t bytes,
-                     std::function<void()> deliver) {
+                     std::function<void()> deliver, std::uint16_t port) {
   const std::uint64_t number = sides_[{from, to}].number;
   if (number == 0) return false;
   flush(from, to);
   if (!control) sides_[{from, to}].bulk = scheduler_.now();
-  const Micros extra = bytes / 100;  // 100 MB/s
-  network_.send(from, to, control ? 0 : 1, extra,
-                [this, from, to, number, control, deliver = std::move(deliver)] {
-                  Side& side = sides_[{to, from}];
-                  if (side.number != number) return;
-                  side.heard = scheduler_.now();
-                  if (!control) side.bulk = side.heard;
-                  deliver();
-                });
+  auto arrive = [this, from, to, number, control, deliver = std::move(deliver)] {
+    Side& side = sides_[{to, from}];
+    if (side.number != number) return;
+    side.heard = scheduler_.now();
+    if (!control) side.bulk = side.heard;
+    deliver();
+  };
+  if (control || !is_thin()) {
+    network_.send(from, to, control ? 0 : 1, bytes / 100, std::move(arrive));  // 100 MB/s
+    return true;
+  }
+  auto& ports = sides_[{from, to}].ports;
+  const bool was_empty = ports.empty();
+  ports[port].push_back({scheduler_.now(), bytes, std::move(arrive)});
+  if (was_empty) take_turn(from, to, port);
   return true;
+}
+
+/// Sends a piece of the port's first frame, and goes on with the next port.
+void MqttLinks::take_turn(Machine from, Machine to, std::uint16_t port) {
+  Side& side = sides_[{from, to}];
+  const std::size_t bytes =
+      std::min<std::size_t>(side.ports[port].front().bytes, gossip::LinkFlow::kLeastWindow / 4);
+  scheduler_.after(bytes * kSecond / options_.bytes_per_s, [this, &side, from, to, port, bytes,
+                                                            number = side.number] {
+    if (side.number != number) return;
+    bulk_bytes_ += bytes;
+    std::deque<Queued>& frames = side.ports[port];
+    side.delay.add(scheduler_.now() - frames.front().since, scheduler_.now());
+    if ((frames.front().bytes -= bytes) == 0) {
+      network_.send(from, to, 1, 0, std::move(frames.front().arrive));
+      frames.pop_front();
+    }
+    if (frames.empty()) side.ports.erase(port);
+    const auto next = side.ports.upper_bound(port);
+    if (!side.ports.empty())
+      take_turn(from, to, (next == side.ports.end() ? side.ports.begin() : next)->first);
+  });
+}
+
+LinkState MqttLinks::link(Machine at, Machine peer, std::uint16_t port) const {
+  LinkState link;
+  if (!is_thin()) return link;
+  const Micros now = scheduler_.now();
+  for (const auto& [ends, side] : sides_) {
+    if (ends.first != at || (peer != 0 && ends.second != peer) || side.number == 0) continue;
+    link.round_trip_us = 2 * options_.delay_min;
+    link.delay_us = std::max(link.delay_us, link.round_trip_us + side.delay.at(now) +
+                                                sides_.at({ends.second, at}).delay.at(now));
+    if (!side.ports.contains(port)) continue;
+    link.queued_us = now - side.ports.at(port).front().since;
+    for (const Queued& one : side.ports.at(port)) link.queued_bytes += one.bytes;
+  }
+  return link;
 }
 
 bool MqttLinks::send_soon(Machine from, Machine to, std::function<void()> deliver) {

@@ -198,8 +198,12 @@ void MqttNode::ask_inboxes(Actor requester, broker::InboxRequest inbox_request) 
 /// is the channel number, modulo that node's loop count.
 void MqttNode::send_to_nodes(broker::Ready& ready) {
   const auto send = [this](NodeId to, std::uint16_t channel, const auto& what) {
+    constexpr std::uint16_t kPort = 16;
+    std::size_t bytes = cluster_.links.is_thin() ? 100 : 500;
+    if constexpr (requires { what.items; })
+      bytes += cluster_.links.is_thin() ? what.items.size() : 0;
     cluster_.links.send(
-        machine(), static_cast<Machine>(to.value), false, 500,
+        machine(), static_cast<Machine>(to.value), false, bytes,
         [&node = cluster_.node(to), channel, what] {
           if constexpr (std::is_same_v<std::decay_t<decltype(what)>, wire::DeliveryBatch>) {
             if (!node.state().has_epoch()) return node.answer_for_earlier_epoch(what);
@@ -207,7 +211,8 @@ void MqttNode::send_to_nodes(broker::Ready& ready) {
           if (node.loops_.empty()) return;  // the receiving node has no event loops at the moment
           const auto loop = static_cast<std::uint16_t>(channel % node.loops_.size());
           node.tell(loop, [what](broker::Broker& broker) { broker.on_frame(what); });
-        });
+        },
+        kPort + channel);
   };
   for (const wire::DeliveryBatch& batch : ready.delivery_batches)
     send(batch.to.node, batch.channel, batch);

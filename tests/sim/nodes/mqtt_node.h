@@ -295,6 +295,9 @@ class MqttNode final : private broker::Shared {
   std::uint32_t nodes() const override {
     return static_cast<std::uint32_t>(cluster_.in_use().size());
   }
+  std::uint64_t delay_us(NodeId node) const override {
+    return cluster_.links.link(machine(), static_cast<Machine>(node.value)).delay_us;
+  }
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;
   broker::Leases leases() const override;

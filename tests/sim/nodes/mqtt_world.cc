@@ -333,6 +333,10 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.delay_spread = options.network.delay_min * random.between(1, 6);
   options.network.slow_per_mille = random.one_in(3) ? 5 : 0;
   options.network.reset_per_mille = 0;
+  if (options.seed / 100'000 % 10 != 4) return;
+  options.network.delay_min = random.between(5, 75) * kMillisecond;
+  options.network.delay_spread = options.network.delay_min / 8;
+  options.network.bytes_per_s = 125'000 << random.below(5);
 }
 
 /// For seeds from here up to kFirstSeedOfGathering, the `members` simulation grows and shrinks.
@@ -359,7 +363,7 @@ void draw_groups(MqttOptions& options) {
   mqtt.max_group_bytes = std::uint64_t{1} << random.between(10, 13);
   // Keep the default timeout if other workloads run, too, because their readers are slower.
   if (options.seed < kFirstSeedOfGroups) return;
-  mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
+  mqtt.slow_receiver_timeout_ms = static_cast<std::int32_t>(random.between(100, 2000));
 }
 
 void keep_presence(MqttOptions& options) {
@@ -477,7 +481,7 @@ void change_members(MqttOptions& options) {
   options.loads = {};
   options.node.traced = kOfFullQueues;
   config.mqtt.max_queued_messages = static_cast<std::uint32_t>(random.between(5, 100));
-  config.mqtt.slow_receiver_timeout_ms = static_cast<std::uint32_t>(random.between(100, 2000));
+  config.mqtt.slow_receiver_timeout_ms = static_cast<std::int32_t>(random.between(100, 2000));
 }
 
 std::string describe(const MqttOptions& options) {

@@ -6,6 +6,7 @@
 #include "config/base/assert.h"
 #include "kv/host/store_id.h"
 #include "kv/range/read_stores.h"
+#include "kv/wire/store_codec.h"
 #include "tests/sim/nodes/node_control.h"
 
 namespace skald::sim {
@@ -207,8 +208,10 @@ bool MqttNode::StoreShell::send(const host::Frame& frame) {
     return true;
   }
   if (is_lazy) return links.send_soon(node_.machine(), to, std::move(arrive));
-  return links.send(node_.machine(), to, frame.channel == host::Frame::Channel::control, 200,
-                    std::move(arrive));
+  const bool control = frame.channel == host::Frame::Channel::control;
+  return links.send(node_.machine(), to, control,
+                    links.is_thin() && !control ? wire::encode(frame.body).size() : 200,
+                    std::move(arrive), static_cast<std::uint16_t>(kind_));
 }
 
 void MqttNode::StoreShell::use_disks(stores::Ready& ready) {

@@ -78,6 +78,10 @@ class MqttNode::StoreShell final : private stores::Node {
   std::uint64_t silent_us(NodeId node) const override {
     return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
   }
+  LinkState link(NodeId node) const override {
+    return node_.cluster_.links.link(node_.machine(), static_cast<Machine>(node.value),
+                                     static_cast<std::uint16_t>(kind_));
+  }
   bool network_is_idle() const override { return node_.cluster_.links.is_idle(node_.machine()); }
   /// Like a real node's, the last measurement is corrected by the node's own writes since.
   host::DiskRoom disk_room() const override {

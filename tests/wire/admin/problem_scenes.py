@@ -243,18 +243,37 @@ def scene_of_lost_nodes():
         witness.sees_none()
 
 
+def scene_of_a_long_and_thin_link():
+    cluster = Cluster(2, loops=1, start=False, hosts=Links.HOSTS)
+    with Links(cluster) as links, cluster:
+        cluster.start_all()
+        witness = Witness(cluster.data(0))
+        links.delay(1, 0.04)
+        witness.sees(node_far="node1 and node2")
+        links.delay(1, 0)
+        writer = cluster.nodes[0].client("writer")
+        cluster.nodes[1].subscriber("video")
+        links.between[0, 1].bytes_per_s = 50_000
+        with repeated(lambda: writer.send(publish("video", bytes(20_000))), 0.1):
+            witness.sees(link_crowded="node1 and node2")
+        links.between[0, 1].bytes_per_s = 0
+        cluster.nodes[1].forget_clients()
+        witness.sees_none("link_crowded", "node_far")
+
+
 def scene_of_zones():
     with Cluster(4, loops=1, start=False) as cluster:
         for index, zone in enumerate(("east", "east", "west")):
             cluster.configure(index, cluster.seeds[:3])
-            cluster.start(index, env={"node.zone": zone})
+            cluster.start(index, env={"node.zone": zone, "cluster.leader_zone": "north"})
         until(lambda: cluster.has_voters(3), "all nodes vote", 120)
         witness = Witness(cluster.data(0))
-        witness.sees(zone_majority="east")
-        cluster.start(3, env={"node.zone": "north", "node.disk_reserve_bytes": 1 << 40})
+        witness.sees(zone_majority="east", zone_unknown="north")
+        north = {"node.zone": "north", "cluster.leader_zone": "north"}
+        cluster.start(3, env={**north, "node.disk_reserve_bytes": 1 << 40})
         witness.sees(disk_full="node4")
         cluster.nodes[3].stop()
-        cluster.start(3, env={"node.zone": "north"})
+        cluster.start(3, env=north)
         witness.sees_none()
 
 

@@ -38,9 +38,11 @@ def leave_sessions(broker, names, expiry):
         client.send(connect(name, 5, clean=False, properties=prop(0x11, expiry),
                             will=("gone", name, 0, False, prop(0x18, NEVER))) +
                     subscribe(1, (f"mine/{name}", 1)))
-        while client.next().type != 9:  # what waited for an older one of that name comes first
+        while client.next().type != 9:
             pass
-        leave(client)
+        client.send(disconnect(client.version))
+        while client.receive():  # what waited for an older one of that name may follow the SUBACK
+            pass
         client.close()
         broker.clients.remove(client)
 

@@ -1,15 +1,16 @@
 """Clusters whose nodes are far apart, or behind a link that is thin or fails for a moment."""
+import os
 import time
 from concurrent import futures
 
 from tests.wire.admin.ctl_test import READY
 from tests.wire.cluster.capacity_test import EDGE
-from tests.wire.distance.scenes import (alarm_delays, closed_links, is_served, leader_zone, leaders,
-                                        take, three_nodes, viewing)
+from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
+                                        leader_zone, leaders, numbered, take, three_nodes, viewing)
 from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import check, elapse, equal, until
-from tools.testbed.packets import publish
+from tools.testbed.packets import PUBACK, publish, suback, subscribe
 
 OWN = brokers(None)
 
@@ -91,6 +92,40 @@ def test_an_outage_of_two_seconds_publishes_no_will():
         watcher.send(publish("wills", "end"))
         equal(list(iter(lambda: take(watcher), b"end")), [], "wills")
         check(all(map(is_served, devices)), "the node has closed its clients")
+
+
+@slow
+@OWN
+def test_an_outage_does_not_count_as_a_crowded_link():
+    with three_nodes() as cluster, futures.ThreadPoolExecutor() as threads:
+        reader, writer = cluster.nodes[2].subscriber("readings"), cluster.nodes[0].client()
+        threads.submit(interrupt, cluster.network.around(2), 1.5)
+        for payload in numbered(20, 20_000):
+            writer.send(publish("readings", payload))
+            elapse(0.1)
+        equal([int(take(reader)[-9:]) for _ in range(20)], list(range(20)), "the messages")
+
+
+@slow
+@OWN
+@memory(100)
+def test_acks_wait_for_a_crowded_link():
+    """Each way, the message takes longer than any ack may otherwise."""
+    with three_nodes() as cluster:
+        near, _, far = cluster.nodes
+        readers = [far.subscriber(("out", 1)), near.client("in", **PERSISTENT)]
+        readers[1].exchange(subscribe(1, ("in", 1)), suback(1, 1))
+        writers, payload = {"out": near.client(), "in": far.client()}, os.urandom(2_200_000)
+        wait_until_it_may_stop(cluster, 1)
+        cluster.network.around(2).set(round_trip_ms=30, rate_kbit=1000, queue_s=2)
+        for topic, writer in writers.items():
+            writer.send(publish(topic, payload, 1, 1))
+        until(lambda: run("ctl", "--data", cluster.data(1), "may-stop", "node2")[0] != 0,
+              "the node behind that link cannot stand in for another")
+        for writer in writers.values():
+            ack = writer.next(2 * READY)
+            equal((ack.type, ack.reason), (PUBACK, 0), "the answer")
+        check(all(take(reader) == payload for reader in readers), "the payloads")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """`skald ctl recover` after nodes are lost for good, while copies that do not vote survive."""
 from tests.wire.admin.ctl_test import READY, ask
 from tests.wire.cluster.capacity_test import EDGE, Growing
-from tests.wire.distance.scenes import leaders, take
+from tests.wire.distance.scenes import leaders, take, three_nodes
 from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.process.node_test import run
 from tools.testbed import equal, fleet, until
@@ -76,6 +76,24 @@ def test_recover_beside_a_fourth_core_node():
 @memory(100)
 def test_recover_beside_an_edge_node():
     two_voters_of_four_nodes_die(EDGE)
+
+
+@slow
+@OWN
+@memory(100)
+def test_an_edge_node_with_the_best_copy_passes_its_vote_on():
+    with three_nodes(hosts=4) as cluster:
+        cluster.add([3], env=EDGE)
+        cluster.network.around(2).set(down=True)
+        cluster.nodes[2].wait_for_log("lost node4")
+        cluster.nodes[0].client().ask(publish("late", "kept", 1, 1, retain=True))
+        cluster.network.all().set(down=True)
+        cluster.network.between(2, 3).set(down=False)
+        until(lambda: len(cluster.nodes[2].logged("connected to node4")) > 1, "the survivors meet")
+        recover(cluster, [0, 1], 2)
+        until(lambda: set(leaders(cluster, 2)) == {2}, "the core node leads", READY)
+        cluster.kill(3)
+        equal(take(cluster.nodes[2].subscriber("late")), b"kept", "the last retained message")
 
 
 @slow
