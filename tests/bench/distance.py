@@ -126,7 +126,7 @@ def idle():
         links.set(round_trip_ms=2)
         elapse(8)
         before, began = links.counters().bytes, time.monotonic()
-        elapse(12)
+        elapse(60)  # the journal writes once a minute
         return (links.counters().bytes - before) / (time.monotonic() - began) * 86_400 / 1e9
 
 
