@@ -4,7 +4,7 @@ from tests.wire.cluster.capacity_test import EDGE, Growing
 from tests.wire.distance.scenes import leaders, take, three_nodes
 from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.process.node_test import run
-from tools.testbed import equal, fleet, until
+from tools.testbed import WireError, equal, fleet, until
 from tools.testbed.packets import puback, publish
 
 OWN = brokers(None)
@@ -24,6 +24,16 @@ def fill(cluster):
                       for name, entry in wanted), "all copies have caught up")
 
 
+def until_answered(condition, what):
+    """A node whose liveness epoch has ended restarts itself, and has no `ctl` for a moment."""
+    def holds():
+        try:
+            return condition()
+        except WireError:
+            return False
+    until(holds, what, READY)
+
+
 def recover(cluster, lost, asked):
     """One call must be enough."""
     def misses_them(index):
@@ -32,13 +42,13 @@ def recover(cluster, lost, asked):
 
     for index in lost:
         cluster.kill(index)
-    until(lambda: all(map(misses_them, cluster.live())), "they are taken for dead", READY)
+    until_answered(lambda: all(map(misses_them, cluster.live())), "they are taken for dead")
     code, out, error = run("ctl", "--data", cluster.data(asked), "recover", "--yes")
     equal(code, 0, f"exit code of `recover`: {out}{error}")
-    until(lambda: set(leaders(cluster, asked)) <= set(cluster.live()),
-          f"each range has a leader, after `recover` said: {out}")
-    until(lambda: not any(ask(cluster.data(index), "status")["waits"] for index in cluster.live()),
-          "the survivors serve")
+    until_answered(lambda: set(leaders(cluster, asked)) <= set(cluster.live()),
+                   f"each range has a leader, after `recover` said: {out}")
+    until_answered(lambda: not any(ask(cluster.data(index), "status")["waits"]
+                                   for index in cluster.live()), "the survivors serve")
 
 
 def check_intact(cluster):
@@ -91,7 +101,8 @@ def test_an_edge_node_with_the_best_copy_passes_its_vote_on():
         cluster.network.between(2, 3).set(down=False)
         until(lambda: len(cluster.nodes[2].logged("connected to node4")) > 1, "the survivors meet")
         recover(cluster, [0, 1], 2)
-        until(lambda: set(leaders(cluster, 2)) == {2}, "the core node leads", READY)
+        until_answered(lambda: set(leaders(cluster, 2)) == {2}, "the core node leads")
+        cluster.wait_until_ready()
         cluster.kill(3)
         equal(take(cluster.nodes[2].subscriber("late")), b"kept", "the last retained message")
 

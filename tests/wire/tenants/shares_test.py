@@ -163,7 +163,8 @@ def test_wills_do_not_grow_the_retained_messages_of_a_full_tenant(count):
 @slow
 @on_one_and_three
 def test_wills_that_come_together_share_one_allowance(count):
-    with Tenants(count, 1 << 20) as site:
+    waits = "[mqtt]\nslow_receiver_timeout_ms = 5000\n"  # or a late watcher loses QoS 0
+    with Tenants(count, 1 << 20, waits) as site:
         watcher = site.login("red")
         subscribe_all(watcher, ("w/#", 0), codes=[0])
         site.fill_with_retained()
