@@ -1,4 +1,4 @@
-// What a node's network has measured about its link to one other node. Times are those of
+// Holds the measurements of a node's link to one other node. Times are those of
 // kv/timing.h. Without a link, all is 0.
 #pragma once
 

@@ -219,6 +219,9 @@ class Session {
   /// Call when a permission lookup has finished. Messages that waited for it proceed with the next
   /// flush.
   void rights_known() { awaits_rights_ = false; }
+  /// While the output is held, messages wait at their sources, where their expiry counts down.
+  void set_output_held(bool is_held) { is_output_held_ = is_held; }
+  bool is_output_held() const { return is_output_held_; }
   /// Nobody waits for a slow session. While it is behind, it drops QoS 0. Unless it is slow only
   /// for `qos0`, it also drops the other messages that its queue has no room for.
   void set_slow(bool slow, bool qos0 = false) { (qos0 ? slow_for_qos0_ : slow_) = slow; }
@@ -615,8 +618,9 @@ class Session {
   bool slow_for_qos0_ = false;
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits for a permission lookup
-  bool bridge_ = false;
   bool has_sent_claim_ = false;
+  bool bridge_ : 1 = false;
+  bool is_output_held_ : 1 = false;
   bool clean_start_ : 1 = true;
   bool expiry_was_zero_ : 1 = true;  // the CONNECT requested a session expiry of 0
   bool request_problem_information_ : 1 = true;

@@ -29,6 +29,7 @@ bool Session::may_take_slot(Source source) const {
 
 /// True if the output has at most `full_bytes`, or the source has its turn.
 bool Session::may_write(Source source, std::size_t full_bytes) {
+  if (is_output_held_) return false;
   return output_.size() <= full_bytes ||
          scheduler().may_write(source, output_.size(), quantum_bytes());
 }

@@ -548,6 +548,11 @@ const std::vector<Case> kBadCases = {
 101 puback c=2 m=1
 9000 deliver c=1 m=1 t=a/b q=1 p=1 x=60
 )")},
+    {"the expiry of an unacknowledged message does not count down", "I12", setup(R"(
+100 pub c=2 m=1 t=a/b q=0 x=60
+101 close c=2 srv
+9000 deliver c=1 m=1 t=a/b q=0 x=60
+)")},
     {"a session outlives its expiry", "I12", setup(R"(
 100 disconnect c=1 exp=3
 101 close c=1

@@ -352,12 +352,12 @@ void Connection::writable() {
 }
 
 void Connection::hold_output() {
-  holds_output_ = true;
+  session_.set_output_held(true);
   ++owed.asked;
 }
 
 void Connection::release_output() {
-  holds_output_ = false;
+  session_.set_output_held(false);
   ++owed.answered;
   loop().dispatch.mark_dirty(session_);
 }
@@ -368,7 +368,7 @@ inline void Connection::count_output() {
 
 void Connection::flush() {
   if (phase_ == Phase::ended || phase_ == Phase::detaching) return;
-  if (writing_ || (holds_output_ && session_.state() == Session::State::connected))
+  if (writing_ || (session_.is_output_held() && session_.state() == Session::State::connected))
     return count_output();
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
   while (owed_ || !session_.output().empty()) {

@@ -243,7 +243,6 @@ class Connection : public TimingWheel::Timer {
   bool postponed_ : 1 = false;
   // True if the client has used up its OutBoundBandWidth. Writing pauses until rested() resumes it.
   bool sent_enough_ : 1 = false;
-  bool holds_output_ : 1 = false;
   bool kept_out_ : 1 = false;        // refused for now: CONNECT is retried when the timer fires
   bool ended_early_ : 1 = false;     // the client has closed while its input still waits
   bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service

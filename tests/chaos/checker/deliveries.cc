@@ -1,6 +1,7 @@
 // Checks each delivery by itself. The message must have been published (invariant I11) in the same
 // tenant (I10), match a subscription (I7, I11), and not have expired (I12).
 #include <algorithm>
+#include <map>
 
 #include "tests/chaos/checker/model.h"
 
@@ -93,7 +94,11 @@ class Deliveries {
       received = model_.time(m.ack);
     } else {
       const std::uint32_t close = model_.connections[model_.event(m.last_sent).connection].close;
-      if (close != kNone) received = model_.time(close);
+      // TCP still delivers what a client has sent before its own close, and that may take long.
+      if (close != kNone && model_.event(close).has(kByServer)) received = model_.time(close);
+      if (m.sends == 1)
+        received =
+            std::min(received, first_delivered_.try_emplace(m.first, e.time_us).first->second);
     }
     if (received == kForever) return;
     const std::uint64_t allowed = m.expiry_s * kSecond;
@@ -120,6 +125,7 @@ class Deliveries {
 
   const Model& model_;
   Report& report_;
+  std::map<std::uint32_t, std::uint64_t> first_delivered_;  // by Message::first
 };
 
 }  // namespace
