@@ -131,8 +131,6 @@ inline constexpr std::uint64_t kQuietMs = 3000;
 inline constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
 /// The pause between attempts to reopen a data store after a failed write.
 inline constexpr std::uint64_t kReopenAfterMs = 1000;
-/// With much room, a busy log is compacted at most this often.
-inline constexpr std::uint64_t kCompactLogAfterMs = 60'000;
 /// After the disk has refused a write, the ballast does not grow for this long.
 inline constexpr std::uint64_t kBallastRestsUs = 3'000'000;
 /// A store warns at most this often that a replica has no room to catch up.

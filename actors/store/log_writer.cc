@@ -191,6 +191,7 @@ void LogWriter::measure() {
   stats_.garbage.store(counters.garbage_entries, std::memory_order_relaxed);
   const store::LogStore::Size size = log_->size();
   truncated_bytes_ = size.truncated_bytes;
+  live_bytes_ = size.disk_bytes - size.truncated_bytes;
   stats_.memory_bytes.store(size.memory_bytes, std::memory_order_relaxed);
   stats_.disk_bytes.store(size.disk_bytes, std::memory_order_relaxed);
 }
@@ -269,15 +270,19 @@ void LogWriter::idle() {
   if (noted_) maybe_compact(true);
 }
 
-void LogWriter::maybe_compact(bool idle) {
+void LogWriter::maybe_compact(bool is_idle) {
   const store::LogCounters now = log_->counters();
   if (now.deleted_entries == compacted_deletes_) return;
-  const auto time = std::chrono::steady_clock::now();
-  const auto since_ms =
-      static_cast<std::uint64_t>((time - compacted_at_) / std::chrono::milliseconds(1));
   // The write-ahead log cannot be measured, so all recent writes count as garbage.
   const std::uint64_t garbage = std::max(now.bytes - compacted_bytes_, truncated_bytes_);
-  if (!disk_room_().is_log_worth_compacting(garbage, idle, since_ms)) return;
+  using enum host::DiskRoom::LogMoment;
+  const bool is_cut = std::exchange(seen_deletes_, now.deleted_entries) != now.deleted_entries &&
+                      now.garbage_entries == 0;
+  if (!disk_room_().is_log_worth_compacting(garbage, live_bytes_,
+                                            is_idle  ? idle
+                                            : is_cut ? truncated
+                                                     : busy))
+    return;
   noted_ = false;  // makes idle() look again
   {
     const std::lock_guard lock(mutex_);
@@ -286,10 +291,9 @@ void LogWriter::maybe_compact(bool idle) {
   truncated_bytes_ = 0;
   compacted_bytes_ = now.bytes;
   compacted_deletes_ = now.deleted_entries;
-  compacted_at_ = time;
-  compactor_.submit([this] {
+  compactor_.submit([this, is_idle] {
     static_cast<void>(log_->compact());  // if this fails, the next write reports it
-    release_free_memory();               // the compaction has freed a memtable
+    if (is_idle) release_free_memory();  // the compaction has freed a memtable
     {
       const std::lock_guard lock(mutex_);
       compacting_ = false;

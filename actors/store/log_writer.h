@@ -84,7 +84,7 @@ class LogWriter {
                                     const range::AppliedIndexes& applied);
   void finish(const std::deque<Job>& done);
   void idle();
-  void maybe_compact(bool idle);
+  void maybe_compact(bool is_idle);
 
   const std::unique_ptr<store::LogStore> log_;
   LogStats& stats_;
@@ -101,8 +101,9 @@ class LogWriter {
   bool noted_ = true;
   std::uint64_t compacted_bytes_ = 0;  // the total bytes written before the last compaction
   std::uint64_t truncated_bytes_ = 0;  // see LogStore::Size
+  std::uint64_t live_bytes_ = 0;       // the rest of its tables
+  std::uint64_t seen_deletes_ = 0;
   std::uint64_t compacted_deletes_ = UINT64_MAX;  // a previous run may have deleted entries
-  std::chrono::steady_clock::time_point compacted_at_{};
   std::chrono::steady_clock::time_point measured_at_{};
   Background compactor_;  // not shared with the stores, whose compactions can take minutes
   std::thread thread_;

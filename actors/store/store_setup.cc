@@ -88,7 +88,7 @@ StoreSetup::StoreSetup(NodeState& node, StoreKind kind, std::unique_ptr<store::D
   options.store.name = store_name(kind);
   options.store.alone = node.network == nullptr;
   options.store.in_memory = in_memory;
-  options.store.flush_bytes = host::buffers_for(node.options.node.disk_reserve_bytes).log;
+  options.store.flush_bytes = host::buffers_for(node.options.node.disk_reserve_bytes).flush;
   options.store.commit_interval_us = std::uint64_t{1000} * node.options.store.commit_interval_ms;
   options.store.seed = random_u64();
   service = stores::make_service(std::move(options), *data, *environment);

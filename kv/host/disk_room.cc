@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "kv/host/guards.h"
-#include "kv/timing.h"
 
 namespace skald::host {
 
@@ -14,7 +13,7 @@ constexpr std::uint64_t kMebibyte = 1 << 20;
 constexpr std::uint64_t kBallastUnit = 8 * kMebibyte;
 /// The garbage at which the log is compacted if there is much room.
 constexpr std::uint64_t kLogIdleBytes = 4 * kMebibyte;
-constexpr std::uint64_t kLogBusyBytes = 256 * kMebibyte;
+constexpr std::uint64_t kLogBusyBytes = 128 * kMebibyte;
 /// The rate of writes that wait for compactions.
 constexpr std::uint64_t kDelayedBytesPerS = kMebibyte;
 
@@ -81,11 +80,11 @@ std::uint64_t DiskRoom::ballast_after_refusal(std::uint64_t bytes) const {
   return above(ballast, std::max(bytes, kMebibyte));
 }
 
-bool DiskRoom::is_log_worth_compacting(std::uint64_t garbage, bool is_idle,
-                                       std::uint64_t since_ms) const {
+bool DiskRoom::is_log_worth_compacting(std::uint64_t garbage, std::uint64_t live,
+                                       LogMoment moment) const {
   if (garbage >= garbage_max()) return true;
-  if (is_idle) return garbage >= kLogIdleBytes;
-  return garbage >= kLogBusyBytes && since_ms >= timing::kCompactLogAfterMs;
+  if (moment == LogMoment::busy || garbage < live / 2) return false;
+  return garbage >= (moment == LogMoment::idle ? kLogIdleBytes : kLogBusyBytes);
 }
 
 /// A compaction rewrites four memtables and the 10 MB of level 1, or up to 25 tables, and deletes
@@ -95,7 +94,10 @@ DiskBuffers buffers_for(std::uint64_t reserve) {
   const auto data = static_cast<std::size_t>(
       std::clamp(above(reserve, 32 * kMebibyte) / 7, kMebibyte, 32 * kMebibyte));
   const auto table = static_cast<std::size_t>(std::clamp(reserve / 64, kMebibyte, 16 * kMebibyte));
-  return {.log = 2 * data, .data = data, .table = table};
+  return {.log = 2 * data,
+          .data = data,
+          .table = table,
+          .flush = std::min<std::size_t>(2 * data, 32 * kMebibyte)};
 }
 
 }  // namespace skald::host

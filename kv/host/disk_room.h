@@ -49,17 +49,19 @@ struct DiskRoom {
   /// The size of the ballast after the disk has refused an own write of `bytes`.
   std::uint64_t ballast_after_refusal(std::uint64_t bytes) const;
 
-  /// True if the log should be compacted, given an estimate of its deleted entries and the time
-  /// since its last compaction.
-  bool is_log_worth_compacting(std::uint64_t garbage, bool is_idle, std::uint64_t since_ms) const;
+  /// A compaction rewrites the live entries, which are fewest just after a truncation.
+  enum class LogMoment : std::uint8_t { busy, truncated, idle };
+  /// True if the log should be compacted, given estimates of its deleted and its live entries.
+  bool is_log_worth_compacting(std::uint64_t garbage, std::uint64_t live, LogMoment moment) const;
 };
 
 /// The sizes of LevelDB's buffers and tables, such that its flushes and compactions fit into the
 /// ballast.
 struct DiskBuffers {
-  std::size_t log = 0;  ///< the log's memtable; a store is also flushed after this much log
+  std::size_t log = 0;  ///< the log's memtable
   std::size_t data = 0;
   std::size_t table = 0;
+  std::size_t flush = 0;  ///< a store is flushed after this much log
 };
 DiskBuffers buffers_for(std::uint64_t reserve);
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kv/host/guards.h"
+#include "kv/host/replica.h"
 #include "kv/timing.h"
 
 namespace skald::host {
@@ -16,7 +17,7 @@ constexpr std::size_t kFlushQuietBytes = 64 << 10;
 /// The flush threshold is divided by this under modest load, that is, when the last flush began at
 /// least timing::kQuietMs ago. Smaller flushes limit heap fragmentation: freed log entries and
 /// memtables leave holes between long-lived objects, and those holes cannot be returned to the OS.
-constexpr std::size_t kModestShare = 8;
+constexpr std::size_t kModestShare = 4;
 /// A compaction is due after this many keys have been erased. kCompactAfterErased always applies.
 /// The lower kCompactQuietErased applies only when the store is quiet, and only if the compaction
 /// would rewrite at most kCompactRewrites times the bytes logged since the last one.
@@ -39,6 +40,11 @@ constexpr std::uint64_t kBulkFlushes = 2;
 /// The maximum number of key prefixes for which we track erased large records. If the table is
 /// full, a new prefix is ignored; it gets another chance when its next record is erased.
 constexpr std::size_t kBulkPrefixes = 256;
+/// From this much garbage and a quarter of the store on, compactions take the time that they need.
+/// At twice as much, writers are slowed.
+constexpr std::uint64_t kMuchGarbageBytes = 256 << 20;
+/// They are also slowed if the log for this many flushes has gathered during one.
+constexpr std::size_t kBehindFlushes = 2;
 constexpr std::uint64_t kGarbageAtOnce = 1000;
 constexpr store::Space kLastSpace = UINT32_MAX - 1;
 /// Memory is returned to the OS after this many bytes of log have been freed. The first threshold
@@ -51,10 +57,10 @@ constexpr std::size_t kEntryBytes = 128;
 }  // namespace
 
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
+  if (piece.compact && !piece.through) return data.compact_some(*piece.compact);
   if (piece.compact || piece.verifies) {
-    const Status done = piece.verifies
-                            ? data.verify_next()
-                            : data.compact(*piece.compact, piece.through.value_or(*piece.compact));
+    const Status done =
+        piece.verifies ? data.verify_next() : data.compact(*piece.compact, *piece.through);
     if (!done) return done.error();
     return std::optional<store::Garbage>();
   }
@@ -96,13 +102,15 @@ std::size_t Maintenance::logged(const store::WriteSet& set, std::uint64_t now_ms
   return bytes;
 }
 
-void Maintenance::applied(const store::DataBatch& batch) {
+void Maintenance::applied(const store::DataBatch& batch, const Replica* replica) {
   for (const store::DataWrite& write : batch.writes) {
     if (write.is_new) continue;
     erased_ += write.value ? 0 : 1;
     Sampler& sampler = write.value ? overwrites_ : erases_;
     if (++sampler.seen < sampler.next) continue;
-    tick_garbage_bytes_ += sampler.step * data_.stored_bytes(write.space, write.key);
+    const bool exists =
+        !write.value && replica != nullptr && !replica->bulk_prefix(write.key).empty();
+    tick_garbage_bytes_ += sampler.step * data_.stored_bytes(write.space, write.key, exists);
     sampler.step = 1 + sampler.seen / 4;
     sampler.next += sampler.step;
   }
@@ -144,7 +152,24 @@ bool Maintenance::is_quiet(std::uint64_t now_ms) const {
   return now_ms >= logged_ms_ + timing::kQuietMs;
 }
 
-void Maintenance::tick(std::uint64_t now_ms, const DiskRoom& room) {
+/// Records that garbage has gone without a compaction of the whole store.
+void Maintenance::reclaimed(std::uint64_t bytes) {
+  if (bytes == 0) return;
+  garbage_bytes_ -= std::min(garbage_bytes_, bytes);
+  expired_bytes_ -= std::min(expired_bytes_, bytes);
+  // If the estimate was too low, that has taken other garbage out of it, too. So a quiet store
+  // compacts all the same, provided that little is left beside what was freed.
+  logged_bytes_ = std::max(logged_bytes_, bytes);
+  erased_ = std::max(erased_, kCompactQuietErased);
+}
+
+/// True if there is much garbage, and it amounts to so many quarters of the store.
+bool Maintenance::garbage_exceeds(std::uint64_t quarters) {
+  return garbage_bytes_ >= quarters * kMuchGarbageBytes &&
+         garbage_bytes_ >= replica_bytes() / 4 * quarters;
+}
+
+void Maintenance::count_garbage(std::uint64_t now_ms) {
   erases_ = overwrites_ = {};
   if (tick_garbage_bytes_ >= kMuchErasedBytes) much_erased_ms_ = now_ms;
   garbage_bytes_ += std::exchange(tick_garbage_bytes_, 0);
@@ -152,6 +177,14 @@ void Maintenance::tick(std::uint64_t now_ms, const DiskRoom& room) {
     garbage_bytes_ += std::exchange(pinned_bytes_, 0);
   const std::uint64_t cancelled_before = std::exchange(cancelled_, data_.cancelled_deletes());
   erased_ -= std::min(erased_, cancelled_ - cancelled_before);
+  const std::uint64_t freed_before = std::exchange(blobs_freed_, data_.freed_bytes());
+  reclaimed(blobs_freed_ - freed_before);
+}
+
+void Maintenance::tick(std::uint64_t now_ms, const DiskRoom& room) {
+  count_garbage(now_ms);
+  is_behind_ = (is_flushing_ && unflushed_bytes_ >= kBehindFlushes * flush_bytes_) ||
+               (is_tidying_ && garbage_exceeds(2));
   const bool is_modest = now_ms - flushed_ms_ >= timing::kQuietMs;
   const bool much = unflushed_bytes_ >= flush_bytes_ / (is_modest ? kModestShare : 1) ||
                     unflushed_bytes_ >= room.garbage_max();
@@ -192,7 +225,8 @@ std::uint64_t Maintenance::replica_bytes() {
 }
 
 bool Maintenance::is_worth_compacting(std::uint64_t now_ms) {
-  if (garbage_bytes_ >= room_.garbage_max()) return now_ms >= urgent_not_before_ms_;
+  if (garbage_bytes_ >= room_.garbage_max() || garbage_exceeds(1))
+    return now_ms >= urgent_not_before_ms_;
   if (now_ms < compact_not_before_ms_) return false;
   if (erased_ >= kCompactAfterErased) return true;
   if (room_.is_full()) return erased_ > 0;
@@ -235,6 +269,7 @@ void Maintenance::plan_compaction() {
 
 void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
   room_ = room;
+  data_.limit_garbage(room.garbage_max() / 2);
   if (is_tidying_) return;
   bulk_under_way_ = next_bulk(now_ms);
   if (!bulk_under_way_ && to_compact_.empty() && is_worth_compacting(now_ms)) {
@@ -244,7 +279,7 @@ void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
     plan_compaction();
   }
   if (bulk_under_way_) {
-    ready_.tidy = Tidy{bulk_under_way_};
+    ready_.tidy = Tidy{bulk_under_way_, bulk_under_way_};
   } else if (!to_compact_.empty()) {
     ready_.tidy = std::move(to_compact_.back());
     to_compact_.pop_back();
@@ -268,12 +303,7 @@ void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_
     // Pause longer if the interval is still large. That happens when a backup still reads the
     // erased records, or many live records lie between them.
     const std::uint64_t pauses = is_large(*bulk_under_way_) ? kCompactShare : 1;
-    const std::uint64_t freed = before - std::min(before, bulk_bytes_);
-    garbage_bytes_ -= std::min(garbage_bytes_, freed);
-    // If the estimate was too low, that has taken other garbage out of it, too. So a quiet store
-    // compacts all the same, provided that little is left beside what was freed.
-    logged_bytes_ = std::max(logged_bytes_, freed);
-    if (freed > 0) erased_ = std::max(erased_, kCompactQuietErased);
+    reclaimed(before - std::min(before, bulk_bytes_));
     bulk_not_before_ms_ = now_ms + pauses * (now_ms - piece_began_ms_);
     return;
   }

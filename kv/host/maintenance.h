@@ -18,8 +18,10 @@
 
 namespace skald::host {
 
-/// Does the work of Ready::tidy, and may block for long. May return an interval that is now empty
-/// and worth compacting.
+class Replica;
+
+/// Does the work of Ready::tidy, and may block for long. May return an interval to compact: one
+/// that is now empty, or the rest of a large one.
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece);
 
 class Maintenance {
@@ -35,8 +37,8 @@ class Maintenance {
   std::size_t logged(const store::WriteSet& set, std::uint64_t now_ms);
   /// Records data that awaits a flush: a part of a snapshot, or entries that the last one missed.
   void staged(std::size_t bytes) { unflushed_bytes_ += bytes; }
-  /// Call it before the batch is written.
-  void applied(const store::DataBatch& batch);
+  /// Call it before the batch is written. The batch is that of `replica`, if any.
+  void applied(const store::DataBatch& batch, const Replica* replica = nullptr);
   /// Records that `write` has erased a large record. `prefix` is the result of
   /// Replica::bulk_prefix() for its key.
   void erased_bulk(const store::DataWrite& write, std::string_view prefix);
@@ -59,6 +61,8 @@ class Maintenance {
   /// True if the most recently started background job (Tidy) is a check for corruption.
   bool verifies() const { return verifies_; }
   bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
+  /// True while writes outrun flushes or compactions, and should be slowed.
+  bool is_behind() const { return is_behind_; }
   std::size_t unflushed_bytes() const { return unflushed_bytes_; }
   /// See landscape::StoreAnnouncement::logged_mib_per_s.
   std::uint32_t logged_mib_per_s(std::uint64_t now_ms) {
@@ -73,6 +77,9 @@ class Maintenance {
     std::uint64_t step = 1;  ///< the number of writes that the next sample stands for
   };
 
+  void count_garbage(std::uint64_t now_ms);
+  void reclaimed(std::uint64_t bytes);
+  bool garbage_exceeds(std::uint64_t quarters);
   bool is_quiet(std::uint64_t now_ms) const;
   void maybe_trim(std::uint64_t now_ms);
   bool is_worth_compacting(std::uint64_t now_ms);
@@ -89,6 +96,7 @@ class Maintenance {
   bool is_flushing_ = false;
   bool is_tidying_ = false;
   bool verifies_ = false;
+  bool is_behind_ = false;
   std::uint64_t began_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
   // Bytes of log entries flushed since free memory was last returned to the system.
@@ -106,6 +114,7 @@ class Maintenance {
   std::uint64_t much_erased_ms_ = 0;      // time of the last tick that added much
   std::uint64_t pinned_bytes_ = 0;        // garbage that was compacted while a snapshot was open
   std::uint64_t cancelled_ = 0;           // DataStore::cancelled_deletes() at the last tick
+  std::uint64_t blobs_freed_ = 0;         // DataStore::freed_bytes() at the last tick
   // Bytes logged since the last compaction. Starts high, because an earlier process may have left
   // much to compact.
   std::uint64_t logged_bytes_ = std::uint64_t{1} << 40;

@@ -20,7 +20,7 @@ struct Options {
   /// The bytes of log entries that the ranges apply in one step, together.
   std::size_t apply_bytes = 256 << 10;
   /// The data is flushed once this many bytes have been logged since the last flush.
-  std::size_t flush_bytes = 64 << 20;
+  std::size_t flush_bytes = 32 << 20;
   std::uint64_t commit_interval_us = 0;  ///< see kv/route/commit_interval.h
   std::uint64_t seed = 0;
 };

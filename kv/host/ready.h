@@ -38,7 +38,7 @@ struct Frame {
 /// is set, it compacts that key interval instead.
 struct Tidy {
   std::optional<store::Garbage> compact;
-  /// If set, the compaction goes on to the end of this later interval.
+  /// If set, the compaction goes on to the end of this interval. Otherwise it may leave a rest.
   std::optional<store::Garbage> through{};
   /// If true, the job only checks data for corruption, with DataStore::verify_next().
   bool verifies = false;

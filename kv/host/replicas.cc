@@ -102,10 +102,11 @@ Result<bool> Replicas::apply(store::DataStore& data, bool has_started) {
   for (const RangeId id : to_apply) {
     const std::size_t bytes = options_.apply_bytes / std::min(to_apply.size(), kApplySharesMax);
     store::DataBatch batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
-    maintenance_.applied(batch);
+    maintenance_.applied(batch, find(id));
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
     Replica& replica = *find(id);
+    data.note_level(replica.range().descriptor().level);
     for (const store::DataWrite& write : batch.writes) {
       if (write.value || options_.in_memory) continue;
       if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())

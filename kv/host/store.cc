@@ -245,14 +245,15 @@ std::uint64_t Store::longest_delay_us() const {
   return longest_us;
 }
 
-void Store::request(Requester requester, const std::vector<route::Router::Request>& requests) {
+void Store::request(Requester requester, std::vector<route::Router::Request> requests) {
   if (!host_) return;
   wake();
-  for (const route::Router::Request& request : requests) {
+  for (route::Router::Request& request : requests) {
     const NodeId at = placement_.leader_elsewhere(request.range, request.to);
     std::visit(
-        [&](const auto& body) {
-          ask({request.range, body}, {.requester = requester, .id = body.id}, at);
+        [&](auto& body) {
+          const std::uint64_t id = body.id;
+          ask({request.range, std::move(body)}, {.requester = requester, .id = id}, at);
         },
         request.body);
   }

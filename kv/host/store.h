@@ -78,7 +78,7 @@ class Store {
   /// time is stale.
   void wake();
   /// Takes the requests of a command channel. They are dropped while the store has failed.
-  void request(Requester requester, const std::vector<route::Router::Request>& requests);
+  void request(Requester requester, std::vector<route::Router::Request> requests);
   /// Sends a request to the range's leader, wherever it is. Requires: host().
   void request(wire::Request request, Done done);
   /// Sends a request to the local replica, whether it leads or not. Requires: host().

@@ -25,7 +25,7 @@ struct UserCommand {
   CommandChannelId channel;
   std::uint64_t seq = 0;
   std::uint64_t boundary_ver = 0;
-  std::string bytes;
+  std::string_view bytes;  ///< in the request, or in the decoded log entry
 
   bool operator==(const UserCommand&) const = default;
   void fields(auto& f) { f(channel, seq, boundary_ver, bytes); }

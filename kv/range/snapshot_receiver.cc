@@ -40,6 +40,7 @@ Result<SnapshotAck> SnapshotReceivers::begin(const SnapshotChunk& chunk, const S
     staging_.erase(old);
   }
   if (staging_.size() >= staged_max_) return ack(chunk, Answer::kLater, 0);
+  data_.note_level(head->descriptor.level);
   Staging staging;
   staging.to = chunk.to;
   staging.from = chunk.from;
@@ -70,6 +71,7 @@ Result<SnapshotAck> SnapshotReceivers::on_chunk(const SnapshotChunk& chunk, Stor
   store::DataBatch batch;
   for (const store::KeyValue& item : chunk.items) {
     batch.put(local ? staging.local_space : staging.space, item.key, item.value);
+    batch.writes.back().is_new = true;
   }
   if (Status s = data_.write(batch); !s.ok()) return s.error();
   ++staging.next;

@@ -28,10 +28,27 @@ constexpr Tables make_tables() {
 
 constexpr Tables kTables = make_tables();
 
+#if defined(__x86_64__)
+/// Takes whole words from the front of `data`, several times as fast as the tables.
+[[gnu::target("sse4.2")]] std::uint32_t by_processor(std::string_view& data, std::uint64_t crc) {
+  const std::size_t size = data.size() / 8 * 8;
+  for (std::size_t at = 0; at < size; at += 8) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, data.data() + at, 8);
+    crc = __builtin_ia32_crc32di(crc, word);
+  }
+  data.remove_prefix(size);
+  return static_cast<std::uint32_t>(crc);
+}
+#endif
+
 }  // namespace
 
 std::uint32_t crc32c(std::string_view data, std::uint32_t crc) {
   crc = ~crc;
+#if defined(__x86_64__)
+  if (data.size() >= 64 && __builtin_cpu_supports("sse4.2")) crc = by_processor(data, crc);
+#endif
   const char* p = data.data();
   std::size_t n = data.size();
   for (; n >= 8; n -= 8, p += 8) {

@@ -18,7 +18,8 @@
 namespace skald::store {
 namespace {
 
-constexpr int kFormat = 1;
+/// A directory has format 1 until its first blob file, so that release 1.1.0 opens it.
+constexpr int kFormat = 2;
 constexpr std::string_view kFormatWords = "skald-data-directory ";
 constexpr std::string_view kNodeWords = "skald-node ";
 constexpr std::string_view kClusterWords = "skald-cluster ";
@@ -126,6 +127,7 @@ Status DataDirectory::read_format() {
   }
   const std::optional<std::string> text = unsealed(*content);
   if (!known || version < 1 || !text.has_value()) return with_choices(file + ": damaged");
+  format_ = version;
   lines.str(*text);
   std::getline(lines, line);
   while (std::getline(lines, line)) databases_.insert(line);
@@ -133,12 +135,22 @@ Status DataDirectory::read_format() {
 }
 
 Status DataDirectory::remember(const std::string& database) {
+  const std::lock_guard lock(format_mutex_);
   databases_.insert(database);
   return write_format();
 }
 
+Status DataDirectory::announce_blobs() {
+  const std::lock_guard lock(format_mutex_);
+  if (has_announced_) return {};
+  format_ = kFormat;
+  const Status written = write_format();
+  has_announced_ = written.ok();
+  return written;
+}
+
 Status DataDirectory::write_format() {
-  std::string content = std::string(kFormatWords) + std::to_string(kFormat) + "\n";
+  std::string content = std::string(kFormatWords) + std::to_string(format_) + "\n";
   for (const std::string& name : databases_) content += name + "\n";
   return replace_file(files_, path_ + "/FORMAT", sealed(std::move(content)));
 }
@@ -341,6 +353,7 @@ Result<std::unique_ptr<DataStore>> DataDirectory::open_store(const std::string& 
   const std::string database = "stores/" + name;
   options.path = path_ + "/" + database;
   options.must_exist = databases_.contains(database);
+  options.before_blob = [this] { return announce_blobs(); };
   Result<std::unique_ptr<Engine>> engine = open_disk_engine(files_, options);
   if (!engine) return engine.error();
   if (!options.must_exist) {

@@ -20,6 +20,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -97,6 +98,7 @@ class DataDirectory {
   /// Records that a database was made, so that its absence is noticed from then on.
   Status remember(const std::string& database);
   Status write_format();
+  Status announce_blobs();
 
   FileSystem& files_;
   const std::string path_;
@@ -105,6 +107,10 @@ class DataDirectory {
   ClusterId cluster_;
   std::vector<std::string> members_;
   std::vector<std::string> removed_;
+  std::mutex
+      format_mutex_;  // guards changes of the following, because stores make blobs on their threads
+  int format_ = 1;
+  bool has_announced_ = false;
   std::set<std::string> databases_;
 };
 

@@ -140,6 +140,9 @@ std::optional<Applied> DataStore::flushed(RangeId range) const {
 }
 
 Status DataStore::flush() {
+  // Here it keeps pace with the writes. It comes first, so that the flush covers those made
+  // meanwhile.
+  if (Status s = engine_->collect_blobs(); !s) return s;
   std::map<RangeId, std::pair<ReplicaId, Applied>> covered;
   std::uint64_t batches = 0;
   {
@@ -191,8 +194,8 @@ std::uint64_t DataStore::approximate_bytes(const Garbage& first, const Garbage& 
                                     physical_end(last.space, last.interval.end));
 }
 
-std::uint64_t DataStore::stored_bytes(Space space, std::string_view key) {
-  return engine_->stored_bytes(physical_key(space, key));
+std::uint64_t DataStore::stored_bytes(Space space, std::string_view key, bool exists) {
+  return engine_->stored_bytes(physical_key(space, key), exists);
 }
 
 bool DataStore::has_snapshots() const {
@@ -254,6 +257,16 @@ Status DataStore::compact(Space space, const Interval& interval) {
 Status DataStore::compact(const Garbage& first, const Garbage& last) {
   return engine_->compact(physical_key(first.space, first.interval.begin),
                           physical_end(last.space, last.interval.end));
+}
+
+Result<std::optional<Garbage>> DataStore::compact_some(const Garbage& all) {
+  const std::string begin = physical_key(all.space, all.interval.begin);
+  const std::string end = physical_end(all.space, all.interval.end);
+  const std::string until = engine_->slice_end(begin, end);
+  const bool has_rest = until != end && until.starts_with(physical_key(all.space, {}));
+  if (Status s = engine_->compact(begin, has_rest ? until : end); !s) return s.error();
+  if (!has_rest) return std::optional<Garbage>();
+  return std::optional(Garbage{all.space, {until.substr(sizeof(Space)), all.interval.end}});
 }
 
 DataCounters DataStore::counters() const {

@@ -93,6 +93,9 @@ class DataSnapshot {
   std::shared_ptr<EngineSnapshot> snapshot_;  // null once the store has invalidated it
 };
 
+/// The level from which large values go into blob files.
+inline constexpr std::uint32_t kBlobLevel = 3;
+
 struct DataCounters {
   std::uint64_t batches = 0;
   std::uint64_t writes = 0;
@@ -139,7 +142,7 @@ class DataStore {
   /// The same for all that compact(first, last) covers.
   std::uint64_t approximate_bytes(const Garbage& first, const Garbage& last);
   /// See Engine::stored_bytes().
-  std::uint64_t stored_bytes(Space space, std::string_view key);
+  std::uint64_t stored_bytes(Space space, std::string_view key, bool exists = false);
 
   struct GarbageStep {
     bool more = false;
@@ -153,6 +156,16 @@ class DataStore {
   /// Compacts from the beginning of `first` to the end of `last`, with all spaces in between.
   Status compact(const Garbage& first, const Garbage& last);
 
+  /// Compacts a first slice of the interval, and returns the rest, if any.
+  Result<std::optional<Garbage>> compact_some(const Garbage& all);
+  /// Tells the level of a range that the store has or receives.
+  void note_level(std::uint32_t level) {
+    if (level >= kBlobLevel) engine_->allow_blobs();
+  }
+
+  // For these three, see Engine.
+  void limit_garbage(std::uint64_t bytes) { engine_->limit_garbage(bytes); }
+  std::uint64_t freed_bytes() { return engine_->freed_bytes(); }
   std::uint64_t cancelled_deletes() { return engine_->cancelled_deletes(); }
 
   /// Deferred checks of the data files for damage; see Engine::verify_next().

@@ -70,6 +70,9 @@ leveldb::Status verify_table(leveldb::Env& env, const std::string& path) {
 /// interval before it deletes any input, which needs as much free space as the interval has data.
 constexpr std::uint64_t kSliceTables = 6;
 
+/// A database is busy if this much is written during a compaction.
+constexpr std::uint64_t kBusyBytes = 1 << 20;
+
 /// Undoes LevelDB's escapes of the form \xff. They are ambiguous, but any key can end a slice.
 std::string unescaped_key(std::string_view text) {
   std::string key;
@@ -286,6 +289,7 @@ Status Database::write(leveldb::WriteBatch& batch, bool sync) {
   if (Status s = env_->status(); !s) {
     return poison(Error{options_.path + ": write failed: " + s.error().message});
   }
+  written_bytes_ += batch.ApproximateSize();
   // Level 0 also grows during a long compaction, which flushes memtables in between.
   if ((unmeasured_bytes_ += batch.ApproximateSize()) >= options_.write_buffer_bytes / 2) {
     unmeasured_bytes_ = 0;
@@ -301,15 +305,20 @@ Status Database::probe() {
   return write(nothing, false);
 }
 
+/// LevelDB has no call for this. CompactRange() would flush, too, but then wait for any running
+/// compaction.
 Status Database::flush() {
   if (Status s = usable(); !s) return s;
-  {
-    // Flush the memtable by compacting an interval that has no keys: CompactRange always flushes
-    // first.
-    const DiskEnv::Release release(*env_);
-    const leveldb::Slice above_all("\xff\xff\xff\xff\xff\xff\xff\xff", 8);
-    db_->CompactRange(&above_all, &above_all);
-    settle();
+  const DiskEnv::Release release(*env_);
+  // A write without a batch begins a new memtable, unless it is grouped with another write.
+  std::unique_lock lock(writing_);
+  const leveldb::Status status = db_->Write({}, nullptr);
+  if (!status.ok()) return poison(explain("write", status));
+  const std::uint64_t log = env_->newest_log();
+  lock.unlock();
+  settle();
+  while (!env_->await_flushes_before(log)) {
+    if (Status s = probe(); !s) return s;
   }
   return probe();
 }
@@ -333,6 +342,7 @@ Status Database::span(std::string_view begin, std::string_view end) {
 
 Status Database::compact(std::string_view begin, std::string_view end) {
   if (Status s = flush(); !s) return s;
+  const std::uint64_t written_before = written_bytes_;
   const auto ends = slice_ends(*db_, begin, end, kSliceTables * options_.file_bytes_max);
   for (const std::string& until : ends) {
     // Begin before span(), whose write waits for any other. So no earlier failure is on its way.
@@ -347,9 +357,14 @@ Status Database::compact(std::string_view begin, std::string_view end) {
   }
   // LevelDB keeps the cached blocks of replaced tables until newer blocks displace them.
   cache_->Prune();
-  // LevelDB keeps replaced tables that a reader was using until its next flush.
+  // LevelDB keeps replaced tables that a reader was using until its next flush. In a busy database,
+  // that comes soon enough.
   if (Status s = probe(); !s) return s;
-  return flush();
+  return written_bytes_ - written_before < kBusyBytes ? flush() : Status();
+}
+
+std::string Database::slice_end(std::string_view begin, std::string_view end) {
+  return slice_ends(*db_, begin, end, kSliceTables * options_.file_bytes_max).front();
 }
 
 void Database::settle() {

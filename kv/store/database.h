@@ -92,6 +92,8 @@ class Database {
   /// Compacts the key interval, which frees the space of deleted and overwritten records. An empty
   /// `end` means no upper bound. Also empties the block cache. Blocks until it is done.
   Status compact(std::string_view begin, std::string_view end);
+  /// See Engine::slice_end(). Requires: usable().
+  std::string slice_end(std::string_view begin, std::string_view end);
   /// The size of the memtables and the block cache; 0 while the database is unusable.
   std::uint64_t memory_bytes();
   /// Deferred checks of the tables for damage; see Engine::verify_next().
@@ -133,6 +135,7 @@ class Database {
   // Blocks other writers while span() checks that a key is absent and then deletes it.
   std::recursive_mutex writing_;
   std::size_t unmeasured_bytes_ = 0;  // written since the backlog was measured; guarded by writing_
+  std::atomic<std::uint64_t> written_bytes_ = 0;
   mutable std::mutex mutex_;
   Status status_;
   // An earlier `open` has verified the tables, or left them to `verify_next`.

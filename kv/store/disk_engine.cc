@@ -1,13 +1,14 @@
 #include "kv/store/disk_engine.h"
 
 #include <leveldb/db.h>
-#include <leveldb/write_batch.h>
 
 #include <future>
 #include <mutex>
 #include <utility>
 
+#include "kv/store/blobs.h"
 #include "kv/store/database.h"
+#include "kv/store/key_finder.h"
 #include "kv/store/write_cache.h"
 
 namespace skald::store {
@@ -24,8 +25,11 @@ leveldb::ReadOptions checked_read() {
 
 class DiskSnapshot final : public EngineSnapshot {
  public:
-  explicit DiskSnapshot(Database& database)
-      : pin_(database.pin()), database_(database), at(database.db().GetSnapshot()) {}
+  DiskSnapshot(Database& database, std::pair<const leveldb::Snapshot*, Blobs::Pin> taken)
+      : pin_(database.pin()),
+        database_(database),
+        at(taken.first),
+        files(std::move(taken.second)) {}
   ~DiskSnapshot() override { database_.db().ReleaseSnapshot(at); }
 
  private:
@@ -34,19 +38,33 @@ class DiskSnapshot final : public EngineSnapshot {
 
  public:
   const leveldb::Snapshot* const at;
+  const Blobs::Pin files;
 };
 
 class DiskCursor final : public EngineCursor {
  public:
-  DiskCursor(Database& database, const leveldb::ReadOptions& read)
-      : pin_(database.pin()), database_(database), at_(database.db().NewIterator(read)) {}
+  DiskCursor(Database& database, Blobs& blobs, Blobs::Pin files, const leveldb::ReadOptions& read)
+      : pin_(database.pin()),
+        database_(database),
+        blobs_(blobs),
+        files_(std::move(files)),
+        at_(database.db().NewIterator(read)) {}
 
   void seek(std::string_view key) override { at_->Seek(slice(key)); }
   void next() override { at_->Next(); }
-  bool valid() const override { return at_->Valid(); }
+  bool valid() const override {
+    return at_->Valid() && blob_.ok() && !key().starts_with(BlobLedger::kPrefix);
+  }
   std::string_view key() const override { return view(at_->key()); }
-  std::string_view value() const override { return view(at_->value()); }
+  std::string_view value() const override {
+    const std::optional<BlobAddress> address = blob_address(view(at_->value()));
+    if (!address) return view(at_->value());
+    if (blob_.ok() && std::exchange(address_, *address) != *address)
+      blob_ = blobs_.read(key(), *address);
+    return blob_.ok() ? std::string_view(*blob_) : std::string_view();
+  }
   Status status() const override {
+    if (!blob_.ok()) return blob_.error();
     if (at_->status().ok()) return {};
     return database_.explain("read", at_->status());
   }
@@ -54,7 +72,12 @@ class DiskCursor final : public EngineCursor {
  private:
   const std::shared_ptr<void> pin_;
   Database& database_;
+  Blobs& blobs_;
+  const Blobs::Pin files_;
   const std::unique_ptr<leveldb::Iterator> at_;
+  // The last blob that was asked for.
+  mutable BlobAddress address_;
+  mutable Result<std::string> blob_ = std::string();
 };
 
 class DiskEngine final : public Engine {
@@ -73,6 +96,8 @@ class DiskEngine final : public Engine {
                           .verify_tables = options.verify_tables,
                           .verify_at_open_bytes = options.verify_at_open_bytes,
                           .hold_background = options.hold_background}),
+        blobs_(files, database_, options),
+        memtable_bytes_(options.write_buffer_bytes),
         cache_bytes_max_(options.write_buffer_bytes / 8) {}
 
   Status apply(std::vector<WriteView> writes) override {
@@ -93,31 +118,55 @@ class DiskEngine final : public Engine {
         if (const auto cached = cache->find(key)) return std::optional<std::string>(cached->value);
       }
     }
-    std::string value;
-    const leveldb::Status got = database_.db().Get(checked_read(), slice(key), &value);
-    if (got.ok()) return std::optional(std::move(value));
-    if (got.IsNotFound()) return std::optional<std::string>();
-    return database_.explain("read", got);
+    const Blobs::Pin pin = blobs_.pin();
+    auto value = blobs_.stored(key);
+    const auto address = value.ok() && value->has_value() ? blob_address(**value) : std::nullopt;
+    if (!address) return value;
+    Result<std::string> blob = blobs_.read(key, *address);
+    if (!blob) return blob.error();
+    return std::optional(std::move(*blob));
   }
 
   std::shared_ptr<EngineSnapshot> snapshot() override {
     static_cast<void>(write_back());  // after a failure, cursor() refuses to read the snapshot
-    return std::make_shared<DiskSnapshot>(database_);
+    return std::make_shared<DiskSnapshot>(database_, blobs_.snapshot());
   }
 
   Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) override {
     if (Status s = snapshot == nullptr ? write_back() : status(); !s) return s.error();
     leveldb::ReadOptions read = checked_read();
-    if (snapshot != nullptr) read.snapshot = static_cast<const DiskSnapshot*>(snapshot)->at;
-    return std::unique_ptr<EngineCursor>(std::make_unique<DiskCursor>(database_, read));
+    const auto* const of = static_cast<const DiskSnapshot*>(snapshot);
+    if (of != nullptr) read.snapshot = of->at;
+    return std::unique_ptr<EngineCursor>(std::make_unique<DiskCursor>(
+        database_, blobs_, of != nullptr ? of->files : blobs_.pin(), read));
   }
 
   Status flush() override {
     if (Status s = write_back(); !s) return s;
-    return database_.flush();
+    return blobs_.flush();
+  }
+  Status collect_blobs() override {
+    const Result<bool> more = blobs_.collect(tolerated_garbage() + memtable_bytes_);
+    return more ? Status() : more.error();
+  }
+  void limit_garbage(std::uint64_t bytes) override { garbage_max_ = bytes; }
+  std::uint64_t freed_bytes() override { return blobs_.freed_bytes(); }
+  void allow_blobs() override { blobs_.allow(); }
+  std::string slice_end(std::string_view begin, std::string_view end) override {
+    return status() ? database_.slice_end(begin, end) : std::string(end);
   }
   Status compact(std::string_view begin, std::string_view end) override {
     if (Status s = write_back(); !s) return s;
+    if (Status s = blobs_.remove_dead(); !s) return s;  // room for the moves
+    // New garbage may come as fast as it goes, so each value moves about once at most.
+    for (std::uint64_t steps = 2 + blobs_.live_bytes({}, BlobLedger::kPrefix) / memtable_bytes_;
+         steps > 0; --steps) {
+      const Result<bool> more =
+          blobs_.collect(std::min<std::uint64_t>(tolerated_garbage(), garbage_max_));
+      if (!more) return more.error();
+      if (Status s = blobs_.remove_dead(); !s) return s;
+      if (!*more) break;
+    }
     return database_.compact(begin, end);
   }
   std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) override {
@@ -125,14 +174,20 @@ class DiskEngine final : public Engine {
     const leveldb::Range range(slice(begin), slice(end));
     std::uint64_t bytes = 0;
     database_.db().GetApproximateSizes(&range, 1, &bytes);
-    return bytes;
+    return bytes + blobs_.live_bytes(begin, end);
   }
-  std::uint64_t stored_bytes(std::string_view key) override {
+  std::uint64_t stored_bytes(std::string_view key, bool exists) override {
     {
       const std::lock_guard lock(mutex_);
       if (cache_.find(key)) return 0;
+      if (const auto cached = leaving_.find(key))
+        return cached->value ? key.size() + cached->value->size() : 0;
     }
-    return Engine::stored_bytes(key);
+    if (!status()) return 0;
+    const auto value = exists ? KeyFinder(database_).find(key) : blobs_.stored(key);
+    if (!value.ok() || !value->has_value()) return 0;
+    const std::optional<BlobAddress> address = blob_address(**value);
+    return address ? address->size : key.size() + (*value)->size();
   }
   std::uint64_t memory_bytes() override {
     const std::lock_guard lock(mutex_);
@@ -143,12 +198,17 @@ class DiskEngine final : public Engine {
     return cache_.cancelled_deletes() + leaving_.cancelled_deletes();
   }
   Status status() const override { return database_.usable(); }
-  bool has_unverified() const override { return database_.has_unverified(); }
-  Status verify_next() override { return database_.verify_next(); }
+  bool has_unverified() const override {
+    return database_.has_unverified() || (status() && blobs_.has_unverified());
+  }
+  Status verify_next() override {
+    return database_.has_unverified() ? database_.verify_next() : blobs_.verify_next();
+  }
   Status reopen() override {
     const std::lock_guard writer(writer_mutex_);
     if (writing_.valid()) static_cast<void>(writing_.get());
     if (Status opened = database_.open(); !opened) return opened;
+    if (Status opened = blobs_.open(); !opened) return database_.poison(opened.error());
     const std::lock_guard lock(mutex_);
     cache_.clear();
     leaving_.clear();
@@ -156,6 +216,10 @@ class DiskEngine final : public Engine {
   }
 
  private:
+  /// In blob files. It is less than the quarter at which host::Maintenance compacts the whole
+  /// store.
+  std::uint64_t tolerated_garbage() const { return blobs_.live_bytes({}, BlobLedger::kPrefix) / 6; }
+
   /// Returns once LevelDB has all writes so far.
   Status write_back() {
     const std::lock_guard writer(writer_mutex_);
@@ -184,22 +248,17 @@ class DiskEngine final : public Engine {
   /// Writes one batch, so that LevelDB always has the state after some apply().
   Status write_leaving() {
     if (leaving_.bytes() == 0) return {};
-    leveldb::WriteBatch batch;
-    for (const WriteView& write : leaving_.sorted()) {
-      if (write.value.has_value()) {
-        batch.Put(slice(write.key), slice(*write.value));
-      } else {
-        batch.Delete(slice(write.key));
-      }
-    }
-    if (Status written = database_.write(batch, false); !written) return written;
+    if (Status written = blobs_.write(leaving_.sorted()); !written) return written;
     const std::lock_guard lock(mutex_);
     leaving_.clear();
     return {};
   }
 
   Database database_;
+  Blobs blobs_;
+  const std::size_t memtable_bytes_;
   const std::size_t cache_bytes_max_;
+  std::atomic<std::uint64_t> garbage_max_ = UINT64_MAX;
   std::mutex mutex_;  // guards the two caches; never held during a write-back
   WriteCache cache_;
   WriteCache leaving_;  // older than cache_, and being written back. Its writer reads it unlocked.

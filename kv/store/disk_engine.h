@@ -1,6 +1,8 @@
-// The data engine on LevelDB without a write-ahead log (engine.h holds the contract).
+// The data engine on LevelDB without a write-ahead log (engine.h holds the contract). Writes pass
+// through a WriteCache, and large values then go into blob files (blobs.h).
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -18,6 +20,12 @@ struct DiskEngineOptions {
   bool hold_background = false;
   std::uint64_t verify_at_open_bytes = 4 << 20;  // see DatabaseOptions
   std::size_t table_bytes = 16 << 20;
+  /// Values of this size go into a blob file, if one write-back has `blob_file_bytes` of them.
+  /// Fewer cost LevelDB little, and would make many small files.
+  std::size_t blob_value_bytes = 1024;
+  std::size_t blob_file_bytes = 256 << 10;
+  /// Called on any thread before a blob file is made; a failure prevents that.
+  std::function<Status()> before_blob = [] { return Status(); };
 };
 
 Result<std::unique_ptr<Engine>> open_disk_engine(FileSystem& files, const DiskEngineOptions& o);

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <deque>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -205,6 +206,43 @@ class HeldLock final : public leveldb::FileLock {
   const int file;
 };
 
+/// The write-ahead logs that LevelDB has created and not removed, be they discarded or not.
+class LiveLogs {
+ public:
+  void add(const std::string& path) {
+    const std::lock_guard lock(mutex_);
+    names_[++newest_] = name_of(path);
+  }
+  void remove(const std::string& path) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(names_, [name = name_of(path)](const auto& one) { return one.second == name; });
+    removed_.notify_all();
+  }
+  void add_missing(std::vector<std::string>& names) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [number, name] : names_) {
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
+    }
+  }
+  std::uint64_t newest() {
+    const std::lock_guard lock(mutex_);
+    return newest_;
+  }
+  bool await_none_before(std::uint64_t number) {
+    std::unique_lock lock(mutex_);
+    return removed_.wait_for(lock, kLongestHold,
+                             [&] { return names_.lower_bound(number) == names_.begin(); });
+  }
+
+ private:
+  static std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+  std::mutex mutex_;
+  std::condition_variable removed_;
+  std::map<std::uint64_t, std::string> names_;
+  std::uint64_t newest_ = 0;
+};
+
 /// Runs jobs in order on one thread. If `held` is set (in tests), each job waits until a
 /// DiskEnv::Release exists or kLongestHold has passed. For the first `delay`, jobs wait likewise.
 class BackgroundThread {
@@ -317,6 +355,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   }
   LStatus NewWritableFile(const std::string& path, leveldb::WritableFile** result) override {
     *result = nullptr;
+    if (path.ends_with(".log")) logs.add(path);
     if (discard_logs_ && path.ends_with(".log")) {
       *result = new DiscardedFile;
       return LStatus::OK();
@@ -334,10 +373,14 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   }
   bool FileExists(const std::string& path) override { return files_.exists(path); }
   LStatus GetChildren(const std::string& path, std::vector<std::string>* names) override {
-    return to_status(path, files_.list(path, *names));
+    const int listed = files_.list(path, *names);
+    logs.add_missing(*names);
+    return to_status(path, listed);
   }
   LStatus RemoveFile(const std::string& path) override {
     if (const LStatus broken = failure.status(); !broken.ok()) return broken;
+    logs.remove(path);
+    if (discard_logs_ && path.ends_with(".log") && !files_.exists(path)) return LStatus::OK();
     const std::int64_t bytes = job_bytes ? files_.size(path) : 0;
     const int removed = files_.remove(path);
     if (removed == 0 && bytes > 0) count_for_job(files_, -bytes);
@@ -394,6 +437,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   }
 
   WriteFailure failure;
+  LiveLogs logs;
   BackgroundThread background;
 
  private:
@@ -411,6 +455,8 @@ Status DiskEnv::status() const {
   const LStatus status = impl_->failure.status();
   return status.ok() ? Status() : Status(Error{status.ToString()});
 }
+std::uint64_t DiskEnv::newest_log() const { return impl_->logs.newest(); }
+bool DiskEnv::await_flushes_before(std::uint64_t log) { return impl_->logs.await_none_before(log); }
 void DiskEnv::settle() { impl_->background.settle(); }
 
 DiskEnv::Hold::Hold(DiskEnv& env) : env_(env) { env_.impl_->background.hold(1); }

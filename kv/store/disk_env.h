@@ -13,6 +13,7 @@
 // Owned by one Database, and must outlive its leveldb::DB.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -45,6 +46,12 @@ class DiskEnv {
   /// Returns a failure that LevelDB was not told of: of a directory sync after a rename, or during
   /// a Compaction. Check this after leveldb::DB::Open, and after each write and flush.
   Status status() const;
+
+  /// The number of the newest write-ahead log, which belongs to the present memtable.
+  std::uint64_t newest_log() const;
+  /// Waits briefly, and returns true if all older memtables are in tables. LevelDB shows that by
+  /// removing their logs.
+  bool await_flushes_before(std::uint64_t log);
 
   /// While a Hold exists, no background work begins. Create one before leveldb::DB::Open to keep
   /// the tables as they were found. Destroy it before anything waits for background work.

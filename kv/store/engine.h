@@ -46,7 +46,8 @@ class EngineCursor {
   virtual void next() = 0;
   /// False at the end and after a failure: see `status`.
   virtual bool valid() const = 0;
-  /// Requires: valid(). The views are valid until the next call.
+  /// Requires: valid(). The views are valid until the next call. If the value cannot be read, it is
+  /// empty, and the cursor has failed.
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
   virtual Status status() const = 0;
@@ -71,13 +72,23 @@ class Engine {
 
   /// When this returns, everything applied before is durable.
   virtual Status flush() = 0;
+  /// Does a bounded piece of work, by which the next flush frees garbage in blob files. Blocks.
+  virtual Status collect_blobs() { return {}; }
+  /// Sets the most garbage that compact() may leave in blob files.
+  virtual void limit_garbage(std::uint64_t /*bytes*/) {}
+  /// From now on, large values may go into blob files, which release 1.1.0 cannot read.
+  virtual void allow_blobs() {}
+  /// The end of a first part of [begin, end) that compact() takes only seconds for.
+  virtual std::string slice_end(std::string_view /*begin*/, std::string_view end) {
+    return std::string(end);
+  }
   /// Frees the disk space of deleted keys in [begin, end). Blocks.
   virtual Status compact(std::string_view begin, std::string_view end) = 0;
   /// Bytes on disk in [begin, end), roughly; data that is not flushed yet may be left out.
   virtual std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) = 0;
   /// The size of the record that a write of `key` would turn into garbage on disk. 0 if there is
-  /// none, or it cannot be read.
-  virtual std::uint64_t stored_bytes(std::string_view key) {
+  /// none, or it cannot be read. `exists` is a hint.
+  virtual std::uint64_t stored_bytes(std::string_view key, bool /*exists*/) {
     const auto value = get(key);
     return value.ok() && value->has_value() ? key.size() + (*value)->size() : 0;
   }
@@ -86,6 +97,9 @@ class Engine {
   virtual std::uint64_t memory_bytes() = 0;
   /// The number of deletes so far that left nothing to compact, because their key was never stored.
   virtual std::uint64_t cancelled_deletes() { return 0; }
+
+  /// The bytes of erased records that have left the disk so far without a compaction.
+  virtual std::uint64_t freed_bytes() { return 0; }
 
   /// True while some files that existed when the engine was opened are not yet checked for damage.
   virtual bool has_unverified() const { return false; }

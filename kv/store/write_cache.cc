@@ -24,7 +24,7 @@ WriteCache::Entry::Entry(const WriteView& write, std::size_t key_hash, bool is_n
 WriteView WriteCache::Entry::view() const {
   const std::string_view key(text.get(), key_size);
   if (is_delete) return {key, std::nullopt};
-  return {key, std::string_view(text.get() + key_size, value_size)};
+  return {key, std::string_view(text.get() + key_size, value_size), is_new};
 }
 
 std::size_t WriteCache::Entry::bytes() const {

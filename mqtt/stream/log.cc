@@ -23,6 +23,11 @@ std::string block_value(Block block) {
   return kFormat.encode(kNoLevel, block);
 }
 
+/// Writes a record whose key does not exist.
+void add(Step& step, std::string key, std::string value) {
+  step.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), true});
+}
+
 }  // namespace
 
 void Log::append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys) {
@@ -36,12 +41,11 @@ void Log::append(Step& step, std::string_view messages, std::span<const std::uin
     put_be16(entries_, static_cast<std::uint16_t>(chunk.blocks));
   }
   for (std::size_t page = before / kPageBytes; page < entries_.size() / kPageBytes; ++page) {
-    queue::put(step.writes, record_key(prefix_, Tag::page, page),
-               entries_.substr(page * kPageBytes, kPageBytes));
+    add(step, record_key(prefix_, Tag::page, page), entries_.substr(page * kPageBytes, kPageBytes));
   }
   const std::size_t bytes = kRecordBytes + messages.size() + entries_.size() - before;
-  queue::put(step.writes, record_key(prefix_, Tag::block, chunk.end_block()),
-             block_value({chunk.end(), count, step.now_ms, messages}));
+  add(step, record_key(prefix_, Tag::block, chunk.end_block()),
+      block_value({chunk.end(), count, step.now_ms, messages}));
   if (chunk.messages == 0) chunk.first_ms = step.now_ms;
   chunk.last_ms = step.now_ms;
   chunk.messages += count;
@@ -68,12 +72,10 @@ void Log::close(Step& step) {
     buckets[chunk.bucket_of(Reader(entry).be32())].append(entry);
   }
   for (std::size_t i = 0; i < buckets.size(); ++i)
-    queue::put(step.writes, record_key(prefix_, Tag::index, chunk.first + i),
-               std::move(buckets[i]));
+    add(step, record_key(prefix_, Tag::index, chunk.first + i), std::move(buckets[i]));
   for (std::size_t page = 0; page < entries_.size() / kPageBytes; ++page)
     queue::erase(step.writes, record_key(prefix_, Tag::page, page));
-  queue::put(step.writes, record_key(prefix_, Tag::chunk, chunk.first),
-             kFormat.encode(kNoLevel, chunk));
+  add(step, record_key(prefix_, Tag::chunk, chunk.first), kFormat.encode(kNoLevel, chunk));
   std::string().swap(entries_);
   begin_chunk();
   write_tail(step);

@@ -101,6 +101,28 @@ BOOST_AUTO_TEST_CASE(data_is_flushed_when_much_is_logged_or_all_is_quiet_but_nev
   BOOST_TEST(flushes_at(timing::kQuietMs + 2));
 }
 
+BOOST_AUTO_TEST_CASE(a_store_is_behind_while_the_log_outruns_a_flush) {
+  const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
+  Ready ready;
+  Maintenance maintenance(*data, ready, 1000);
+  for (const bool is_behind : {false, false, true, true}) {
+    maintenance.staged(1000);
+    maintenance.tick(0, {});
+    BOOST_TEST(maintenance.is_behind() == is_behind);
+  }
+  maintenance.flushed();
+  maintenance.tick(0, {});
+  BOOST_TEST(!maintenance.is_behind());
+}
+
+BOOST_AUTO_TEST_CASE(a_busy_log_is_compacted_after_a_cut_unless_it_is_held_for_followers) {
+  using enum DiskRoom::LogMoment;
+  const DiskRoom room;
+  BOOST_TEST(room.is_log_worth_compacting(128 << 20, 32 << 20, truncated));
+  BOOST_TEST(!room.is_log_worth_compacting(128 << 20, 32 << 20, busy));
+  BOOST_TEST(!room.is_log_worth_compacting(128 << 20, 1 << 30, truncated));
+}
+
 BOOST_AUTO_TEST_CASE(small_ranges_are_compacted_together_but_not_across_much_garbage) {
   const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
   store::DataBatch batch;

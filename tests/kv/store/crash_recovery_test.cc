@@ -131,8 +131,11 @@ Status World::open() {
         directory_->open_store(kNames[s], {.path = {},
                                            .write_buffer_bytes = 64 << 10,
                                            .verify_tables = true,
-                                           .hold_background = true});
+                                           .hold_background = true,
+                                           .blob_value_bytes = 500,
+                                           .blob_file_bytes = 2000});
     if (!data) return data.error();
+    if (s > 0) (*data)->note_level(kBlobLevel);
     data_[s] = std::move(*data);
   }
   log_ = std::move(*log);

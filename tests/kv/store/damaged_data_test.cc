@@ -43,9 +43,13 @@ Result<Node> start(FileSystem& files, const std::string& path = "/data") {
       {.path = {}, .write_buffer_bytes = 64 << 10, .hold_background = true});
   if (!log) return log.error();
   node.log = std::move(*log);
-  Result<std::unique_ptr<DataStore>> data = node.directory->open_store(
-      "inbox", {.path = {}, .write_buffer_bytes = 64 << 10, .hold_background = true});
+  Result<std::unique_ptr<DataStore>> data =
+      node.directory->open_store("inbox", {.path = {},
+                                           .write_buffer_bytes = 64 << 10,
+                                           .hold_background = true,
+                                           .blob_file_bytes = 6000});
   if (!data) return data.error();
+  (*data)->note_level(kBlobLevel);
   node.data = std::move(*data);
   const LogContents contents = must(node.log->recover());
   for (const auto& [who, replica] : contents.replicas) {
@@ -156,6 +160,7 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
         const std::string name = path.substr(path.rfind('/') + 1);
         BOOST_TEST(
             (contains(message, name) || contains(message, "group commit") ||
+             (name.starts_with("MANIFEST") && contains(message, "the MANIFEST")) ||
              contains(message, "stores/inbox: the data of range 0000000000000001 is at log index")),
             path << ": " << message);
         BOOST_TEST(contains(message, "Choices: "), path << ": " << message);
@@ -242,11 +247,11 @@ BOOST_AUTO_TEST_CASE(a_newer_format_is_refused) {
   FaultFileSystem files(1);
   make_node(files);
   std::string content = files.content("/data/FORMAT");
-  content.replace(content.find(" 1\n"), 3, " 2\n");
+  content.replace(content.find(" 2\n"), 3, " 3\n");
   files.set_content("/data/FORMAT", content);
   const Result<Node> node = start(files);
   BOOST_REQUIRE(!node.ok());
-  for (const char* part : {"/data/FORMAT", "format 2", "up to 1", "Choices: "}) {
+  for (const char* part : {"/data/FORMAT", "format 3", "up to 2", "Choices: "}) {
     BOOST_TEST(contains(node.error().message, part), node.error().message);
   }
 }

@@ -1,5 +1,6 @@
 store_test = executable('store_test',
-  files('cluster_directory_test.cc', 'data_store_test.cc', 'damaged_data_test.cc',
+  files('blobs_test.cc',
+        'cluster_directory_test.cc', 'data_store_test.cc', 'damaged_data_test.cc',
         'data_workload.cc', 'fault_file_system.cc', 'log_store_test.cc', 'log_workload.cc',
         'crash_recovery_test.cc', 'manifest_test.cc', 'write_cache_test.cc',
         'write_failure_test.cc'),

@@ -174,8 +174,8 @@ def test_formats():
         with open(copy + "/FORMAT", "r+", encoding="ascii") as file:
             text = file.read()
             file.seek(0)
-            file.write(text.replace("skald-data-directory 1", "skald-data-directory 2"))
-        refused(copy, copy + "/FORMAT", "format 2")
+            file.write("skald-data-directory 3" + text[text.index("\n"):])
+        refused(copy, copy + "/FORMAT", "format 3")
         for name in ("/FORMAT", "/NODE"):
             copy = next(fresh)
             flip(copy + name, 0.6)

@@ -1,0 +1,329 @@
+#include "kv/store/blobs.h"
+
+#include <leveldb/cache.h>
+#include <leveldb/db.h>
+#include <leveldb/write_batch.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "kv/store/files.h"
+#include "kv/store/key_finder.h"
+
+namespace skald::store {
+namespace {
+
+/// While this file exists, a start verifies all blob files at once.
+constexpr const char* kBlobDamageMark = "/DAMAGED-BLOB";
+
+leveldb::Slice slice_of(std::string_view text) { return {text.data(), text.size()}; }
+
+Result<std::optional<BlobAddress>> address_in(const Result<std::optional<std::string>>& value) {
+  if (!value) return value.error();
+  return value->has_value() ? blob_address(**value) : std::nullopt;
+}
+
+struct OpenFile {
+  ~OpenFile() { files.close(file); }
+
+  FileSystem& files;
+  int file;
+};
+constexpr std::size_t kOpenFilesMax = 128;
+
+}  // namespace
+
+Blobs::Blobs(FileSystem& files, Database& database, const DiskEngineOptions& options)
+    : files_(files),
+      database_(database),
+      options_(options),
+      open_files_(leveldb::NewLRUCache(kOpenFilesMax)) {}
+
+Blobs::~Blobs() = default;
+
+struct Blobs::Draft {
+  explicit Draft(Blobs& of) : lock(of.writing_), number(of.ledger_.next_file()) {}
+
+  void add(std::string_view key, std::optional<std::string_view> value) {
+    value ? batch.Put(slice_of(key), slice_of(*value)) : batch.Delete(slice_of(key));
+  }
+
+  const std::lock_guard<std::mutex> lock;
+  const std::uint64_t number;
+  std::string file;
+  leveldb::WriteBatch batch;
+};
+
+std::string Blobs::path_of(std::uint64_t file) const {
+  return options_.path + "/" + std::to_string(file) + ".blob";
+}
+
+Error Blobs::damaged(std::uint64_t file, const char* what) {
+  if (const int mark = files_.create(options_.path + kBlobDamageMark); mark >= 0)
+    files_.close(mark);
+  return Error{path_of(file) + ": " + what + ". " + kDamageChoices};
+}
+
+// -- opening
+
+Status Blobs::load() {
+  ledger_ = {};
+  open_files_->Prune();
+  leveldb::ReadOptions checked;
+  checked.verify_checksums = true;
+  const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(checked));
+  for (at->Seek(slice_of(BlobLedger::kPrefix)); at->Valid(); at->Next()) {
+    if (!ledger_.load(at->key().ToString(), at->value().ToString()))
+      return Error{options_.path + ": its list of blob files cannot be read. " + kDamageChoices};
+  }
+  return at->status().ok() ? Status() : database_.explain("read", at->status());
+}
+
+Status Blobs::open() {
+  if (Status s = load(); !s) return s;
+  std::uint64_t bytes = 0;
+  if (!has_opened_) unverified_.clear();
+  for (const auto& [number, file] : ledger_.files()) {
+    if (std::cmp_not_equal(files_.size(path_of(number)), file.size))
+      return damaged(number, "missing or of the wrong size, unless the MANIFEST is damaged");
+    bytes += file.size;
+    if (!has_opened_ && options_.verify_tables) unverified_.push_back(number);
+  }
+  const bool is_marked = !has_opened_ && files_.exists(options_.path + kBlobDamageMark);
+  while ((is_marked || bytes <= options_.verify_at_open_bytes) && has_unverified()) {
+    if (Status s = verify_next(); !s) return s;
+  }
+  if (is_marked) files_.remove(options_.path + kBlobDamageMark);
+  has_opened_ = true;
+  std::vector<std::string> names;
+  files_.list(options_.path, names);
+  for (const std::string& name : names) {
+    if (name.ends_with(".blob") &&
+        !ledger_.files().contains(std::strtoull(name.c_str(), nullptr, 10)))
+      files_.remove(options_.path + "/" + name);
+  }
+  return {};
+}
+
+bool Blobs::has_unverified() const {
+  const std::lock_guard lock(mutex_);
+  return !unverified_.empty();
+}
+
+Status Blobs::verify_next() {
+  const Pin pinned = pin();
+  std::unique_lock lock(mutex_);
+  if (unverified_.empty()) return {};
+  const std::uint64_t file = unverified_.back();
+  unverified_.pop_back();
+  if (!ledger_.files().contains(file)) return {};
+  lock.unlock();
+  // A read may also fail for lack of file descriptors, which is no damage.
+  const Status verified =
+      visit(file, [](const BlobRecord&, const BlobAddress&) { return Status(); });
+  return files_.exists(options_.path + kBlobDamageMark) ? verified : Status();
+}
+
+// -- reading
+
+Blobs::Pin Blobs::begin_reading(bool also_later) {
+  const std::lock_guard lock(mutex_);
+  return {this, [reader = ledger_.begin_reading(also_later)](Blobs* self) {
+            const std::lock_guard ending(self->mutex_);
+            self->ledger_.end_reading(reader);
+          }};
+}
+
+std::pair<const leveldb::Snapshot*, Blobs::Pin> Blobs::snapshot() {
+  const std::lock_guard lock(writing_);
+  return {database_.db().GetSnapshot(), begin_reading(false)};
+}
+
+Result<std::optional<std::string>> Blobs::stored(std::string_view key) {
+  leveldb::ReadOptions checked;
+  checked.verify_checksums = true;
+  std::string value;
+  const leveldb::Status got = database_.db().Get(checked, slice_of(key), &value);
+  if (got.ok()) return std::optional(std::move(value));
+  if (got.IsNotFound()) return std::optional<std::string>();
+  return database_.explain("read", got);
+}
+
+std::int64_t Blobs::read_bytes(const BlobAddress& address, std::span<char> into) {
+  const std::string name = std::to_string(address.file);
+  leveldb::Cache::Handle* handle = open_files_->Lookup(name);
+  if (handle == nullptr) {
+    const int file = files_.open_read(path_of(address.file));
+    if (file < 0) return file;
+    handle = open_files_->Insert(
+        name, new OpenFile{files_, file}, 1,
+        [](const leveldb::Slice&, void* one) { delete static_cast<OpenFile*>(one); });
+  }
+  const std::int64_t got = read_fully(
+      files_, static_cast<OpenFile*>(open_files_->Value(handle))->file, address.offset, into);
+  open_files_->Release(handle);
+  return got;
+}
+
+Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address) {
+  std::string bytes(address.size, '\0');
+  if (const std::int64_t got = read_bytes(address, bytes); got < 0)
+    return io_error(path_of(address.file), "read", got);
+  const std::optional<BlobRecord> record = BlobRecord::at(bytes);
+  std::optional<std::string> value = record && record->key == key ? record->value() : std::nullopt;
+  if (!value) return damaged(address.file, "damaged: a checksum is wrong");
+  return std::move(*value);
+}
+
+/// Calls `each` for all records of the file, be they live or dead.
+Status Blobs::visit(std::uint64_t file, const Visit& each) {
+  const Result<std::string> bytes = read_file(files_, path_of(file));
+  if (!bytes) return bytes.error();
+  for (BlobAddress at{file}; at.offset < bytes->size(); at.offset += at.size) {
+    const std::optional<BlobRecord> record =
+        BlobRecord::at(std::string_view(*bytes).substr(at.offset));
+    if (!record) return damaged(file, "damaged: a checksum is wrong");
+    at.size = static_cast<std::uint32_t>(record->bytes.size());
+    if (Status s = each(*record, at); !s) return s;
+  }
+  return {};
+}
+
+std::uint64_t Blobs::live_bytes(std::string_view begin, std::string_view end) const {
+  const std::lock_guard lock(mutex_);
+  return ledger_.live_bytes(begin, end);
+}
+
+// -- writing
+
+/// For the record that reaches from `offset` to the end of the file.
+void Blobs::put_address(Draft& draft, std::string_view key, std::size_t offset) {
+  const BlobAddress address{draft.number, static_cast<std::uint32_t>(offset),
+                            static_cast<std::uint32_t>(draft.file.size() - offset)};
+  draft.add(key, encode(address));
+  const std::lock_guard lock(mutex_);
+  ledger_.add(key, address);
+}
+
+Status Blobs::write(std::span<const WriteView> writes) {
+  const auto is_large = [this](const WriteView& one) {
+    return one.value && one.value->size() >= options_.blob_value_bytes;
+  };
+  std::size_t bytes = 0;
+  for (const WriteView& one : writes)
+    bytes += is_large(one) ? one.key.size() + one.value->size() + 16 : 0;
+  const bool makes_file = is_allowed_ && bytes >= options_.blob_file_bytes && bytes < INT32_MAX;
+  Draft draft(*this);
+  if (Status s = database_.usable(); !s) return s;
+  if (makes_file) draft.file.reserve(bytes);
+  KeyFinder erased(database_);
+  for (const WriteView& one : writes) {
+    if (!one.is_new && ledger_.may_have(one.key)) {
+      const auto before = address_in(one.value ? stored(one.key) : erased.find(one.key));
+      if (!before) return database_.poison(before.error());
+      const std::lock_guard lock(mutex_);
+      if (*before) ledger_.remove(one.key, **before);
+    }
+    if (makes_file && is_large(one)) {
+      const std::size_t offset = draft.file.size();
+      append_blob(draft.file, one.key, *one.value);
+      put_address(draft, one.key, offset);
+    } else {
+      draft.add(one.key, one.value);
+    }
+  }
+  return commit(draft);
+}
+
+Status Blobs::write_file(const Draft& draft) {
+  if (Status s = options_.before_blob(); !s) return s;
+  const std::string path = path_of(draft.number);
+  const int file = files_.create(path);
+  if (file < 0) return io_error(path, "create", file);
+  int done = write_fully(files_, file, draft.file);
+  if (done >= 0) done = files_.sync(file);
+  files_.close(file);
+  if (done >= 0) done = files_.sync_directory(options_.path);
+  if (done >= 0) return {};
+  files_.remove(path);
+  return io_error(path, "write", done);
+}
+
+Status Blobs::commit(Draft& draft) {
+  if (Status s = draft.file.empty() ? Status() : write_file(draft); !s)
+    return database_.poison(s.error());
+  std::unique_lock lock(mutex_);
+  for (const EngineWrite& one : ledger_.take_changes()) draft.add(one.key, one.value);
+  lock.unlock();
+  if (Status s = database_.write(draft.batch, false); !s) return s;
+  lock.lock();
+  ledger_.written();
+  return {};
+}
+
+// -- garbage
+
+Status Blobs::flush() {
+  std::unique_lock lock(mutex_);
+  const std::uint64_t batches = ledger_.batches();
+  lock.unlock();
+  if (Status s = database_.flush(); !s) return s;
+  lock.lock();
+  const std::vector<std::uint64_t> removable = ledger_.take_removable(batches);
+  lock.unlock();
+  for (const std::uint64_t file : removable) {
+    open_files_->Erase(std::to_string(file));
+    freed_bytes_ += std::max<std::int64_t>(files_.size(path_of(file)), 0);
+    files_.remove(path_of(file));  // if that fails, the next open() does it
+  }
+  return {};
+}
+
+Status Blobs::remove_dead() {
+  std::unique_lock lock(mutex_);
+  if (!ledger_.has_dead()) return {};
+  lock.unlock();
+  return flush();
+}
+
+/// The draft keeps other writers out, so the key still has its address when the batch arrives.
+Status Blobs::move_live(std::uint64_t file, Draft& draft) {
+  if (!ledger_.files().contains(file)) return {};
+  KeyFinder finder(database_);
+  const Status moved = visit(file, [&](const BlobRecord& record, const BlobAddress& address) {
+    const auto now = address_in(finder.find(record.key));
+    if (!now) return Status(now.error());
+    if (*now != address) return Status();
+    draft.file.append(record.bytes);
+    put_address(draft, record.key, draft.file.size() - address.size);
+    const std::lock_guard lock(mutex_);
+    ledger_.remove(record.key, address);
+    return Status();
+  });
+  if (!moved) return database_.poison(moved.error());
+  const std::lock_guard lock(mutex_);
+  ledger_.emptied(file);
+  return {};
+}
+
+Result<bool> Blobs::collect(std::uint64_t garbage_max) {
+  constexpr std::size_t kFilesAtOnce = 4;  // other writers wait meanwhile
+  std::unique_lock lock(mutex_);
+  const std::vector<std::uint64_t> sparse = ledger_.sparse(garbage_max);
+  lock.unlock();
+  std::size_t moved = 0;
+  for (std::size_t next = 0; next < sparse.size();) {
+    if (moved >= options_.write_buffer_bytes) return true;
+    Draft draft(*this);
+    if (Status s = database_.usable(); !s) return s.error();
+    const std::size_t end = std::min(next + kFilesAtOnce, sparse.size());
+    while (next < end && draft.file.size() < options_.write_buffer_bytes / 16) {
+      if (Status s = move_live(sparse[next++], draft); !s) return s.error();
+    }
+    if (Status s = commit(draft); !s) return s.error();
+    moved += draft.file.size();
+  }
+  return false;
+}
+
+}  // namespace skald::store
