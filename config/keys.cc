@@ -255,7 +255,7 @@ constexpr Key kKeys[] = {
   {"mqtt", "max_retained_messages", in<kMqtt, &M::max_retained_messages>, 1, 1'000'000'000, "",
    "retained messages of one tenant; further ones are refused with 0x97", {}},
   {"mqtt", "max_retained_bytes", in<kMqtt, &M::max_retained_bytes>, 1024, 1024 * kGiB, "bytes",
-   "memory for the retained messages of one tenant, with topics and properties; beyond it, 0x97",
+   "size of the retained messages of one tenant, with topics and properties; beyond it, 0x97",
    {}},
   {"mqtt", "wildcard_subscription_available", in<kMqtt, &M::wildcard_subscription_available>, 0, 1,
    "",

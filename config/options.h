@@ -112,7 +112,7 @@ struct MqttOptions {
   std::string response_information;
   bool retain_available = true;
   std::uint64_t max_retained_messages = 1'000'000;
-  std::uint64_t max_retained_bytes = 1 << 30;
+  std::uint64_t max_retained_bytes = std::uint64_t{8} << 30;
   bool wildcard_subscription_available = true;
   bool shared_subscription_available = true;
 

@@ -91,7 +91,7 @@ caf::behavior AdminActor::make_behavior() {
       [this](Commanded& done) { answer(done.requester, std::move(done.answer)); },
       [this](const PartWanted& wanted) {
         return PartInfo{wanted.question, wanted.actor,
-                        own_.query(wanted.question, *wanted.what, is_peer(wanted.question))};
+                        own_.query(*wanted.what, is_peer(wanted.question))};
       },
       [this](PartInfo& info) {
         gatherings_.heard(info.question, info.actor, std::move(info.part));

@@ -73,7 +73,8 @@ std::vector<caf::actor> AdminActor::actors_for(const admin::Question& question) 
   std::vector<caf::actor> actors;
   if (wanted & Handler::loops) actors = node_.loop_actors;
   for (const StoreKind kind : kStoreKinds) {
-    const unsigned bits = Handler::stores | (kind == StoreKind::inbox ? Handler::inbox : 0U);
+    const unsigned bits = Handler::stores | (kind == StoreKind::inbox ? Handler::inbox : 0U) |
+                          (kind == StoreKind::retain ? Handler::retain : 0U);
     if ((wanted & bits) && is_for(question, kind)) {
       actors.push_back(node_.stores[static_cast<std::size_t>(kind)]);
     }
@@ -98,7 +99,6 @@ void AdminActor::carry_out_gatherings() {
                     std::make_shared<const admin::Question>(*question), std::move(request.resume)});
   }
   for (auto& [number, whole] : ready.answers) {
-    own_.forget(number);
     if (auto* usage = whole.get_if<admin::RoomUsage>()) add_holder_shares(*usage, node_);
     answer(number, std::move(whole));
   }

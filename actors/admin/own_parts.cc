@@ -22,8 +22,6 @@ namespace skald::actors {
 
 namespace {
 
-// Maximum number of steps that one call takes in a walk over the retained messages (about 1 ms).
-constexpr std::size_t kStepsAtOnce = 10'000;
 constexpr std::uint64_t kLongUs = 1'000'000;
 
 /// Describes, for the operator, whether a message on the question's topic would reach the
@@ -42,36 +40,10 @@ const char* way_into_queue(auth::Authorizer& authorizer, const dist::InboxRoute&
 
 }  // namespace
 
-template <>
-admin::Part OwnParts::part(std::uint64_t number, const admin::ListRetained& question) {
-  admin::Retained found;
-  auto walk = walks_.find(number);
-  if (walk == walks_.end()) {
-    std::uint64_t version = 0;
-    auto snapshot = node_.retained.newer(version);
-    if (!snapshot) return {std::move(found), {}};  // no snapshot has been published yet
-    walk = walks_.try_emplace(number, std::move(snapshot), question.tenant, question.filter).first;
-  }
-  const mqtt::TimeMs now_ms = node_.clock.now_ms();
-  std::size_t steps = kStepsAtOnce;
-  while (found.messages.size() < admin::kRowsMax) {
-    const mqtt::PublicationRef* message = walk->second.next(steps);
-    if (message == nullptr) break;
-    const mqtt::Publication& publication = **message;
-    const mqtt::TimeMs expiry_ms = publication.info().expiry_ms;
-    if (publication.topic() <= question.after || (expiry_ms != 0 && expiry_ms <= now_ms)) continue;
-    admin::RetainedMessage& row = found.messages.emplace_back();
-    row.tenant = publication.tenant();
-    row.qos = static_cast<std::uint64_t>(publication.info().qos);
-    describe(publication, row);
-  }
-  return {std::move(found), walk->second.done() ? "" : "go on"};
-}
-
 /// Lists the persistent sessions and streams that take the topic. One node can list them all,
 /// because every node has their routes. The other receivers are reported by the loops and queues.
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
+admin::Part OwnParts::part(const admin::ShowRoute& question) {
   admin::Route found;
   for (const auto rules = node_.tenant_rules.newest(); const auto& sink : rules->options->sinks) {
     const config::QueueOptions queue = config::queue_of(sink);
@@ -122,7 +94,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ShowRoute& question) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
+admin::Part OwnParts::part(const admin::ListActors&) {
   admin::Actors found;
   for (ActorStats::Info& actor : ActorStats::all()) {
     found.actors.push_back({node_.epoch.node, std::move(actor.kind), std::move(actor.thread),
@@ -137,7 +109,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListActors&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
+admin::Part OwnParts::part(const admin::ListBalancers&) {
   admin::Balancers found{{}, node_.balancers.all()};
   for (admin::BalancerInfo& one : found.balancers) {
     one.node = node_.epoch.node;
@@ -147,7 +119,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBalancers&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
+admin::Part OwnParts::part(const admin::ListWaits&) {
   admin::Waits found;
   const std::uint64_t now_us = Clock::monotonic_us();
   for (const ActorStats::Info& actor : ActorStats::all()) {
@@ -163,7 +135,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListWaits&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListStats& question) {
+admin::Part OwnParts::part(const admin::ListStats& question) {
   admin::Stats found;
   std::uint64_t any = 0;
   if (const auto stats = node_.stats.newer(any))
@@ -172,12 +144,12 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListStats& question) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ShowUsage& question) {
+admin::Part OwnParts::part(const admin::ShowUsage& question) {
   return {list_budgets(question, node_), {}};
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListListeners&) {
+admin::Part OwnParts::part(const admin::ListListeners&) {
   admin::Listeners found;
   const auto add = [&](const net::ListeningSocket& socket, const char* protocol) {
     const net::Listener& listener = *socket.listener;
@@ -193,7 +165,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListListeners&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
+admin::Part OwnParts::part(const admin::ListBridges&) {
   admin::Bridges found;
   for (const auto& [name, one] : node_.bridges.all()) {
     found.bridges.push_back({name, node_.epoch.node, one.up, one.connects, one.sent, one.received,
@@ -204,7 +176,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBridges&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::SkipBlockingMessage& command) {
+admin::Part OwnParts::part(const admin::SkipBlockingMessage& command) {
   const std::optional<admin::SinkInfo> sink = node_.sinks.ask_to_skip(command.name);
   if (!sink) return {admin::Refused{}, {}};
   return {
@@ -214,7 +186,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::SkipBlockingMessage& comm
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
+admin::Part OwnParts::part(const admin::ListSinks&) {
   admin::Sinks found{{}, node_.sinks.all()};
   for (admin::SinkInfo& one : found.sinks) {
     if (one.state != "standby") one.node = node_.epoch.node;
@@ -227,7 +199,7 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListSinks&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListBackups&) {
+admin::Part OwnParts::part(const admin::ListBackups&) {
   admin::Backups found;
   if (const auto own = node_.backups.newest())
     found.backups.emplace_back(*own).node = node_.epoch.node;
@@ -235,17 +207,17 @@ admin::Part OwnParts::part(std::uint64_t, const admin::ListBackups&) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListVersions&) {
+admin::Part OwnParts::part(const admin::ListVersions&) {
   return {admin::Versions{{}, {{node_.epoch.node, kRelease.version}}}, {}};
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::ListLimits& question) {
+admin::Part OwnParts::part(const admin::ListLimits& question) {
   return {list_limits(question, node_), {}};
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::SetLogLevel& command) {
+admin::Part OwnParts::part(const admin::SetLogLevel& command) {
   constexpr std::array kLevels = {"error", "warning", "notice", "info", "debug"};
   const auto* const level = std::ranges::find(kLevels, command.level);
   if (level == kLevels.end()) {
@@ -257,18 +229,18 @@ admin::Part OwnParts::part(std::uint64_t, const admin::SetLogLevel& command) {
 }
 
 template <>
-admin::Part OwnParts::part(std::uint64_t, const admin::SetFailPoints& command) {
+admin::Part OwnParts::part(const admin::SetFailPoints& command) {
   const Status set = set_fail_points(command.points);
   if (!set) return {admin::Refused{set.error().message}, {}};
   const std::string points = command.points.empty() ? "none" : command.points;
   return {admin::Done{"fail points of this node: " + points}, {}};
 }
 
-admin::Part OwnParts::query(std::uint64_t number, const admin::Question& question, bool from_peer) {
+admin::Part OwnParts::query(const admin::Question& question, bool from_peer) {
   if (from_peer && question.is<admin::ShowRoute>()) return {admin::Route{}, {}};
   admin::Part found;
   admin::with_operation(question, [&]<class Q>(const Q& one) {
-    if constexpr ((Q::kInfo.handler.actors & admin::Handler::own) != 0) found = part(number, one);
+    if constexpr ((Q::kInfo.handler.actors & admin::Handler::own) != 0) found = part(one);
   });
   return found;
 }

@@ -1,8 +1,7 @@
 // The admin actor's own part of the answers to operators, taken from tables and snapshots that any
 // thread may read.
 //
-// Runs on the control loop. A call works for a few milliseconds at most, and returns the position
-// at which the next call continues.
+// Runs on the control loop. A call works for a few milliseconds at most.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +11,6 @@
 #include "actors/operations/gathering.h"
 #include "actors/operations/question.h"
 #include "actors/state/node_state.h"
-#include "mqtt/retain/snapshot.h"
 
 namespace skald::actors {
 
@@ -20,11 +18,9 @@ class OwnParts {
  public:
   explicit OwnParts(NodeState& node) : node_(node) {}
 
-  /// Returns this actor's part of the answer to the question identified by `number`. If another
+  /// Returns this actor's part of the answer. If another
   /// node asks (`from_peer`), routes are left out, because every node has the same routes.
-  admin::Part query(std::uint64_t number, const admin::Question& question, bool from_peer);
-  /// Drops the state of an answered question.
-  void forget(std::uint64_t number) { walks_.erase(number); }
+  admin::Part query(const admin::Question& question, bool from_peer);
   /// Detects stuck actors. Call it once a second.
   void tick(std::uint64_t now_us);
 
@@ -37,11 +33,9 @@ class OwnParts {
 
   /// Specialised for each question that this class helps to answer (admin::Handler::own).
   template <class Question>
-  admin::Part part(std::uint64_t number, const Question& question);
+  admin::Part part(const Question& question);
 
   NodeState& node_;
-  // Unfinished walks over the retained messages, keyed by question number.
-  std::map<std::uint64_t, retain::RetainWalk> walks_;
   std::map<std::uint64_t, Progress> progress_;  // keyed by the number of the actor's ActorStats
 };
 

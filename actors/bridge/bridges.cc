@@ -9,7 +9,7 @@ static bridge::Settings::Retained retained_at(NodeState& node, std::string_view 
                                               std::string_view topic) {
   std::uint64_t version = 0;
   const auto snapshot = node.has_lease() ? node.retained.newer(version) : nullptr;
-  const mqtt::PublicationRef* message = snapshot ? snapshot->find(tenant, topic) : nullptr;
+  const retain::Entry* message = snapshot ? snapshot->find(tenant, topic) : nullptr;
   if (message == nullptr) return {};
   const mqtt::TimeMs expiry_ms = (*message)->info().expiry_ms;
   if (expiry_ms == 0) return {*message, std::nullopt};

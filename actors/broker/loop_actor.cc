@@ -86,6 +86,7 @@ caf::behavior LoopActor::make_behavior() {
       [this](const EpochsLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.epochs); }); },
       [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
       [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
+      [this](const RetainedRead& read) { input([&] { broker_.on_retained_read(read); }); },
       [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
       [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
       [this](const PeerFrames& frames) { input([&] { hear(frames); }); },
@@ -247,6 +248,8 @@ void LoopActor::ask_stores(broker::Ready& ready) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::retain)],
          RangeRequests{std::move(ready.retain)});
   }
+  for (RetainedRead& read : ready.retained_reads)
+    send(node_.stores[static_cast<std::size_t>(StoreKind::retain)], std::move(read));
   const caf::actor& inboxes = node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
   for (broker::InboxRequest& inbox_request : ready.inbox) {
     if (auto* requests = std::get_if<broker::Requests>(&inbox_request)) {

@@ -359,7 +359,8 @@ class Node {
     state_.lifecycle = lifecycle_->state();
     for (const Notice& notice :
          state_.budgets.measure({state_.options.node.name, free_disk(), state_.queue_memory_bytes,
-                                 lifecycle_->state().limits_room(), files_.room().is_full()}))
+                                 lifecycle_->state().limits_room(), files_.room().is_full(),
+                                 std::max(state_.level.load(), 1U)}))
       log_notice(notice);
     unused_memory_.tick(Clock::monotonic_us());
   }

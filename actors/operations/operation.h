@@ -75,10 +75,11 @@ struct Handler {
   /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
   /// three stores is asked.
   enum Actor : unsigned {
-    own = 1,    ///< OwnParts::part()
-    loops = 2,  ///< LoopQueries::part()
-    inbox = 4,  ///< part() in actors/store/store_queries.cc
-    stores = 8  ///< as `inbox`, but for all three stores
+    own = 1,      ///< OwnParts::part()
+    loops = 2,    ///< LoopQueries::part()
+    inbox = 4,    ///< part() in actors/store/store_queries.cc
+    stores = 8,   ///< as `inbox`, but for all three stores
+    retain = 16,  ///< RetainedLists
   };
   /// The nodes that answer: the asked node, the node named in the question's `node` field, or all
   /// nodes.

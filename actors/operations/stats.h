@@ -37,6 +37,7 @@ struct StoreLoad {
   std::uint64_t intents = 0;       // pending work that inbox ranges have recorded for other ranges
   std::uint64_t memory_bytes = 0;  // size of the memtables, or of all data if in-memory
   std::uint64_t unflushed_bytes = 0;
+  std::uint64_t behind = 0;
   std::uint64_t disk_bytes = 0;
   std::uint64_t batches_total = 0;
   std::uint64_t writes_total = 0;

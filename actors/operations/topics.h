@@ -240,7 +240,7 @@ struct ListRetained {
                                        .details = "For the role read, each `payload` is empty.",
                                        .role = config::Role::read,
                                        .confinement = Confinement::by_tenant,
-                                       .handler = {Handler::parts, Handler::own}};
+                                       .handler = {Handler::parts, Handler::retain}};
 
   std::string tenant;
   std::string filter;

@@ -94,6 +94,7 @@ using broker::IntentsDone;
 using broker::LoginVerdict;
 using broker::MessagesFetched;
 using broker::PassOn;
+using broker::RetainedRead;
 using broker::RightsResponse;
 using broker::RouteAnswer;
 using broker::RouteAnswers;
@@ -420,6 +421,7 @@ SKALD_MESSAGE(skald, skald::actors::SessionStateFound)
 SKALD_MESSAGE(skald, skald::actors::FetchMessages)
 SKALD_MESSAGE(skald, skald::actors::StreamQuestion)
 SKALD_MESSAGE(skald, skald::actors::MessagesFetched)
+SKALD_MESSAGE(skald, skald::actors::RetainedRead)
 SKALD_MESSAGE(skald, skald::actors::NodeServes)
 SKALD_MESSAGE(skald, skald::actors::EpochsLapsed)
 SKALD_MESSAGE(skald, skald::actors::PassOn)

@@ -18,6 +18,10 @@ class SharedBudgets final : public tenant::StorageBudgets {
     const std::lock_guard lock(mutex_);
     StorageBudgets::count_inbox_replicas(more);
   }
+  void count_stores_behind(int more) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::count_stores_behind(more);
+  }
   tenant::Room room(std::string_view tenant, tenant::Place place) override {
     const std::lock_guard lock(mutex_);
     return StorageBudgets::room(tenant, place);

@@ -46,7 +46,7 @@ caf::behavior StoreActor::make_behavior() {
   alarm_.emplace(loop().base());
   if (node_.network != nullptr) node_.network->listen_lazily(port_, self());
   store_.start();
-  return {[this](const RangeRequests& asked) { store_.request(requester(), asked.requests); },
+  return {[this](RangeRequests& asked) { store_.request(requester(), std::move(asked.requests)); },
           [this](LogSynced synced) { store_.logged(synced.commit); },
           [this](LogRead& read) {
             read.found ? store_.reopened(std::move(*read.found))
@@ -72,6 +72,7 @@ caf::behavior StoreActor::make_behavior() {
           [this](const SessionStateWanted& wanted) { service_.sessions()->ask(wanted); },
           [this](const FetchMessages& wanted) { service_.sessions()->ask(wanted); },
           [this](StreamQuestion& question) { service_.sessions()->ask(std::move(question)); },
+          [this](const RetainedRead& wanted) { service_.read(wanted); },
           [this](const PassOn& pass) { service_.sessions()->pass_on(pass); },
           [this](const IntentsDone& done) { service_.sessions()->intents_done(done); },
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },
@@ -129,6 +130,7 @@ void StoreActor::tick() {
   store_.fail(flush_barrier_.status());
   store_.tick();
   backups_.tick();
+  retained_lists_.tick();
 }
 
 void StoreActor::collect() {
@@ -176,6 +178,9 @@ void StoreActor::query(PartWanted wanted) {
   wanted.away = find_away(store_, *wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
     return caf::send_as(sender(), serves_.loop_actors.front(), std::move(wanted));
+  if (const auto* list = wanted.what->get_if<admin::ListRetained>())
+    return send(sender(), PartInfo{wanted.question, wanted.actor,
+                                   retained_lists_.answer(wanted.question, *list)});
   const auto* copy = wanted.what->get_if<admin::CopyRange>();
   send(sender(), PartInfo{wanted.question, wanted.actor,
                           copy != nullptr ? backups_.answer(*copy)
@@ -332,6 +337,7 @@ void StoreActor::tell_of_epochs(stores::Ready& ready) {
 void StoreActor::tell_loops(stores::Ready& ready) {
   for (SessionStateFound& one : ready.states) tell_loop(stores::loop_of(one.session), one);
   for (MessagesFetched& one : ready.fetched) tell_loop(stores::loop_of(one.session), one);
+  for (RetainedRead& one : ready.retained) tell_loop(one.loop, one);
   for (Evicted& one : ready.gone) tell_loop(stores::loop_of(one.owner.session), one);
   for (auto& [loop, batch] : ready.batches) tell_loop(loop, batch);
   for (auto& [range, remove] : ready.removals) {

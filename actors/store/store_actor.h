@@ -23,6 +23,7 @@
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "actors/store/flush_barrier.h"
+#include "actors/store/retained_lists.h"
 #include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"
 #include "mqtt/stores/store_symptoms.h"
@@ -73,6 +74,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   const Port port_;
   FlushBarrier flush_barrier_;
   StoreBackups backups_;
+  RetainedLists retained_lists_{node_, store_};
   std::optional<Ticker> ticker_;
   std::optional<Alarm> alarm_;
   std::map<RangeId, caf::actor> replicas_;

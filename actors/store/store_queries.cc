@@ -269,6 +269,7 @@ StoreReport report_of(stores::Service& service) {
   report.load = {.asks = store.requests().size(),
                  .memory_bytes = store.data().memory_bytes(),
                  .unflushed_bytes = store.maintenance().unflushed_bytes(),
+                 .behind = store.maintenance().is_behind(),
                  .batches_total = data.batches,
                  .writes_total = data.writes,
                  .flushes_total = data.flushes,

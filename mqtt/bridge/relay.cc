@@ -137,7 +137,7 @@ bool Relay::is_known_copy(const codec::PublishView& message, std::string_view lo
       (message.qos != QoS::at_most_once && !link_to(Side::remote).fresh))
     return false;
   const auto [stored, left_s] = stored_(local_topic);
-  return stored && stored->payload() == message.payload &&
+  return stored && stored.has_payload(message.payload) &&
          stored->properties().starts_with(message.forward_properties) &&
          left_s.has_value() == message.message_expiry_s.has_value() &&
          (!left_s || (*left_s > 0 && *left_s + kRoundingS >= *message.message_expiry_s));

@@ -10,7 +10,7 @@
 
 #include "config/bridges.h"
 #include "config/options.h"
-#include "mqtt/publication.h"
+#include "mqtt/retain/entry.h"
 
 namespace skald::bridge {
 
@@ -24,7 +24,7 @@ struct Settings {
   std::uint16_t receive_maximum = 65535;    // the local node's Receive Maximum
   std::uint16_t send_maximum = 65535;       // its `mqtt.max_inflight`
   /// The local node's retained message of a topic, and the seconds that it has left, if it expires.
-  using Retained = std::pair<mqtt::PublicationRef, std::optional<std::uint64_t>>;
+  using Retained = std::pair<retain::Entry, std::optional<std::uint64_t>>;
   std::function<Retained(std::string_view topic)> retained = [](std::string_view) {
     return Retained{};
   };

@@ -652,6 +652,7 @@ LoopLoad Broker::load() {
           .retained_held = held_.size(),
           .feeds = feeds_.size(),
           .fed_lately = feeds_.order().size(),
+          .retained_cache_bytes = feeds_.cache().bytes(),
           .handed_out = loop_.dispatch.handed_out(),
           .receivers_behind = loop_.dispatch.back_pressure().receivers_behind() +
                               inbox_.throttle().watched() + appends_.behind().size(),

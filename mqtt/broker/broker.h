@@ -105,6 +105,7 @@ class Broker final : public ConnectionHost {
 
   void on_inbox_replies(const Replies& replies);
   void on_retain_replies(const Replies& replies) { held_.on_replies(replies); }
+  void on_retained_read(const RetainedRead& read) { feeds_.on_read(read); }
   void on_inbox_batch(const InboxBatch& inbox_batch);
   /// Reports that the old connection in a session takeover has closed.
   void on_gone(const Evicted& evicted) { attachments_.previous_gone(evicted); }

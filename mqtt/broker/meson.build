@@ -18,6 +18,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'direct/direct_messages.cc', 'direct/receipt_calls.cc',
   'sessions/persistent_sessions.cc', 'sessions/read_ahead.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
+  'subscriptions/retained_cache.cc',
   'subscriptions/route_keeper.cc', 'access/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc',

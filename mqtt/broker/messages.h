@@ -25,6 +25,7 @@
 #include "mqtt/inbox/session.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
+#include "mqtt/retain/entry.h"
 
 namespace skald::broker {
 
@@ -151,6 +152,19 @@ struct AwaySession {
   inbox::Incarnation incarnation = 0;
   /// The current subscription to that filter, if any.
   std::optional<inbox::Subscription> subscription;
+};
+
+// -- with the retain store ------------------------------------------------------------------------
+
+/// Broker -> retain store of its node: asks for payloads that are on disk. It always comes back,
+/// with `messages`.
+struct RetainedRead {
+  std::uint16_t loop = 0;
+  std::uint64_t session = 0;
+  std::vector<retain::Entry> entries;
+  /// The whole message for each entry; null if it has been replaced. The list ends at one that
+  /// cannot be read now.
+  std::vector<mqtt::PublicationRef> messages{};
 };
 
 // -- with other loops -----------------------------------------------------------------------------

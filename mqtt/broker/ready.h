@@ -43,6 +43,7 @@ struct Ready {
   RouteRequests route_requests;
   /// To the retain range.
   Requests retain;
+  std::vector<RetainedRead> retained_reads;
   /// To the inbox store, in order.
   std::vector<InboxRequest> inbox;
 
@@ -67,7 +68,7 @@ struct Ready {
            retain.empty() && credits.empty() && evictions.empty() && gone_for.empty() && !feed &&
            !watch_throttle && logins.empty() && tokens.empty() && questions.empty() &&
            left.empty() && failed_logins == 0 && delivery_batches.empty() &&
-           delivery_acks.empty() && held_lists.empty() && notices.empty();
+           delivery_acks.empty() && held_lists.empty() && notices.empty() && retained_reads.empty();
   }
 };
 

@@ -5,14 +5,14 @@
 
 namespace skald::retain {
 
-void Feed::add(Wanted wanted, SnapshotRef from) {
+void Feed::add(Wanted wanted, const SnapshotRef& from) {
   // This subscription replaces any waiting one with the same filter. If the old one still needed
   // its QoS 1 and 2 retained messages, the new one inherits that.
   for (const Waiting& one : line_) {
     if (one.wanted.filter == wanted.filter) wanted.only_qos_0 &= one.wanted.only_qos_0;
   }
   cancel(wanted.filter);
-  line_.push_back({.wanted = std::move(wanted), .from = std::move(from)});
+  line_.push_back({.wanted = std::move(wanted), .number = from->number()});
 }
 
 void Feed::cancel(std::string_view filter) {
@@ -27,30 +27,37 @@ void Feed::cancel(std::string_view filter) {
 void Feed::finish_head() {
   line_.pop_front();
   walk_.reset();
-  last_ = back_ = nullptr;
+  position_.reset();
+  back_.clear();
 }
 
-const mqtt::PublicationRef* Feed::next(const RetainSnapshot& now, std::string_view tenant,
-                                       mqtt::TimeMs now_ms, std::size_t& steps) {
+void Feed::rest() {
+  if (walk_) position_ = walk_->position();
+  walk_.reset();
+}
+
+bool Feed::is_owed(const Entry& message, mqtt::TimeMs now_ms) {
+  if (message.number() > line_.front().number) {
+    changed_.push_back({head(), std::string(message->topic())});
+    return false;
+  }
+  const mqtt::PublicationInfo& info = message->info();
+  return (head().until_ms == 0 || info.stamp_ms <= head().until_ms) &&
+         (info.expiry_ms == 0 || info.expiry_ms > now_ms);
+}
+
+const Entry* Feed::next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,
+                        std::size_t& steps) {
+  if (walk_ && !walk_->is_in(*now)) rest();
   while (!line_.empty()) {
-    if (!walk_) {
-      const Waiting& head = line_.front();
-      walk_.emplace(head.from, tenant, head.wanted.filter);
-    }
+    if (!walk_) walk_.emplace(now, tenant, head().filter, position_);
     bool more = true;
     while (more) {
-      const bool again = back_ != nullptr;
-      last_ = again ? std::exchange(back_, nullptr) : walk_->next(steps);
+      last_ = back_.empty() ? nullptr : now->find(tenant, std::exchange(back_, {}));
+      const bool again = last_ != nullptr;
+      if (!again) last_ = walk_->next(steps);
       if (last_ == nullptr) break;
-      const mqtt::Publication& message = **last_;
-      const mqtt::PublicationRef* stored = now.find(tenant, message.topic());
-      const std::uint64_t expiry = message.info().expiry_ms;
-      const mqtt::TimeMs until_ms = line_.front().wanted.until_ms;
-      const bool later = until_ms != 0 && message.info().stamp_ms > until_ms;
-      const bool stale = stored == nullptr || &**stored != &message;
-      if (stale && stored != nullptr)
-        changed_.push_back({line_.front().wanted, std::string(message.topic())});
-      if (stale || later || (expiry != 0 && expiry <= now_ms)) continue;
+      if (!is_owed(*last_, now_ms)) continue;
       Waiting& head = line_.front();
       more = again || head.wanted.limit == 0 || head.given++ < head.wanted.limit;
       if (more) return last_;

@@ -1,13 +1,13 @@
 // Gives a new subscription its retained messages, as fast as the client can take them.
 //
-// Owned by the session's loop actor. Subscriptions wait in a queue, each with its filter and a
-// snapshot taken when it became visible. The feed walks the first one's snapshot a few steps at a
-// time (RetainWalk), so that no filter stalls the loop. It skips a message whose topic has since
-// been changed or cleared, because the new message is delivered live. The caller writes each
-// message to the session, or inserts it into the inbox of a persistent session.
+// Owned by the session's loop actor. Subscriptions wait in a queue, each with its filter and the
+// number of the last publish before it became visible. The feed walks the newest snapshot for the
+// first one, a few steps at a time (RetainWalk), so that no filter stalls the loop. It skips a
+// message with a higher number, because that is delivered live. The caller writes each message to
+// the session, or inserts it into the inbox of a persistent session.
 //
-// A waiting subscription keeps its snapshot: messages that were replaced since stay in memory until
-// the feed is done.
+// Between its turns, a feed keeps only a position. So a client that does not read holds no messages
+// in memory.
 #pragma once
 
 #include <cstdint>
@@ -49,19 +49,23 @@ class Feed {
   /// filter.
   /// Requires: `from` is a non-null snapshot, taken after the subscription became visible to
   /// publishers.
-  void add(Wanted wanted, SnapshotRef from);
+  void add(Wanted wanted, const SnapshotRef& from);
   /// Stops sending retained messages for `filter`, for example because the client has unsubscribed.
   void cancel(std::string_view filter);
 
   /// Returns the next retained message, which belongs to the subscription head(). Each trie node
   /// visited decrements `steps`. Returns null if no subscription is waiting or if `steps` has run
-  /// out; unless empty(), call again in the next round. `now` is the current snapshot, used to skip
-  /// messages that have been replaced. The pointer is valid until the next call.
-  const mqtt::PublicationRef* next(const RetainSnapshot& now, std::string_view tenant,
-                                   mqtt::TimeMs now_ms, std::size_t& steps);
+  /// out; unless empty(), call again in the next round. `now` is the current snapshot. The pointer
+  /// is valid until the next call.
+  const Entry* next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,
+                    std::size_t& steps);
   /// Makes next() offer its last message again. Call this if the message could not be delivered
   /// yet.
-  void put_back() { back_ = last_; }
+  void put_back() { back_ = (*last_)->topic(); }
+  /// A walk over the messages that follow the last one of next(), for reading ahead.
+  RetainWalk ahead() const { return *walk_; }
+  /// Ends a turn, and releases the snapshot.
+  void rest();
   /// Call if the message just returned by next() will not be sent to this session. It then does not
   /// count against the limit.
   void pass_over() { --line_.front().given; }
@@ -81,18 +85,20 @@ class Feed {
  private:
   struct Waiting {
     Wanted wanted;
-    SnapshotRef from;
+    std::uint64_t number = 0;
     std::uint32_t given = 0;
   };
 
+  bool is_owed(const Entry& message, mqtt::TimeMs now_ms);
   void finish_head();
 
   std::deque<Waiting> line_;
   std::vector<std::string> finished_;
   std::vector<Changed> changed_;
-  std::optional<RetainWalk> walk_;              // the walk for head(), once begun
-  const mqtt::PublicationRef* last_ = nullptr;  // the last result of next()
-  const mqtt::PublicationRef* back_ = nullptr;  // set by put_back()
+  std::optional<RetainWalk> walk_;                // the walk for head(), during a turn
+  std::optional<RetainWalk::Position> position_;  // where it stood after the last turn
+  const Entry* last_ = nullptr;                   // the last result of next()
+  std::string back_;                              // the topic that was put back
 };
 
 }  // namespace skald::retain

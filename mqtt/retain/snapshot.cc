@@ -11,15 +11,15 @@ std::vector<mqtt::PublicationRef> RetainSnapshot::match(std::string_view tenant,
   return found;
 }
 
-const mqtt::PublicationRef* RetainSnapshot::find(std::string_view tenant,
-                                                 std::string_view topic) const {
+const Entry* RetainSnapshot::find(std::string_view tenant, std::string_view topic) const {
   return tries_.find(tenant, topic);
 }
 
 RetainWalk::RetainWalk(std::shared_ptr<const RetainSnapshot> in, std::string_view tenant,
-                       std::string_view filter)
+                       std::string_view filter, const std::optional<Position>& from)
     : in_(std::move(in)) {
   if (const auto* trie = in_->tries_.find(tenant)) walk_.emplace(*trie, filter);
+  if (walk_ && from) walk_->resume(*from);
 }
 
 }  // namespace skald::retain

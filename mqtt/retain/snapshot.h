@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/retain/entry.h"
 #include "mqtt/topic/tenant_tries.h"
 
 namespace skald::retain {
@@ -26,7 +26,7 @@ namespace skald::retain {
 class RetainSnapshot {
  public:
   RetainSnapshot() = default;
-  RetainSnapshot(topic::TenantTries<mqtt::PublicationRef> tries, std::uint64_t number)
+  RetainSnapshot(topic::TenantTries<Entry> tries, std::uint64_t number)
       : tries_(std::move(tries)), number_(number) {}
 
   /// The snapshot reflects all publishes up to this number (Reply::first_number), and no later one.
@@ -36,12 +36,12 @@ class RetainSnapshot {
   /// all at once; RetainWalk does it in pieces.
   std::vector<mqtt::PublicationRef> match(std::string_view tenant, std::string_view filter) const;
   /// Returns the retained message of this topic, or null if it has none.
-  const mqtt::PublicationRef* find(std::string_view tenant, std::string_view topic) const;
+  const Entry* find(std::string_view tenant, std::string_view topic) const;
 
  private:
   friend class RetainWalk;
 
-  topic::TenantTries<mqtt::PublicationRef> tries_;
+  topic::TenantTries<Entry> tries_;
   std::uint64_t number_ = 0;
 };
 
@@ -49,20 +49,24 @@ class RetainSnapshot {
 /// (with cache misses), whatever the filter. Keeps the snapshot alive.
 class RetainWalk {
  public:
-  /// Requires: `in` is not null, the filter is valid and without `$share/`.
+  using Position = topic::FilterTrie<Entry>::NameWalk::Position;
+
+  /// Begins, or goes on `from` where a walk stood in an older snapshot. Requires: `in` is not null,
+  /// the filter is valid and without `$share/`.
   RetainWalk(std::shared_ptr<const RetainSnapshot> in, std::string_view tenant,
-             std::string_view filter);
+             std::string_view filter, const std::optional<Position>& from = {});
 
   /// The next message; valid as long as this object. Null if there are no more (done()), or if
   /// `steps` ran out.
-  const mqtt::PublicationRef* next(std::size_t& steps) {
-    return walk_ ? walk_->next(steps) : nullptr;
-  }
+  const Entry* next(std::size_t& steps) { return walk_ ? walk_->next(steps) : nullptr; }
   bool done() const { return !walk_ || walk_->done(); }
+  /// Requires: next() was called, or the walk was given a position.
+  Position position() const { return walk_ ? walk_->position() : Position(); }
+  bool is_in(const RetainSnapshot& snapshot) const { return in_.get() == &snapshot; }
 
  private:
   std::shared_ptr<const RetainSnapshot> in_;
-  std::optional<topic::FilterTrie<mqtt::PublicationRef>::NameWalk> walk_;  // absent: no such tenant
+  std::optional<topic::FilterTrie<Entry>::NameWalk> walk_;  // absent: no such tenant
 };
 
 /// The mutable table of retained messages. This base class is single-threaded. The subclass in
@@ -70,7 +74,7 @@ class RetainWalk {
 /// snapshots.
 class Messages {
  public:
-  using Tries = topic::TenantTries<mqtt::PublicationRef>;
+  using Tries = topic::TenantTries<Entry>;
   using Change = absl::FunctionRef<void(Tries&)>;
 
   explicit Messages(std::uint64_t hash_seed) : tries_(hash_seed) {}

@@ -46,21 +46,21 @@ bool may_come_again(const mqtt::PublicationInfo& info) {
   return info.qos == codec::QoS::exactly_once && is_of_a_client(info);
 }
 
-void add_to(auto& usages, const mqtt::Publication& publication) {
-  auto used = usages.find(publication.tenant());
-  if (used == usages.end()) used = usages.try_emplace(std::string(publication.tenant())).first;
+void add_to(auto& usages, const Entry& entry) {
+  auto used = usages.find(entry->tenant());
+  if (used == usages.end()) used = usages.try_emplace(std::string(entry->tenant())).first;
   ++used->second.messages;
-  used->second.bytes += publication.size_bytes();
+  used->second.bytes += entry.whole_bytes();
 }
 
-void remove_from(auto& usages, const mqtt::Publication& publication) {
-  const auto used = usages.find(publication.tenant());
-  used->second.bytes -= publication.size_bytes();
+void remove_from(auto& usages, const Entry& entry) {
+  const auto used = usages.find(entry->tenant());
+  used->second.bytes -= entry.whole_bytes();
   if (--used->second.messages == 0) usages.erase(used);
 }
 
-tenant::Amount cost_of(const mqtt::Publication& publication) {
-  return tenant::cost_of_retained(publication.topic(), publication.size_bytes());
+tenant::Amount cost_of(const Entry& entry) {
+  return tenant::cost_of_retained(entry->topic(), entry.whole_bytes(), entry.payload_bytes());
 }
 
 }  // namespace
@@ -90,11 +90,11 @@ StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& conte
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (applied.reply.results[i] != StoreResult::done) continue;
     const mqtt::Publication& publication = *command.publications[i];
-    const mqtt::PublicationRef* now = tries().find(publication.tenant(), publication.topic());
+    const Entry* now = tries().find(publication.tenant(), publication.topic());
     if (now == nullptr) {
       if (!cleared.insert(keys[i]).second) continue;
       applied.writes.push_back({range::Write::Kind::erase, std::move(keys[i]), {}});
-    } else if (&**now == &publication) {
+    } else if (now->number() == applied.reply.first_number + i) {
       applied.writes.push_back(
           {range::Write::Kind::put, std::move(keys[i]), record_value(publication, context.level)});
     }
@@ -147,9 +147,10 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
   }
   StoreResult result = StoreResult::done;
   bool is_kept = false;
-  mqtt::PublicationRef old;
+  const Entry entry(publication, number_, on_disk_bytes_);
+  Entry old;
   messages_->change(number_, [&](Messages::Tries& tries) {
-    mqtt::PublicationRef& place = tries.change(tenant, topic);
+    Entry& place = tries.change(tenant, topic);
     if (place && is_later(*place, *publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) {
       return;
     }
@@ -158,11 +159,11 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
       if (!place) tries.erase(tenant, topic);
       return;
     }
-    old = std::exchange(place, publication);
+    old = std::exchange(place, entry);
     is_kept = true;
   });
-  if (old) uncount(*old);
-  if (is_kept) count(*publication);
+  if (old) uncount(old);
+  if (is_kept) count(entry);
   return result;
 }
 
@@ -188,7 +189,7 @@ void StateMachine::leave_tombstones(const mqtt::Publication& publication) {
 }
 
 /// True if the limits allow `publication` to replace `old`, which is null for a new topic.
-bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publication& publication,
+bool StateMachine::has_room(const Entry& old, const mqtt::Publication& publication,
                             const Store& command, std::uint32_t level) const {
   Usage before = usage(publication.tenant());
   // Presence states are as many as sessions, and those have their own limits.
@@ -198,7 +199,7 @@ bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publica
       before = {before.messages - states->second.messages, before.bytes - states->second.bytes};
   }
   Usage after = before;
-  if (old) after.bytes -= old->size_bytes();
+  if (old) after.bytes -= old.whole_bytes();
   after.messages += old ? 0 : 1;
   after.bytes += publication.size_bytes();
   // Only growth is refused. So a tenant whose limit was lowered below its usage can still replace a
@@ -209,30 +210,29 @@ bool StateMachine::has_room(const mqtt::PublicationRef& old, const mqtt::Publica
   return !too_many && !too_large;
 }
 
-void StateMachine::count(const mqtt::Publication& publication) {
-  add_to(usage_, publication);
-  if (mqtt::is_presence(publication.info().publisher)) add_to(presence_, publication);
-  ledger_.add(publication.tenant(), cost_of(publication));
-  if (publication.info().expiry_ms != 0) {
-    expiries_.emplace(publication.info().expiry_ms, publication.tenant(), publication.topic());
-  }
+void StateMachine::count(const Entry& entry) {
+  add_to(usage_, entry);
+  if (mqtt::is_presence(entry->info().publisher)) add_to(presence_, entry);
+  ledger_.add(entry->tenant(), cost_of(entry));
+  if (entry->info().expiry_ms != 0)
+    expiries_.emplace(entry->info().expiry_ms, entry->tenant(), entry->topic());
 }
 
-void StateMachine::uncount(const mqtt::Publication& publication) {
-  remove_from(usage_, publication);
-  if (mqtt::is_presence(publication.info().publisher)) remove_from(presence_, publication);
-  ledger_.remove(publication.tenant(), cost_of(publication));
-  if (publication.info().expiry_ms == 0) return;
-  expiries_.erase({publication.info().expiry_ms, std::string(publication.tenant()),
-                   std::string(publication.topic())});
+void StateMachine::uncount(const Entry& entry) {
+  remove_from(usage_, entry);
+  if (mqtt::is_presence(entry->info().publisher)) remove_from(presence_, entry);
+  ledger_.remove(entry->tenant(), cost_of(entry));
+  if (entry->info().expiry_ms == 0) return;
+  expiries_.erase(
+      {entry->info().expiry_ms, std::string(entry->tenant()), std::string(entry->topic())});
 }
 
 /// Returns false if the topic had no message.
 bool StateMachine::remove(std::string_view tenant, std::string_view topic) {
-  const mqtt::PublicationRef* found = tries().find(tenant, topic);
+  const Entry* found = tries().find(tenant, topic);
   if (found == nullptr) return false;
-  const mqtt::PublicationRef old = *found;
-  uncount(*old);
+  const Entry old = *found;
+  uncount(old);
   messages_->change(number_, [&](Messages::Tries& tries) { tries.erase(tenant, topic); });
   return true;
 }
@@ -295,10 +295,14 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
     }
     const auto publication = decode_record(record.key, record.value);
     if (!publication) return publication.error();
+    // Records have no number. But numbers follow the time, which is close enough for the feeds that
+    // are under way.
+    const Entry entry(*publication, std::min(number_, (*publication)->info().stamp_ms * 1000),
+                      on_disk_bytes_);
     messages_->change(number_, [&](Messages::Tries& tries) {
-      tries.change((*publication)->tenant(), (*publication)->topic()) = *publication;
+      tries.change(entry->tenant(), entry->topic()) = entry;
     });
-    count(**publication);
+    count(entry);
   }
   return {};
 }

@@ -2,8 +2,8 @@
 // kv/range/state_machine.h.
 //
 // Owned by the replica of one retain range, and used by one thread at a time. Every message is one
-// stored record (record.h). The same messages are kept in memory in a persistent trie by topic
-// (snapshot.h), of which loops take immutable copies when they need one.
+// stored record (record.h). The same messages are kept in memory, without their large payloads, in
+// a persistent trie by topic (snapshot.h), of which loops take immutable copies when they need one.
 //
 // Each command carries the limits on a tenant's messages and bytes. This machine does not limit how
 // many messages a filter may match.
@@ -42,8 +42,10 @@ class StateMachine {
   /// replicas.
   explicit StateMachine(std::uint64_t hash_seed = 0)
       : StateMachine(std::make_shared<Messages>(hash_seed)) {}
-  /// `messages` must be empty, and only this machine may change it.
-  explicit StateMachine(std::shared_ptr<Messages> messages) : messages_(std::move(messages)) {}
+  /// `messages` must be empty, and only this machine may change it. For `on_disk_bytes`, see Entry;
+  /// it may differ between replicas, too.
+  explicit StateMachine(std::shared_ptr<Messages> messages, std::size_t on_disk_bytes = SIZE_MAX)
+      : messages_(std::move(messages)), on_disk_bytes_(on_disk_bytes) {}
 
   /// Requires: not between rebuild_start and rebuild_finish.
   Applied apply(const range::ApplyContext& context, const Command& command);
@@ -81,10 +83,10 @@ class StateMachine {
                     const Store& command, std::uint32_t level);
   bool is_outdated(const mqtt::Publication& publication) const;
   void leave_tombstones(const mqtt::Publication& publication);
-  bool has_room(const mqtt::PublicationRef& old, const mqtt::Publication& publication,
-                const Store& command, std::uint32_t level) const;
-  void count(const mqtt::Publication& publication);
-  void uncount(const mqtt::Publication& publication);
+  bool has_room(const Entry& old, const mqtt::Publication& publication, const Store& command,
+                std::uint32_t level) const;
+  void count(const Entry& entry);
+  void uncount(const Entry& entry);
   bool remove(std::string_view tenant, std::string_view topic);
   Applied apply_store(const range::ApplyContext& context, const Store& command);
   Applied apply_expire(std::uint64_t now_ms, const Expire& command);
@@ -93,6 +95,7 @@ class StateMachine {
   const Messages::Tries& tries() const { return messages_->tries(); }
 
   std::shared_ptr<Messages> messages_;
+  std::size_t on_disk_bytes_;
   std::map<std::string, Usage, std::less<>> usage_;
   std::map<std::string, Usage, std::less<>> presence_;  // the presence states among them
   tenant::Ledger ledger_;

@@ -13,7 +13,7 @@ namespace skald::stores {
 /// The order of a trie differs between replicas, so a command cannot walk it. The walk is done
 /// here, and the command names the messages.
 struct Cleanup::Retained {
-  using Trie = topic::FilterTrie<mqtt::PublicationRef>;
+  using Trie = topic::FilterTrie<retain::Entry>;
 
   Retained(const Trie& messages, mqtt::TimeMs now_ms) : trie(messages), taken_ms(now_ms) {}
 

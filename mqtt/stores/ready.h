@@ -51,13 +51,17 @@ struct Ready : host::Ready {
   std::vector<std::pair<std::size_t, broker::InboxBatch>> batches;  ///< each with its loop's index
   std::vector<std::pair<RangeId, inbox::RemoveRoutes>> removals;    ///< for the route keeper
 
+  // -- from retain, each for its loop
+
+  std::vector<broker::RetainedRead> retained;
+
   /// Resets all fields, but keeps the capacity of the vectors.
   void clear() {
     host::Ready::clear();
     liveness_lease.reset();
     lapsed.reset();
     [](auto&... lists) { (lists.clear(), ...); }(ended_here, silent, over, states, fetched, gone,
-                                                 batches, removals, cleanups);
+                                                 batches, removals, cleanups, retained);
   }
 };
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "mqtt/retain/record.h"
 #include "mqtt/stores/charges.h"
 
 namespace skald::stores {
@@ -39,6 +40,34 @@ class RetainReplica final : public host::Replica {
 };
 
 }  // namespace
+
+/// This thread also applies commands, so the machine and the records agree.
+Result<mqtt::PublicationRef> read_retained(host::Store& store, const retain::Entry& entry) {
+  if (!entry.is_on_disk()) return mqtt::PublicationRef(entry);
+  const std::string key = retain::record_key(entry->tenant(), entry->topic());
+  for (const auto& [id, replica] : store.replicas()) {
+    if (!replica->has_machine() || replica->is_replaying() || replica->range().is_installing())
+      continue;
+    const auto space = store::find_space(replica->range().applier().record().extents, key);
+    if (!space) continue;
+    const retain::Entry* now =
+        retained_of(replica->range()).messages()->tries().find(entry->tenant(), entry->topic());
+    if (now == nullptr || &**now != &*entry) return mqtt::PublicationRef();
+    const auto value = store.data().get(*space, key);
+    if (!value) return value.error();
+    if (*value) return retain::decode_record(key, **value);
+  }
+  return Error{"the retained messages are not here now"};
+}
+
+void RetainService::read(const broker::RetainedRead& wanted) {
+  broker::RetainedRead& answer = ready().retained.emplace_back(wanted);
+  for (const retain::Entry& entry : wanted.entries) {
+    Result<mqtt::PublicationRef> message = read_retained(store(), entry);
+    if (!message) return;
+    answer.messages.push_back(std::move(*message));
+  }
+}
 
 std::shared_ptr<host::Replica> RetainService::make_replica(std::shared_ptr<range::Range> range) {
   return std::make_shared<RetainReplica>(std::move(range), *this);

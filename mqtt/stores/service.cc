@@ -52,6 +52,8 @@ void Service::take_cleanup(const CleanupRef& cleanup) {
 /// Keeps the ranges at the cluster's level, and sends the pending "end this liveness epoch"
 /// requests to the ranges that have not confirmed them yet.
 void Service::on_tick() {
+  if (const bool now = store_.maintenance().is_behind(); now != std::exchange(is_behind_, now))
+    node_.budgets().count_stores_behind(now ? 1 : -1);
   levels_.tick();
   if (ends_.empty()) return;
   for (const EpochEnds::EndRequest& end : ends_.tick(node_.now_us(), store_.placement().known()))
@@ -79,12 +81,15 @@ std::unique_ptr<Service> make_service(Options options, store::DataStore& data, N
     return std::make_unique<InboxService>(options, data, node);
   }
   // The rest applies to the dist and retain stores. Each node reads from its local replica of
-  // these, so in a cluster the replicas need a serve lease. Their state machines keep everything in
-  // memory, and need not read from the data store.
+  // these, so in a cluster the replicas need a serve lease. Without a disk, their state machines
+  // keep everything, and need not read from the data store.
   if (!options.store.alone) host.range.serve_lease_us = timing::kServeLeaseUs;
   options.store.reads_data = false;
   if (options.kind == StoreKind::retain) {
-    host.make_machine = [&node] { return std::make_unique<retain::Machine>(node.make_retained()); };
+    const std::size_t from = options.store.in_memory ? SIZE_MAX : options.retained_on_disk_bytes;
+    host.make_machine = [&node, from] {
+      return std::make_unique<retain::Machine>(node.make_retained(), from);
+    };
     return std::make_unique<RetainService>(options, data, node);
   }
   host.make_machine = [seed = options.hash_seed, home = options.node] {

@@ -32,6 +32,8 @@ struct Options {
   std::uint64_t hash_seed = 0;  ///< for the node's table of receivers
   /// Maximum number of routes that one command removes after a liveness epoch has ended.
   std::uint32_t sweep = 1000;
+  /// Retained payloads of this size stay on disk.
+  std::size_t retained_on_disk_bytes = tenant::kRetainedOnDiskBytes;
   /// make_service() fills in the options that depend on the kind of store and on the node.
   host::Options store{};
 };
@@ -52,6 +54,8 @@ class Service : protected host::Application {
   virtual InboxPeers* sessions() { return nullptr; }
   /// The handler of operators' changes. Null except in the dist store.
   virtual RecordWriter* record_writer() { return nullptr; }
+  /// Reads payloads for a loop. Only the retain store does.
+  virtual void read(const broker::RetainedRead&) {}
   /// The driver of bulk deletions. Null except in the dist store.
   virtual Cleanups* cleanups() { return nullptr; }
   /// The operations that the replicas have applied. 0 except in the inbox store.
@@ -82,6 +86,7 @@ class Service : protected host::Application {
   Node& node_;
   LivenessEpoch epoch_;
   bool has_served_ = false;
+  bool is_behind_ = false;  // as told to the budgets
   EpochEnds ends_;
   Ready ready_;
   host::Store store_;

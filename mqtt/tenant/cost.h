@@ -58,9 +58,14 @@ inline Amount cost_of_path(std::string_view path) {
           2 * path.size() + 140 * (std::max(levels, kSharedLevels + 1) - kSharedLevels)};
 }
 
-/// `bytes`: mqtt::Publication::size_bytes().
-inline Amount cost_of_retained(std::string_view topic, std::uint64_t bytes) {
-  return cost_of_path(topic) + kResidentByte * bytes;
+/// A retained payload of this size is not kept in memory.
+inline constexpr std::size_t kRetainedOnDiskBytes = 512;
+
+/// `bytes`: mqtt::Publication::size_bytes(), which includes `payload_bytes`.
+inline Amount cost_of_retained(std::string_view topic, std::uint64_t bytes,
+                               std::uint64_t payload_bytes) {
+  return cost_of_path(topic) +
+         Amount{bytes, bytes - (payload_bytes < kRetainedOnDiskBytes ? 0 : payload_bytes)};
 }
 
 /// What each tenant holds in one state machine. A tenant that holds nothing has no entry.

@@ -31,6 +31,7 @@ void node_fields(auto& f, StorageBudgets::NodeBudgets& node) {
   f(node.name, node.has_inboxes, node.is_in_reserve, has_disk);
   if (has_disk) use_fields(f, f.reads() ? node.disk.emplace() : *node.disk);
   use_fields(f, node.memory);
+  if (f.since(3)) f(node.is_behind);
 }
 
 /// Rounds down in steps of about a hundredth of what is free.
@@ -115,11 +116,13 @@ void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64
     const auto held = use.held.find(tenant);
     weigh({held == use.held.end() ? 0 : held->second, use.free, unseen});
     room.is_in_reserve |= node.is_in_reserve;
+    room.is_behind |= node.is_behind;
   }
   const Standing here = own_standing(holder, budget);
   if (!fullest || (node_.works && (place == Place::everywhere || inbox_replicas_ > 0))) {
     weigh(here);
     room.is_in_reserve |= node_.is_in_reserve;
+    room.is_behind |= stores_behind_ > 0;
   }
 
   room.share.*budget = fullest->share();
@@ -184,6 +187,7 @@ StorageBudgets::NodeBudgets StorageBudgets::own() const {
   };
   NodeBudgets node{node_.name, inbox_replicas_ > 0, {}, use_of(&Amount::memory, node_.memory)};
   node.is_in_reserve = node_.is_in_reserve;
+  node.is_behind = stores_behind_ > 0;
   if (node_.free_disk) node.disk = use_of(&Amount::disk, *node_.free_disk + total_.disk);
   return node;
 }
@@ -193,7 +197,7 @@ std::string StorageBudgets::report() const {
   NodeBudgets node = own();
   if (node.disk) round_down(*node.disk);
   round_down(node.memory);
-  return kBudgetsReport.encode(kNoLevel, [&](auto& f) { node_fields(f, node); });
+  return kBudgetsReport.encode(node_.level, [&](auto& f) { node_fields(f, node); });
 }
 
 void StorageBudgets::hear(const std::map<NodeId, std::string_view>& reports) {

@@ -34,6 +34,7 @@ struct Room {
   /// What is left of the small allowance beyond the share, by which a full tenant can drain.
   Amount allowance;
   bool is_in_reserve = false;  ///< on some node, new writes go into the disk's reserve
+  bool is_behind = false;      ///< on some node, writes outrun flushes or compactions
 };
 
 /// Sessions and queues are on the nodes with inbox replicas. Routes and retained messages are on
@@ -55,6 +56,7 @@ class StorageBudgets {
     /// False while the node is drained or its disk refuses writes. It then limits no other node.
     bool works = true;
     bool is_in_reserve = false;  ///< host::DiskRoom::is_full()
+    std::uint32_t level = 1;     ///< of the cluster
   };
   struct NodeBudgets {
     std::string name{};
@@ -62,6 +64,7 @@ class StorageBudgets {
     std::optional<BudgetUse> disk{};  ///< its size is what is free, plus what tenants hold
     BudgetUse memory{};
     bool is_in_reserve = false;
+    bool is_behind = false;
   };
 
   virtual ~StorageBudgets() = default;
@@ -70,6 +73,8 @@ class StorageBudgets {
   virtual void charge(std::string_view tenant, Amount before, Amount now);
   /// Counts an inbox replica that has come (1) or gone (-1).
   virtual void count_inbox_replicas(int more) { inbox_replicas_ += more; }
+  /// Counts a store that has fallen behind (1; host::Maintenance::is_behind()) or caught up (-1).
+  virtual void count_stores_behind(int more) { stores_behind_ += more; }
   virtual Room room(std::string_view tenant, Place place);
 
   /// Call it five times a second. Tells of tenants that have used up their share of this node, or
@@ -103,6 +108,7 @@ class StorageBudgets {
 
   Measurement node_;
   int inbox_replicas_ = 0;
+  int stores_behind_ = 0;
   Amount total_;
   /// The bytes by which tenants exceed 80 % of the memory budget. A tenant can grow so far while
   /// this node is away. Other tenants see these bytes as free, as in free_disk.h.

@@ -1,8 +1,8 @@
 // The rate at which one tenant may write on one loop (docs/guides/room.md).
 //
 // Whatever is written leaves garbage, which is charged to nobody. So all loops together write at
-// most half the tenant's room a second. If compactions fall behind all the same, the disk reaches
-// its reserve. Each loop then writes 1 MiB, and beyond that very little.
+// most half the tenant's room a second, and each only 2 MiB while a store is behind. If the disk
+// reaches its reserve all the same, each loop writes 1 MiB, and beyond that very little.
 //
 // A pure value, owned by the tenant's account (mqtt/broker/access/storage_accounts.h).
 #pragma once
@@ -24,7 +24,8 @@ class WritePace {
     };
     // Measurements lag by 0.6 s, and a byte is on disk up to three times: in the log, in a table,
     // and in a compaction's output. So the room lasts until its use is seen.
-    add(until_us_, std::max((room.share.disk + room.allowance.disk) / loops / 2, kLeastPerS));
+    const std::uint64_t half = (room.share.disk + room.allowance.disk) / loops / 2;
+    add(until_us_, room.is_behind ? kLeastPerS : std::max(half, kLeastPerS));
     if (room.is_in_reserve) add(reserve_until_us_, kInReservePerS);
   }
   bool is_exceeded(const Room& room, std::uint64_t now_ms) const {

@@ -12,6 +12,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -288,7 +289,7 @@ class FilterTrie<V>::NameWalk {
     }
     while (!path_.empty() && steps > 0) {
       --steps;
-      const MapEntry<Node>* child = path_.back().children.next();
+      const MapEntry<Node>* child = path_.back().last = path_.back().children.next();
       if (child == nullptr) {
         path_.pop_back();
       } else if (path_.size() > 1 || !top_is_first_level_ || !child->key().starts_with('$')) {
@@ -300,6 +301,28 @@ class FilterTrie<V>::NameWalk {
 
   bool done() const { return begun_ && path_.empty(); }
 
+  /// For each wildcard level under way, the hash of the name that was visited last, if any.
+  using Position = std::vector<std::optional<std::uint64_t>>;
+  /// Requires: the walk has begun.
+  Position position() const {
+    Position all;
+    for (const Level& level : path_)
+      all.push_back(level.last != nullptr ? names_->hash_(level.last->key()) : level.skipped);
+    return all;
+  }
+  /// Goes on where a walk with the same filter stood in another version of the trie. Together, the
+  /// two find each name once that is in both. Requires: this walk has not begun.
+  void resume(const Position& position) {
+    begun_ = true;
+    std::size_t steps = 0;
+    if (!position.empty()) descend(names_->root_, 0, steps);
+    for (std::size_t i = 0; i < path_.size() && position[i]; ++i) {
+      path_[i].skipped = position[i];
+      const MapEntry<Node>* child = path_[i].children.skip(*position[i], names_->hash_);
+      if (child != nullptr && i + 1 < position.size()) visit(child->value, path_[i], steps);
+    }
+  }
+
  private:
   static constexpr std::size_t kAll = SIZE_MAX;
 
@@ -309,6 +332,8 @@ class FilterTrie<V>::NameWalk {
     // The offset in filter_ of the level to match below these children, or filter_.size() + 1 if no
     // level is left. kAll means that a `#` matches everything below them.
     std::size_t rest;
+    const MapEntry<Node>* last = nullptr;
+    std::optional<std::uint64_t> skipped{};  // by resume()
   };
 
   const V* visit(const Node& node, const Level& level, std::size_t& steps) {

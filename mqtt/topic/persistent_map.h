@@ -256,6 +256,33 @@ class PersistentMap {
       return nullptr;
     }
 
+    /// Skips the entries up to the key with the hash `to`, and returns that key's entry if it
+    /// exists. The order depends only on hashes, so a walk can go on in another version of its map.
+    /// Requires: the walk has not begun.
+    template <class Hash>
+    const Entry* skip(std::uint64_t to, const Hash& hash) {
+      Slot slot = first_;
+      while (depth_ > 0) {
+        Frame& top = path_[depth_ - 1];
+        const unsigned shift = (depth_ - 1) * kBits;
+        if (shift >= kHashBits)
+          return top.branch->slots()[(top.next = top.branch->bitmap) - 1].entry();
+        top.next = top.branch->index_of(bit_of(to, shift));
+        if ((top.branch->bitmap & bit_of(to, shift)) == 0) return nullptr;
+        slot = top.branch->slots()[top.next++];
+        if (!slot.is_branch()) break;
+        push(slot.branch());
+      }
+      if (slot.empty()) return nullptr;
+      first_ = Slot();
+      const std::uint64_t found = hash(slot.entry()->key());
+      if (found == to) return slot.entry();
+      const unsigned differs_at =
+          static_cast<unsigned>(std::countr_zero(found ^ to)) / kBits * kBits;
+      if (bit_of(found, differs_at) > bit_of(to, differs_at)) first_ = slot;
+      return nullptr;
+    }
+
    private:
     struct Frame {
       const Branch* branch;
@@ -264,7 +291,7 @@ class PersistentMap {
 
     void push(const Branch* branch) { path_[depth_++] = {branch, 0}; }
 
-    Slot first_;  // the only entry, if the map has just one
+    Slot first_;  // an entry that comes before those of path_
     unsigned depth_ = 0;
     union {  // not initialised: most maps are shallow
       std::array<Frame, kMaxDepth> path_;

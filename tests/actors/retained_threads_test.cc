@@ -54,7 +54,7 @@ int main() {
     skald::mqtt::PublicationInfo info;
     info.sequence = number;
     messages->change(0, [&](skald::retain::Messages::Tries& tries) {
-      tries.change("t", "a/b") = Publication::make(info, "t", "a/b", {}, "x");
+      tries.change("t", "a/b") = {Publication::make(info, "t", "a/b", {}, "x"), 0};
       tries.change("t", "c/" + std::to_string(number)) = tries.change("t", "a/b");
     });
     world.retained.changed(messages);

@@ -173,7 +173,8 @@ struct StorageAccounts::Cost {
         queues(demand.queues),
         queue_bytes(demand.queue_bytes) {
     if (demand.retains && !demand.publication.payload.empty()) {
-      retained = tenant::cost_of_retained(demand.publication.topic, bytes);
+      retained = tenant::cost_of_retained(demand.publication.topic, bytes,
+                                          demand.publication.payload.size());
       place = Place::everywhere;
     }
     added = copies = of_copies();
@@ -333,7 +334,7 @@ Amount StorageAccounts::replaced_by(const mqtt::PublicationView& publication) co
   const auto retained = node_.shared.newer_retained(version);
   const auto* old = retained ? retained->find(publication.tenant, publication.topic) : nullptr;
   if (old == nullptr) return {};
-  return tenant::cost_of_retained(publication.topic, (*old)->size_bytes());
+  return tenant::cost_of_retained(publication.topic, old->whole_bytes(), old->payload_bytes());
 }
 
 /// Copies in queues count towards both totals. Returns the refusal by one that is reached, or null.

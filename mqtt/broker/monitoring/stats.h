@@ -52,6 +52,7 @@ struct LoopLoad {
   std::uint64_t feeds = 0;  // sessions that still wait for retained messages
   // The number of topics that RetainedOrder remembers for new subscriptions.
   std::uint64_t fed_lately = 0;
+  std::uint64_t retained_cache_bytes = 0;
   std::uint64_t handed_out = 0;  // QoS 2 publishes and wills remembered for deduplication
   std::uint64_t receivers_behind = 0;
   std::uint64_t publishers_held = 0;

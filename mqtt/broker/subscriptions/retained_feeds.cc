@@ -23,6 +23,8 @@ constexpr std::size_t kFeedsPerRound = 4;
 /// Limits the search for one session's retained messages in one round, to about a quarter of a
 /// millisecond.
 constexpr std::size_t kFeedStepsPerRound = 2048;
+/// The most that one feed reads ahead.
+constexpr std::size_t kReadBytes = 256 << 10;
 /// When a feed resumes after a reconnect, it includes messages retained up to this long after the
 /// subscription was stored. This allows for the time that the route took to become visible.
 constexpr mqtt::TimeMs kFeedGraceMs = 10'000;
@@ -205,6 +207,8 @@ void RetainedFeeds::cancel(std::uint64_t session, std::string_view filter) {
 void RetainedFeeds::tick() {
   order_.tick(loop_.now_ms, [this](std::uint64_t session) { return owed_.contains(session); });
   feed_changed();
+  cache_.tick(loop_.now_ms);
+  release_snapshot();
   for (const std::uint64_t session : std::exchange(waiting_, {})) ready(session);
   for (const auto& [number, wanted] : std::exchange(early_, {})) {
     if (Session* session = loop_.dispatch.find(number)) start(*session, wanted);
@@ -237,27 +241,77 @@ void RetainedFeeds::round() {
     }
     return;
   }
-  if (auto retained = loop_.node.shared.newer_retained(retained_version_))
-    retained_ = std::move(retained);
-  for (std::size_t i = 0; i < kFeedsPerRound && !ready_.empty(); ++i) {
+  for (std::size_t i = 0; i < kFeedsPerRound && !ready_.empty() && cache_.may_read(); ++i) {
     const std::uint64_t id = ready_.front();
     ready_.pop_front();
     const auto owed = owed_.find(id);
     if (owed == owed_.end()) continue;
     owed->second.ready = false;
-    Session& session = *loop_.dispatch.find(id);
-    const bool more = feed(session, owed->second);
-    let_go(owed->second, session);
-    for (const std::string& filter : owed->second.feed.take_finished()) {
-      if (session.persistent()) tell_fed(session, filter);
-    }
-    if (owed->second.feed.empty()) {
-      drop(Connection::of(session));
-    } else if (more) {
-      ready(id);
-    }
+    if (!owed->second.is_reading) serve(id);
   }
+  if (!ready_.empty() && cache_.may_read()) send_more();
+}
+
+/// One turn of a feed. Requires: the node has the retain lease.
+void RetainedFeeds::serve(std::uint64_t id) {
+  if (auto retained = loop_.node.shared.newer_retained(retained_version_))
+    retained_ = std::move(retained);
+  Owed& owed = owed_.at(id);
+  Session& session = *loop_.dispatch.find(id);
+  const bool more = feed(session, owed);
+  owed.feed.rest();
+  // Reads interrupt the first turn, but do not end it.
+  const bool is_interrupted = owed.given_at_read && (owed.is_reading || more);
+  if (!is_interrupted || owed.given >= kFeedPerRound) let_go(owed, session);
+  for (const std::string& filter : owed.feed.take_finished()) {
+    if (session.persistent()) tell_fed(session, filter);
+  }
+  if (owed.feed.empty()) {
+    drop(Connection::of(session));
+  } else if (more) {
+    ready(id);
+  }
+}
+
+/// Reads at most twice as many messages as the client has taken since the last read. So little is
+/// read in vain for a slow client, whose messages leave the cache before it takes them.
+void RetainedFeeds::read_ahead(Session& session, Owed& owed, const retain::Entry& first) {
+  const auto before = std::exchange(owed.given_at_read, owed.given);
+  const std::size_t most = before ? 2 * (owed.given - *before) : kFeedPerRound / 8;
+  std::vector<retain::Entry> entries{first};
+  std::size_t bytes = first.whole_bytes();
+  retain::RetainWalk walk = owed.feed.ahead();
+  for (std::size_t steps = kFeedStepsPerRound; entries.size() < most;) {
+    const retain::Entry* entry = walk.next(steps);
+    if (entry == nullptr || (bytes += entry->whole_bytes()) > kReadBytes) break;
+    if (cache_.find(*entry) == nullptr) entries.push_back(*entry);
+  }
+  owed.is_reading = true;
+  read(session.number, std::move(entries));
+}
+
+void RetainedFeeds::read(std::uint64_t session, std::vector<retain::Entry> entries) {
+  loop_.ready.retained_reads.push_back({loop_.index, session, std::move(entries)});
+  cache_.begin(loop_.ready.retained_reads.back());
+}
+
+/// The feed has a turn at once, before other reads displace its messages.
+void RetainedFeeds::on_read(const RetainedRead& read) {
+  cache_.end(read, loop_.now_ms);
   if (!ready_.empty()) send_more();
+  if (read.session == 0) {
+    reads_changed_ = false;
+    if (!read.messages.empty()) feed_changed();
+    return;
+  }
+  const auto owed = owed_.find(read.session);
+  if (owed == owed_.end()) return;
+  owed->second.is_reading = false;
+  if (read.messages.empty() || !loop_.node.shared.leases().has_retained()) {
+    waiting_.push_back(read.session);
+  } else {
+    serve(read.session);
+  }
 }
 
 /// Sends the session its next retained messages. Returns true if it could take more right away.
@@ -269,15 +323,21 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   if (session.persistent() && connection.persistent->feeding) return false;
   std::uint64_t token = 0;  // one token for all inserts of this call; created on first use
   for (std::size_t i = 0; i < kFeedPerRound; ++i) {
-    const mqtt::PublicationRef* message =
-        feed.next(*retained_, session.tenant(), loop_.now_ms, steps);
+    const retain::Entry* entry = feed.next(retained_, session.tenant(), loop_.now_ms, steps);
     watch_changed(session, feed);
-    if (message == nullptr) return !feed.empty() && token == 0;
+    if (entry == nullptr) return !feed.empty() && token == 0;
     const retain::Feed::Wanted& wanted = feed.head();
-    if (is_left_out(session, (*message)->info(), wanted)) continue;
-    if (!session.may_receive((*message)->topic())) {
+    if (is_left_out(session, (*entry)->info(), wanted)) continue;
+    if (!session.may_receive((*entry)->topic())) {
       feed.pass_over();
       continue;
+    }
+    const mqtt::PublicationRef* message = cache_.find(*entry);
+    if (message == nullptr) {
+      feed.put_back();
+      if (!cache_.may_read() || (i > 0 && !ready_.empty())) return true;  // others read first
+      read_ahead(session, owed, *entry);
+      return false;
     }
     const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);
     if (!session.takes_retained(qos, (*message)->size_bytes())) {
@@ -298,6 +358,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       waiting_.push_back(session.number);  // continue when the tenant has room
       return false;
     }
+    ++owed.given;
   }
   return token == 0;
 }
@@ -313,7 +374,7 @@ void RetainedFeeds::watch_changed(const Session& session, retain::Feed& feed) {
 }
 
 void RetainedFeeds::feed_changed() {
-  if (changed_.empty() || changed_.front().due_ms > loop_.now_ms) return;
+  if (reads_changed_ || changed_.empty() || changed_.front().due_ms > loop_.now_ms) return;
   std::uint64_t version = 0;
   const auto retained = loop_.node.shared.newer_retained(version);
   while (!changed_.empty() && changed_.front().due_ms <= loop_.now_ms) {
@@ -321,31 +382,40 @@ void RetainedFeeds::feed_changed() {
     changed_.pop_front();
     Session* session = loop_.dispatch.find(one.session);
     if (!retained || session == nullptr || !is_wanted(*session, one.topic.wanted.filter)) continue;
-    const mqtt::PublicationRef* message = retained->find(session->tenant(), one.topic.topic);
-    if (message == nullptr || feed_changed(*session, *message, one.topic.wanted)) continue;
+    const retain::Entry* message = retained->find(session->tenant(), one.topic.topic);
+    const Recheck again =
+        message == nullptr ? Recheck::done : feed_changed(*session, *message, one.topic.wanted);
+    if (again == Recheck::done) continue;
+    if (again == Recheck::after_read) {
+      reads_changed_ = true;
+      changed_.push_front(std::move(one));
+      return read(0, {*message});
+    }
     one.due_ms = loop_.now_ms + kChangedMs;
     changed_.push_back(std::move(one));
   }
 }
 
-/// Sends a topic's changed retained message if the session still needs it. Returns false if it is
-/// too early to tell, because the message may still arrive from its publisher.
-bool RetainedFeeds::feed_changed(Session& session, const mqtt::PublicationRef& message,
-                                 const retain::Feed::Wanted& wanted) {
-  const mqtt::PublicationInfo& info = message->info();
-  if (is_left_out(session, info, wanted) || !session.may_receive(message->topic()) ||
-      order_.has_had(session.number, wanted.filter, *message)) {
-    return true;
+/// Sends a topic's changed retained message if the session still needs it. It may be too early to
+/// tell, because the message may still arrive from its publisher.
+RetainedFeeds::Recheck RetainedFeeds::feed_changed(Session& session, const retain::Entry& entry,
+                                                   const retain::Feed::Wanted& wanted) {
+  const mqtt::PublicationInfo& info = entry->info();
+  if (is_left_out(session, info, wanted) || !session.may_receive(entry->topic()) ||
+      order_.has_had(session.number, wanted.filter, *entry)) {
+    return Recheck::done;
   }
-  if (info.stamp_ms + kChangedMs > loop_.now_ms) return false;
+  if (info.stamp_ms + kChangedMs > loop_.now_ms) return Recheck::later;
+  if (cache_.find(entry) == nullptr) return Recheck::after_read;
+  const mqtt::PublicationRef& message = *cache_.find(entry);
   if (session.persistent() && std::min(wanted.qos, info.qos) != codec::QoS::at_most_once) {
     std::uint64_t token = 0;
-    if (!queue(Connection::of(session), message, wanted, token)) return false;
+    if (!queue(Connection::of(session), message, wanted, token)) return Recheck::later;
     order_.feed_anew(session.number, message->topic());
   } else {
     give(session, message, wanted);
   }
-  return true;
+  return Recheck::done;
 }
 
 void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
@@ -414,9 +484,9 @@ void RetainedFeeds::drop(Connection& client) {
   release_snapshot();
 }
 
-/// If no session needs the snapshot any more, releases it to free the old messages.
+/// If no feed awaits its turn, releases the snapshot to free the old messages.
 void RetainedFeeds::release_snapshot() {
-  if (!owed_.empty()) return;
+  if (!ready_.empty()) return;
   retained_.reset();
   retained_version_ = 0;
 }

@@ -3,6 +3,7 @@
 // A part of the loop's broker. A *feed* (retain::Feed) tracks the retained messages that one
 // session has yet to get. This class serves the feeds in turn. It hands the messages directly to
 // the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
+// Large payloads come from the retain store, in batches.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -19,6 +20,7 @@
 #include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/loop_state.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/subscriptions/retained_cache.h"
 #include "mqtt/broker/subscriptions/retained_order.h"
 #include "mqtt/retain/feed.h"
 #include "mqtt/session/session.h"
@@ -69,9 +71,11 @@ class RetainedFeeds final : public MessageSource {
   /// Sends the next batch of retained messages to a few sessions. Call when Ready::feed is set.
   void round();
   void tick() override;
+  void on_read(const RetainedRead& read);
   void completed(const FeedWait& wait, const inbox::Completion& completion);
 
   const RetainedOrder& order() const { return order_; }
+  const RetainedCache& cache() const { return cache_; }
   std::size_t size() const { return owed_.size(); }
   /// False if certainly no retained message matches the filter.
   bool may_owe(std::string_view tenant, std::string_view filter);
@@ -85,6 +89,10 @@ class RetainedFeeds final : public MessageSource {
     /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
     /// would reach it before the older retained one.
     bool holds = false;
+    bool is_reading = false;  ///< it waits for payloads
+    /// The messages that it has given: in all, and when the last read began.
+    std::size_t given = 0;
+    std::optional<std::size_t> given_at_read;
   };
 
   /// A topic to check again later, for one of two reasons:
@@ -97,16 +105,21 @@ class RetainedFeeds final : public MessageSource {
     retain::Feed::Changed topic;
   };
 
+  enum class Recheck : std::uint8_t { done, later, after_read };
+
   bool judge(const session::Session& session, const mqtt::PublicationView& live);
   void ready(std::uint64_t session);
   void release_snapshot();
   bool is_wanted(const session::Session& session, const std::string& filter) const;
   void watch_changed(const session::Session& session, retain::Feed& feed);
   void feed_changed();
-  bool feed_changed(session::Session& session, const mqtt::PublicationRef& message,
-                    const retain::Feed::Wanted& wanted);
+  Recheck feed_changed(session::Session& session, const retain::Entry& entry,
+                       const retain::Feed::Wanted& wanted);
   void tell_fed(session::Session& session, const std::string& filter);
   void send_more();
+  void serve(std::uint64_t session);
+  void read_ahead(session::Session& session, Owed& owed, const retain::Entry& first);
+  void read(std::uint64_t session, std::vector<retain::Entry> entries);
   bool feed(session::Session& session, Owed& owed);
   void let_go(Owed& owed, session::Session& session);
   bool queue(Connection& connection, const mqtt::PublicationRef& message,
@@ -120,12 +133,15 @@ class RetainedFeeds final : public MessageSource {
   /// Subscriptions that must wait, because this node's copy of the retained messages may be stale.
   std::vector<std::pair<std::uint64_t, retain::Feed::Wanted>> early_;
   std::deque<Changed> changed_;  // ordered by due time
-  // The snapshot of retained messages that the feeds read. It is released when the last feed ends.
+  // The snapshot of retained messages that the feeds read. It is released when no feed has its
+  // turn.
   std::shared_ptr<const retain::RetainSnapshot> retained_;
   std::uint64_t retained_version_ = 0;
-  bool more_sent_ = false;  // another round has been requested
+  bool reads_changed_ = false;  // the first of changed_ waits for its payload
+  bool more_sent_ = false;      // another round has been requested
   session::WireForms forms_;
   RetainedOrder order_;
+  RetainedCache cache_;
 };
 
 }  // namespace skald::broker

@@ -36,10 +36,10 @@ struct Small : World {
   }
   void fill_with_retained() {
     PlainClient& writer = client();
-    for (const std::size_t bytes : {20'000, 1000, 1}) {
+    for (const std::size_t bytes : {7000, 300, 1}) {  // of the topic, which stays in memory
       for (int i = 0; i < 60; ++i)
-        writer.publish("r/" + std::to_string(bytes + i), std::string(bytes, 'x'),
-                       QoS::at_least_once, true);
+        writer.publish("r/" + std::to_string(i) + std::string(bytes, 'x'), "x", QoS::at_least_once,
+                       true);
     }
     pass(15 * kSecond);
     BOOST_REQUIRE(writer.acks.size() == 180 && codec::is_error(writer.acks.back().reason));

@@ -144,7 +144,7 @@ struct World {
     const mqtt::PublicationRef* found = nullptr;
     do {
       std::size_t left = steps;
-      found = feed.next(*now(), "t", now_ms, left);
+      found = feed.next(now(), "t", now_ms, left);
       BOOST_REQUIRE(found != nullptr || left == 0 || feed.empty());
     } while (found == nullptr && !feed.empty());
     if (found == nullptr) return {};
@@ -262,6 +262,51 @@ BOOST_AUTO_TEST_CASE(changed_since_the_subscription) {
   world.store("b/2", "back");
   found.merge(world.rest(feed));
   BOOST_CHECK(found == (Found{"a/1=old", "a/3=old", "b/3=old"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_resting_feed_holds_no_snapshot) {
+  World world;
+  for (const char* topic : {"a", "b"}) world.store(topic, "x");
+  const auto snapshot = world.now();
+  Feed feed;
+  feed.add({.filter = "#"}, snapshot);
+  std::size_t steps = 100;
+  BOOST_REQUIRE(feed.next(snapshot, "t", 1, steps) != nullptr);
+  feed.put_back();
+  feed.rest();
+  BOOST_CHECK_EQUAL(snapshot.use_count(), 1);
+  BOOST_CHECK(world.rest(feed) == (Found{"a=x", "b=x"}));
+}
+
+/// Topics come and go at every level, also the one at which the feed stands.
+BOOST_AUTO_TEST_CASE(it_goes_on_in_a_trie_of_another_shape) {
+  for (std::uint64_t seed = 0; seed < 120; ++seed) {
+    Random random(seed);
+    World world;
+    world.steps = random.between(1, 4);
+    const auto any_topic = [&] {
+      std::string topic = std::to_string(random.below(2 + seed));
+      while (!random.one_in(3)) topic += "/" + std::to_string(random.below(3));
+      return topic;
+    };
+    const char* const filter = std::array{"#", "+/1/#", "+/+", "1/#"}[seed % 4];
+    std::set<std::string> owed;
+    for (int i = 0; i < 200; ++i) {
+      const std::string topic = any_topic();
+      world.store(topic, "x");
+      if (topic::matches(filter, topic)) owed.insert(topic + "=x");
+    }
+    Feed feed;
+    world.add(feed, filter);
+    for (std::string one = world.next(feed); !one.empty(); one = world.next(feed)) {
+      BOOST_REQUIRE_MESSAGE(owed.erase(one) == 1, "seed " << seed << ": " << one);
+      if (random.one_in(2)) world.store(one.substr(0, one.size() - 2), "");
+      const std::string topic = any_topic();
+      world.store(topic, random.one_in(2) ? "" : "new");
+      owed.erase(topic + "=x");
+    }
+    BOOST_REQUIRE_MESSAGE(owed.empty(), "seed " << seed);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(expired_are_passed_over) {

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
+#include "mqtt/tenant/write_pace.h"
 
 namespace skald::tenant::budgets_test {
 namespace {
@@ -136,6 +137,22 @@ BOOST_AUTO_TEST_CASE(a_full_tenant_is_told_of_once) {
   BOOST_TEST(node.measure(node.state).empty());
   node.charge("a", {0, 75 * kMiB}, {});
   BOOST_TEST(node.measure(node.state).at(0).text == "the tenant a has room again");
+}
+
+BOOST_AUTO_TEST_CASE(a_store_that_is_behind_slows_the_writers_of_all_nodes) {
+  StorageBudgets slow, other;
+  slow.measure({.level = 3});
+  for (const int more : {1, -1}) {
+    slow.count_stores_behind(more);
+    other.hear({{NodeId{1}, slow.report()}});
+    for (StorageBudgets* node : {&slow, &other}) {
+      const Room room = node->room("t", Place::everywhere);
+      WritePace pace;
+      pace.count(2 << 20, room, 1, 0);
+      BOOST_TEST(pace.is_exceeded(room, 500) == (more > 0));
+      BOOST_TEST(!pace.is_exceeded(room, 1000));
+    }
+  }
 }
 
 }  // namespace

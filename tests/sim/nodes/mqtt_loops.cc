@@ -145,6 +145,8 @@ void MqttNode::carry_out(Loop& loop) {
     });
   }
   if (!ready.retain.empty()) request(StoreKind::retain, loop.index, std::move(ready.retain));
+  for (const broker::RetainedRead& read : ready.retained_reads)
+    store(StoreKind::retain).tell([read](stores::Service& service) { service.read(read); });
   for (broker::InboxRequest& inbox_request : ready.inbox)
     ask_inboxes(loop.index, std::move(inbox_request));
   for (const inbox::Evict& evict : ready.evictions) {

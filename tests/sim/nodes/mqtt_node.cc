@@ -368,9 +368,9 @@ void MqttNode::measure_room() {
       trace_.say(id_.value, text);
     }
   }
-  for (const Notice& notice :
-       budgets_->measure({address, free, capacity.memory, state().limits_room(),
-                          capacity.disk != kBoundless.disk && disk_room.is_full()})) {
+  for (const Notice& notice : budgets_->measure(
+           {address, free, capacity.memory, state().limits_room(),
+            capacity.disk != kBoundless.disk && disk_room.is_full(), std::max(level_, 1U)})) {
     if (trace_.loud()) trace_.say(id_.value, notice.text);
   }
 }
@@ -512,6 +512,8 @@ void MqttNode::tell_loops(stores::Ready& ready) {
     tell_loop_of(fetched->session,
                  [fetched](broker::Broker& broker) { broker.on_fetched(*fetched); });
   }
+  for (const broker::RetainedRead& read : ready.retained)
+    tell_loop_of(read.loop, [read](broker::Broker& broker) { broker.on_retained_read(read); });
   for (const broker::Evicted& gone : ready.gone) {
     tell_loop_of(gone.owner.session, [gone](broker::Broker& broker) { broker.on_gone(gone); });
   }

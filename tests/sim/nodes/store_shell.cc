@@ -23,6 +23,7 @@ void MqttNode::StoreShell::start() {
                           .loops = node_.options_.loops,
                           .hash_seed = node_.hash_seed_,
                           .sweep = 3};
+  if (node_.hash_seed_ % 2 == 0) options.retained_on_disk_bytes = 1;
   options.store.name = std::to_string(static_cast<int>(kind_));
   options.store.host.range.keep_entries = 20;  // a short log, to exercise snapshots
   options.store.host.range.hold_entries = 40;  // a small cache, to exercise reads from disk

@@ -62,10 +62,10 @@ def subscribe_all(client, *filters, codes):
                     suback(9, *codes, version=client.version))
 
 
-def publish_many(client, topic, payloads, qos=1, retain=False):
+def publish_many(client, topic, payloads, qos=1, **options):
     """The reasons of the acks."""
     reasons = []
     for packet_id, payload in enumerate(payloads, 1):
-        client.send(publish(topic, payload, qos, packet_id, client.version, retain=retain))
+        client.send(publish(topic, payload, qos, packet_id, client.version, **options))
         reasons.append(client.next().reason)
     return reasons

@@ -18,6 +18,11 @@ from tools.testbed.packets import connect, prop, puback, publish, subscribe
 TEN = [b"%d" % number for number in range(10)]
 
 
+def resident(size):
+    """For a retained message that takes memory, which a large payload does not."""
+    return {"retain": True, "properties": prop(0x09, b"x" * size) if size > 1 else b""}
+
+
 class Tenants(Site):
     def __init__(self, count, budget=0, settings=""):
         super().__init__(count, {"node.queue_memory_bytes": budget},
@@ -44,7 +49,7 @@ class Tenants(Site):
     def fill_with_retained(self):
         writer, number = self.login("red"), 0
         for size in (20_000, 1000, 1):
-            while publish_many(writer, f"r/{number}", [b"x" * size], retain=True) != [QUOTA]:
+            while publish_many(writer, f"r/{number}", [b"x"], **resident(size)) != [QUOTA]:
                 number += 1
                 check(number < 1000, "red is never refused")
 
@@ -97,7 +102,7 @@ def test_a_full_tenant_is_refused_first_and_can_drain(count):
         equal(publish_many(writer, "h", large), [0] * 10, "these pass through")
         gets(here, *large)
         gets(worker, *large)
-        equal(publish_many(writer, "r/0", [b"y" * 20_000], retain=True), [0x10], "a change")
+        equal(publish_many(writer, "r/0", [b"y"], **resident(20_000)), [0x10], "a change")
         for number in range(5):
             equal(publish_many(writer, f"r/{number}", [b""], retain=True), [0x10], "clearing")
         until(lambda: publish_many(writer, "a", [b"again"]) == [0], "full service")

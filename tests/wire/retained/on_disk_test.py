@@ -1,0 +1,79 @@
+"""Large retained payloads stay on disk, and reach everybody who asks for them."""
+import json
+import random
+import sys
+
+from tests.wire.admin.ctl_test import ctl
+from tests.wire.harness import MB, brokers, folder, main, memory, slack, slow
+from tests.wire.retained.helpers import retain, silent
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import prop, puback, publish, subscribe
+
+OWN = brokers(None)
+
+
+def payload_of(topic, size):
+    return topic.encode() * 100 + random.Random(topic).randbytes(size)
+
+
+def store(node, sizes):
+    writer = node.client()
+    wanted = {f"t/{at:03}": payload_of(f"t/{at:03}", size) for at, size in enumerate(sizes)}
+    for topic, payload in wanted.items():
+        retain(writer, topic, payload)
+    return wanted
+
+
+def expect_all(client, wanted):
+    left = dict(wanted)
+    while left:
+        got = client.next()
+        check(got.retain and left.pop(got.topic, None) == got.payload, f"{got.topic} is wrong")
+        if got.qos:
+            client.send(puback(got.packet_id))
+    silent(client)
+
+
+@OWN
+@memory(200)
+def test_each_kind_of_session_and_the_operator_get_them_also_after_a_start():
+    with folder() as data:
+        wanted = None
+        for name in ("first", "second"):
+            with Node(env={"node.data_dir": data}) as node:
+                wanted = wanted or store(node, [0, 11, 12, 2000, 70_000] * 40 + [900_000])
+                expect_all(node.subscriber(("#", 0)), wanted)
+                narrow = node.client(properties=prop(0x21, 3))
+                narrow.ask(subscribe(1, ("t/+", 1)))
+                expect_all(narrow, wanted)
+                expect_all(node.subscriber(("#", 1), version=4, name=name, clean=False), wanted)
+                page = json.loads(ctl(data, "--json", "retained", "--limit", "150"))
+                check(page["more"], "there are more")
+                equal([(one["topic"], one["bytes"], one["payload"]) for one in page["messages"]],
+                      [(topic, len(payload), payload[:256].decode())
+                       for topic, payload in list(wanted.items())[:150]], "the page")
+
+
+@OWN
+def test_they_come_before_what_the_client_publishes_after_its_subscribe():
+    with folder() as data, Node(env={"node.data_dir": data}) as node:
+        wanted, client = store(node, [1000] * 3), node.client()
+        client.ask(subscribe(1, *[(topic, 0) for topic in wanted]), publish("t/002", "later"))
+        equal([client.next().payload for _ in range(4)], [*wanted.values(), b"later"], "the order")
+
+
+@slow
+@OWN
+@memory(400)
+def test_they_take_no_memory_even_if_replaced_while_a_client_does_not_read():
+    with folder() as data, Node(env={"node.data_dir": data}) as node:
+        empty = node.memory()
+        store(node, [200_000] * 500)
+        node.subscriber(("#", 0))
+        wanted = store(node, [200_001] * 500)
+        until(lambda: node.memory() < empty + slack(70 * MB), "the buffers are freed", 60)
+        expect_all(node.subscriber(("#", 0)), wanted)
+
+
+if __name__ == "__main__":
+    sys.exit(main(globals()))
