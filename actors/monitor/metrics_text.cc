@@ -732,7 +732,8 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   out.gauge("skald_disk_full", "1 while too little disk space is left to store more",
             facts.disk_full ? 1 : 0);
   out.gauge("skald_queue_memory_bytes",
-            "approximate memory of stored state: sessions, filters, queued and retained messages",
+            "approximate memory of stored state: sessions, filters, and messages without their "
+            "payloads on disk",
             facts.queue_memory);
   out.gauge("skald_queue_memory_limit_bytes",
             "limit of skald_queue_memory_bytes, of which each tenant gets a share",

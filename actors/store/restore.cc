@@ -201,6 +201,7 @@ class Restoring {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
+    stores_[range.kind]->note_level(range.descriptor.level);
     if (range.kind != StoreKind::inbox) {
       store::DataBatch batch;
       for (const range::Record& record : *records) {

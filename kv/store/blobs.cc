@@ -29,7 +29,8 @@ struct OpenFile {
   FileSystem& files;
   int file;
 };
-constexpr std::size_t kOpenFilesMax = 128;
+/// Few, because the descriptors belong to clients.
+constexpr std::size_t kOpenFilesMax = 16;
 
 }  // namespace
 
@@ -171,8 +172,12 @@ Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address
     return io_error(path_of(address.file), "read", got);
   const std::optional<BlobRecord> record = BlobRecord::at(bytes);
   std::optional<std::string> value = record && record->key == key ? record->value() : std::nullopt;
-  if (!value) return damaged(address.file, "damaged: a checksum is wrong");
-  return std::move(*value);
+  if (value) return std::move(*value);
+  // The reader may only try again, so verify_next() must find it, too.
+  const std::lock_guard lock(mutex_);
+  std::erase(unverified_, address.file);
+  unverified_.push_back(address.file);
+  return damaged(address.file, "damaged: a checksum is wrong");
 }
 
 /// Calls `each` for all records of the file, be they live or dead.

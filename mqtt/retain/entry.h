@@ -26,6 +26,10 @@ class Entry : public mqtt::PublicationRef {
 
   /// That of the publish which has stored it (Reply::first_number).
   std::uint64_t number() const { return number_; }
+  /// The number since which its topic has had a message without a break; 0 if that is unknown.
+  std::uint64_t since() const { return since_; }
+  /// `old` is null for a new topic.
+  void succeed(const Entry& old) { since_ = old ? old.since_ : number_; }
   bool is_on_disk() const { return left_out_bytes_ > 0; }
   std::size_t payload_bytes() const { return (*this)->payload().size() + left_out_bytes_; }
   /// Publication::size_bytes() of the whole message.
@@ -42,6 +46,7 @@ class Entry : public mqtt::PublicationRef {
   }
 
   std::uint64_t number_ = 0;
+  std::uint64_t since_ = 0;
   std::uint32_t left_out_bytes_ = 0;
   std::uint32_t left_out_hash_ = 0;
 };

@@ -36,9 +36,18 @@ void Feed::rest() {
   walk_.reset();
 }
 
+Feed Feed::scout(std::size_t filters) const {
+  Feed copy;
+  std::copy_n(line_.begin(), std::min(filters, line_.size()), std::back_inserter(copy.line_));
+  copy.position_ = walk_ ? walk_->position() : position_;
+  copy.back_ = back_;
+  return copy;
+}
+
 bool Feed::is_owed(const Entry& message, mqtt::TimeMs now_ms) {
   if (message.number() > line_.front().number) {
-    changed_.push_back({head(), std::string(message->topic())});
+    if (message.since() <= line_.front().number)
+      changed_.push_back({head(), std::string(message->topic())});
     return false;
   }
   const mqtt::PublicationInfo& info = message->info();

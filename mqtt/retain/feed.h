@@ -62,8 +62,8 @@ class Feed {
   /// Makes next() offer its last message again. Call this if the message could not be delivered
   /// yet.
   void put_back() { back_ = (*last_)->topic(); }
-  /// A walk over the messages that follow the last one of next(), for reading ahead.
-  RetainWalk ahead() const { return *walk_; }
+  /// A copy with only the first filters, for reading ahead.
+  Feed scout(std::size_t filters) const;
   /// Ends a turn, and releases the snapshot.
   void rest();
   /// Call if the message just returned by next() will not be sent to this session. It then does not

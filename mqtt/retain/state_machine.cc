@@ -160,6 +160,7 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
       return;
     }
     old = std::exchange(place, entry);
+    place.succeed(old);
     is_kept = true;
   });
   if (old) uncount(old);

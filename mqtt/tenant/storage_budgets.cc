@@ -31,7 +31,7 @@ void node_fields(auto& f, StorageBudgets::NodeBudgets& node) {
   f(node.name, node.has_inboxes, node.is_in_reserve, has_disk);
   if (has_disk) use_fields(f, f.reads() ? node.disk.emplace() : *node.disk);
   use_fields(f, node.memory);
-  if (f.since(3)) f(node.is_behind);
+  if ((f.reads() || node.is_behind) && f.since(3)) f(node.is_behind);
 }
 
 /// Rounds down in steps of about a hundredth of what is free.

@@ -550,7 +550,7 @@ const std::vector<Case> kBadCases = {
 )")},
     {"the expiry of an unacknowledged message does not count down", "I12", setup(R"(
 100 pub c=2 m=1 t=a/b q=0 x=60
-101 close c=2 srv
+101 close c=2 srv=1
 9000 deliver c=1 m=1 t=a/b q=0 x=60
 )")},
     {"a session outlives its expiry", "I12", setup(R"(

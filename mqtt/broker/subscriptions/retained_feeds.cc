@@ -23,7 +23,7 @@ constexpr std::size_t kFeedsPerRound = 4;
 /// Limits the search for one session's retained messages in one round, to about a quarter of a
 /// millisecond.
 constexpr std::size_t kFeedStepsPerRound = 2048;
-/// The most that one feed reads ahead.
+/// A feed reads ahead until it has this much.
 constexpr std::size_t kReadBytes = 256 << 10;
 /// When a feed resumes after a reconnect, it includes messages retained up to this long after the
 /// subscription was stored. This allows for the time that the route took to become visible.
@@ -148,6 +148,7 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   begin_to_serve(Connection::of(session));
   Owed& owed = owed_[id];
   owed.feed.add(std::move(limited), retained_);
+  owed.has_read_first = false;
   if (!std::exchange(owed.holds, true)) {
     ++Connection::of(session).subscribing;
     session.set_subscribing(true);
@@ -258,11 +259,12 @@ void RetainedFeeds::serve(std::uint64_t id) {
     retained_ = std::move(retained);
   Owed& owed = owed_.at(id);
   Session& session = *loop_.dispatch.find(id);
+  // The first turn must not end for lack of a payload, because the client's publishes follow it.
+  if (!std::exchange(owed.has_read_first, true)) read_ahead(session, owed, kFeedPerRound);
+  if (owed.is_reading) return;
   const bool more = feed(session, owed);
   owed.feed.rest();
-  // Reads interrupt the first turn, but do not end it.
-  const bool is_interrupted = owed.given_at_read && (owed.is_reading || more);
-  if (!is_interrupted || owed.given >= kFeedPerRound) let_go(owed, session);
+  let_go(owed, session);
   for (const std::string& filter : owed.feed.take_finished()) {
     if (session.persistent()) tell_fed(session, filter);
   }
@@ -273,21 +275,20 @@ void RetainedFeeds::serve(std::uint64_t id) {
   }
 }
 
-/// Reads at most twice as many messages as the client has taken since the last read. So little is
-/// read in vain for a slow client, whose messages leave the cache before it takes them.
-void RetainedFeeds::read_ahead(Session& session, Owed& owed, const retain::Entry& first) {
-  const auto before = std::exchange(owed.given_at_read, owed.given);
-  const std::size_t most = before ? 2 * (owed.given - *before) : kFeedPerRound / 8;
-  std::vector<retain::Entry> entries{first};
-  std::size_t bytes = first.whole_bytes();
-  retain::RetainWalk walk = owed.feed.ahead();
-  for (std::size_t steps = kFeedStepsPerRound; entries.size() < most;) {
-    const retain::Entry* entry = walk.next(steps);
-    if (entry == nullptr || (bytes += entry->whole_bytes()) > kReadBytes) break;
+/// Asks for the payloads that the next `messages` lack, if any.
+void RetainedFeeds::read_ahead(const Session& session, Owed& owed, std::size_t messages) {
+  std::vector<retain::Entry> entries;
+  retain::Feed scout = owed.feed.scout(kFeedPerRound);
+  for (std::size_t steps = kFeedStepsPerRound, bytes = 0; messages > 0 && bytes < kReadBytes;
+       --messages) {
+    const retain::Entry* entry = scout.next(retained_, session.tenant(), loop_.now_ms, steps);
+    if (entry == nullptr) break;
+    bytes += entry->whole_bytes();
     if (cache_.find(*entry) == nullptr) entries.push_back(*entry);
   }
-  owed.is_reading = true;
-  read(session.number, std::move(entries));
+  owed.given = 0;
+  owed.is_reading = !entries.empty();
+  if (owed.is_reading) read(session.number, std::move(entries));
 }
 
 void RetainedFeeds::read(std::uint64_t session, std::vector<retain::Entry> entries) {
@@ -307,6 +308,7 @@ void RetainedFeeds::on_read(const RetainedRead& read) {
   const auto owed = owed_.find(read.session);
   if (owed == owed_.end()) return;
   owed->second.is_reading = false;
+  if (read.messages.empty()) let_go(owed->second, *loop_.dispatch.find(read.session));
   if (read.messages.empty() || !loop_.node.shared.leases().has_retained()) {
     waiting_.push_back(read.session);
   } else {
@@ -336,7 +338,9 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
     if (message == nullptr) {
       feed.put_back();
       if (!cache_.may_read() || (i > 0 && !ready_.empty())) return true;  // others read first
-      read_ahead(session, owed, *entry);
+      // Little is read in vain for a slow client, whose messages leave the cache before it takes
+      // them.
+      read_ahead(session, owed, 2 * owed.given + 1);
       return false;
     }
     const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);

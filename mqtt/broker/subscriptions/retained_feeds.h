@@ -89,10 +89,9 @@ class RetainedFeeds final : public MessageSource {
     /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
     /// would reach it before the older retained one.
     bool holds = false;
-    bool is_reading = false;  ///< it waits for payloads
-    /// The messages that it has given: in all, and when the last read began.
-    std::size_t given = 0;
-    std::optional<std::size_t> given_at_read;
+    bool is_reading = false;      ///< it waits for payloads
+    bool has_read_first = false;  ///< for the turn that ends `holds`
+    std::size_t given = 0;        ///< messages since the last read
   };
 
   /// A topic to check again later, for one of two reasons:
@@ -118,7 +117,7 @@ class RetainedFeeds final : public MessageSource {
   void tell_fed(session::Session& session, const std::string& filter);
   void send_more();
   void serve(std::uint64_t session);
-  void read_ahead(session::Session& session, Owed& owed, const retain::Entry& first);
+  void read_ahead(const session::Session& session, Owed& owed, std::size_t messages);
   void read(std::uint64_t session, std::vector<retain::Entry> entries);
   bool feed(session::Session& session, Owed& owed);
   void let_go(Owed& owed, session::Session& session);

@@ -262,6 +262,9 @@ BOOST_AUTO_TEST_CASE(changed_since_the_subscription) {
   world.store("b/2", "back");
   found.merge(world.rest(feed));
   BOOST_CHECK(found == (Found{"a/1=old", "a/3=old", "b/3=old"}));
+  Found to_recheck;  // not the new topics
+  for (const Feed::Changed& one : feed.take_changed()) to_recheck.insert(one.topic);
+  BOOST_CHECK(to_recheck == (Found{"a/2", "b/1"}));
 }
 
 BOOST_AUTO_TEST_CASE(a_resting_feed_holds_no_snapshot) {

@@ -117,7 +117,8 @@ Violation leaves_room_for_another(const std::string& prefix) {
 Violation a_greedy_tenant_leaves_room_for_another() {
   Cellar world;
   world.resize(&tenant::Amount::memory, kMebibyte);
-  world.expect("P6", "taken", world.put("r/", 100, true), 50, 52);
+  world.padding = 0;  // a large payload would stay on disk, but a topic counts three times
+  world.expect("P6", "taken", world.put(std::string(kCrateBytes / 3, 'r'), 100, true), 50, 52);
   return world.expect_room_for_another_tenant();
 }
 

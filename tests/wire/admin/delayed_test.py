@@ -98,9 +98,10 @@ def test_they_move_into_a_session_though_they_fill_their_tenant():
 def test_retained_ones_stay_on_disk_when_their_tenant_has_no_memory():
     with Lasting("[node]\nqueue_memory_bytes = 20_000_000\n") as broker:
         writer = broker.client()
+        resident = prop(0x09, bytes(50_000)) + prop(0x03, "x" * 50_000)  # unlike a payload
         for number in range(300):
-            equal(publish_many(writer, f"$delayed/1/a/{number}", [bytes(100_000)], retain=True)[0]
-                  in (0, QUOTA), True)
+            equal(publish_many(writer, f"$delayed/1/a/{number}", [b"x"], retain=True,
+                               properties=resident)[0] in (0, QUOTA), True)
         until(lambda: seen(broker.path("data"), "$delayed")["counts"]["returned"] > 0, "refused")
         check(seen(broker.path("data"), "$delayed")["counts"]["settled"] < 200, "they fit")
 

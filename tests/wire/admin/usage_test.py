@@ -55,7 +55,9 @@ def test_a_tenant_grows_until_it_is_full(count):
         writer, topics = site.login("big"), map(str, itertools.count())
 
         def retains(size):
-            return writer.ask(publish(next(topics), b"x" * size, 1, 1, retain=True)).reason < 0x80
+            resident = prop(0x09, b"x" * size)  # a large payload would take no memory
+            return writer.ask(publish(next(topics), b"x", 1, 1, retain=True,
+                                      properties=resident)).reason < 0x80
         until(lambda: retains(5000) and site.share("big").get("full_in_s"), "a forecast")
         equal(site.bottlenecks(), [("node1", [])], "before it is full")
         check(not all(retains(30_000) for _ in range(200)), "a refusal")

@@ -57,9 +57,15 @@ def test_each_kind_of_session_and_the_operator_get_them_also_after_a_start():
 @OWN
 def test_they_come_before_what_the_client_publishes_after_its_subscribe():
     with folder() as data, Node(env={"node.data_dir": data}) as node:
-        wanted, client = store(node, [1000] * 3), node.client()
-        client.ask(subscribe(1, *[(topic, 0) for topic in wanted]), publish("t/002", "later"))
-        equal([client.next().payload for _ in range(4)], [*wanted.values(), b"later"], "the order")
+        wanted = store(node, [0, 1000, 1000] * 20)
+        owned = {node.client(f"c{at}", 4, clean=at % 2 == 0): list(wanted)[at:at + 3]
+                 for at in range(0, 60, 3)}
+        for client, topics in owned.items():
+            client.send(subscribe(1, *[(topic, 1) for topic in topics], version=4),
+                        publish(topics[-1], "later", 1, 2, 4))
+        for client, topics in owned.items():
+            got = [one.payload for one in (client.next() for _ in range(6)) if one.type == 3]
+            check(got == [*map(wanted.get, topics), b"later"], f"the order of {topics}")
 
 
 @slow

@@ -135,13 +135,13 @@ def test_a_large_store_is_checked_while_it_serves():
     """The start does not read the payloads. Once the damage is known, the next start is refused."""
     with folder() as data:
         load(data, signal.SIGTERM, 4000)
-        table = named(data + "/stores/inbox", r"\.ldb$")
-        flip(table)
+        blob = named(data + "/stores/inbox", r"\.blob$")
+        flip(blob)
         broker = Node(env={"node.data_dir": data})
         check(broker.ended() != 0, "it ends by itself")
         Node.started.remove(broker)
-        refused(data, os.path.basename(table))
-        flip(table)
+        refused(data, os.path.basename(blob))
+        flip(blob)
         starts(data)
 
 
