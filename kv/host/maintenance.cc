@@ -17,7 +17,7 @@ constexpr std::size_t kFlushQuietBytes = 64 << 10;
 /// The flush threshold is divided by this under modest load, that is, when the last flush began at
 /// least timing::kQuietMs ago. Smaller flushes limit heap fragmentation: freed log entries and
 /// memtables leave holes between long-lived objects, and those holes cannot be returned to the OS.
-constexpr std::size_t kModestShare = 4;
+constexpr std::size_t kModestShare = 8;
 /// A compaction is due after this many keys have been erased. kCompactAfterErased always applies.
 /// The lower kCompactQuietErased applies only when the store is quiet, and only if the compaction
 /// would rewrite at most kCompactRewrites times the bytes logged since the last one.
