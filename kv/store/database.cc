@@ -317,9 +317,9 @@ Status Database::flush() {
   const std::uint64_t log = env_->newest_log();
   lock.unlock();
   settle();
-  while (!env_->await_flushes_before(log)) {
+  do {
     if (Status s = probe(); !s) return s;
-  }
+  } while (!env_->await_flushes_before(log));
   return probe();
 }
 
