@@ -1,6 +1,8 @@
 #include "actors/rpc/connection.h"
 
 #include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -44,6 +46,13 @@ Connection::Connection(Stream stream, schema::Handshake::Client handshake)
     : stream_(kj::mv(stream)),
       network_(*stream_.bytes, capnp::rpc::twoparty::Side::SERVER),
       rpc_(capnp::makeRpcServer(network_, kj::mv(handshake))) {}
+
+bool Connection::is_retransmitting() {
+  tcp_info info = {};
+  kj::uint length = sizeof info;
+  stream_.bytes->getsockopt(IPPROTO_TCP, TCP_INFO, &info, &length);
+  return info.tcpi_retransmits > 0 || info.tcpi_probes > 0;
+}
 
 schema::Handshake::Client Connection::handshake() {
   return rpc_.bootstrap(network_.getPeerVatId()).castAs<schema::Handshake>();

@@ -43,6 +43,8 @@ class Connection {
   /// same type.
   kj::Promise<void> ended() { return network_.ended(); }
   void compress() { network_.compress(); }
+  /// True while TCP repeats what the other machine has not acknowledged.
+  bool is_retransmitting();
   const std::string& remote() const { return stream_.remote; }
   /// Returns null without TLS.
   const SSL* tls() const { return stream_.tls; }

@@ -141,7 +141,10 @@ std::optional<std::uint64_t> Peer::silent_us() const {
   return silent_us - std::min(silent_us, allowance_us());
 }
 
-bool Peer::is_stalled() const { return is_connected() && *silent_us() >= timing::kRedialUs; }
+bool Peer::is_stalled() const {
+  return is_connected() && *silent_us() >= timing::kRedialUs &&
+         link_of(*pair_, Channel::control).connection->is_retransmitting();
+}
 
 bool Peer::accept(std::uint64_t pair) {
   const std::uint64_t before = pairing_.pair();

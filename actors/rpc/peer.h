@@ -60,7 +60,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// True if the node is connected and has answered within timing::kAnsweredRecentlyUs.
   bool is_alive() const;
   bool is_connected() const { return pair_ != nullptr && pair_->is_whole; }
-  /// True if the connections have been silent for so long that new ones should replace them.
+  /// True if the connections have been silent for so long that new ones should replace them. That
+  /// helps only if the network has lost packets; a busy node would just lose what is on its way.
   bool is_stalled() const;
   /// The part of a silence that the distance explains. Requires: is_connected().
   std::uint64_t allowance_us() const { return pair_->flow.allowance_us(); }

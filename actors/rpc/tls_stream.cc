@@ -77,6 +77,10 @@ class TlsStream final : public kj::AsyncIoStream {
   /// Sends no close_notify: RPC messages carry their length, so truncation is detected anyway.
   void shutdownWrite() override { inner_->shutdownWrite(); }
 
+  void getsockopt(int level, int option, void* value, kj::uint* length) override {
+    inner_->getsockopt(level, option, value, length);
+  }
+
  private:
   static constexpr std::size_t kReadBytes = 64 << 10;
 

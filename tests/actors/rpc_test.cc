@@ -193,6 +193,23 @@ BOOST_FIXTURE_TEST_CASE(a_stopped_node_is_silent_then_lost, RpcWorld) {
   BOOST_TEST(b.heard->take_frames().back() == "again");
 }
 
+/// The relay's kernel acknowledges all bytes, as that of a busy node does. A new connection would
+/// come through, because the nodes know each other's addresses.
+BOOST_FIXTURE_TEST_CASE(a_node_that_is_slow_to_answer_keeps_its_connections, RpcWorld) {
+  RpcNode a(system, 1);
+  RpcNode b(system, 2);
+  Relay relay(b.network->port());
+  a.dial(relay.port());
+  BOOST_REQUIRE(a.heard->wait_changes({true}));
+  relay.hold(true);
+  a.send(2, "late");
+  while (a.network->silent_us(NodeId{2}) < 1'500'000 && a.heard->changes().size() == 1)
+    std::this_thread::yield();
+  relay.hold(false);
+  BOOST_REQUIRE((a.heard->changes() == std::vector{true}));
+  BOOST_TEST(b.heard->wait_frames(1));
+}
+
 BOOST_FIXTURE_TEST_CASE(a_third_node_stands_in_for_a_broken_link, RpcWorld) {
   RpcNode a(system, 1, hidden);
   RpcNode b(system, 2, hidden);
