@@ -91,11 +91,15 @@ class Cluster:
                   patience)
 
     def has_voters(self, count):
-        """Each of the ten ranges has so many, as the log of its leader says. Before that the node
-        that founded the cluster has everything alone."""
-        lines = [line for node in self.nodes if node
-                 for line in node.logged(rf"range \w+ has {count} voters")]
-        return len({line.split(" range ")[1].split()[0] for line in lines}) == 10
+        """Each range has so many, as far as each running node knows. Before that the node that
+        founded the cluster has everything alone."""
+        def knows(index):
+            ranges = json.loads(subprocess.run(
+                [self.nodes[index].program, "ctl", "--data", self.data(index), "--json", "ranges"],
+                capture_output=True, check=False).stdout or "[]")
+            return len(ranges) >= 10 and all(
+                len(one["voters"]) == count and not one["changing"] for one in ranges)
+        return all(map(knows, self.live()))
 
     def has_spread_leaders(self, program=None):
         """No node leads two more ranges of the inbox than another: the balancers are done."""

@@ -87,7 +87,7 @@ class Node(Server):
 
     def __init__(self, loops=2, env=None, arguments=(), descriptors=None, wait=True, program=None,
                  wrapper=(), as_configured=False, environment=os.environ, **options):
-        self.loops, self.clients = loops, []
+        self.loops, self.clients, self.program = loops, [], program or Node.program
         self.ports = {}  # by what they speak: "MQTT over TLS"
         self.listening = threading.Event()  # or it has ended
         self.costs = None  # the result of `measure`; its note() is called before the node stops
@@ -98,7 +98,7 @@ class Node(Server):
         for key, value in (env or {}).items():
             if value is not None:
                 environment["SKALD_" + key.upper().replace(".", "__")] = str(value)
-        command = [*wrapper, program or Node.program, "node", *(arguments or ("--port", "0"))]
+        command = [*wrapper, self.program, "node", *(arguments or ("--port", "0"))]
         if descriptors:
             command = ["sh", "-c", f'ulimit -n {descriptors} && exec "$@"', "sh", *command]
         super().__init__(command, environment=environment, **options)
