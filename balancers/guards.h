@@ -1,6 +1,6 @@
 // The safety checks of the cluster and its balancers that a test build can switch off
-// (config/base/guard.h). The numbers 431 to 459, 750 and 800 to 802 are reserved for them. The
-// simulation `members` tests them.
+// (config/base/guard.h). The numbers 431 to 459, 750 to 755 and 800 to 802 are reserved for them.
+// The simulation `members` tests them.
 #pragma once
 
 #include "config/base/guard.h"
@@ -38,7 +38,13 @@ namespace skald::balancers {
     "wills")                                                                                    \
   X(457, UnfitLast, "a node that cannot write is the last to get a seat", "removal")            \
   X(458, LinksCounted, "two voters without a direct link count as one", "readiness")            \
+  X(459, DamagedNotCounted, "a damaged node counts for no may-stop", "P13")                     \
   X(750, ZonesSpread, "the voters of a range are spread over the zones", "zones")               \
+  X(751, PermitNeedsQuorum, "a node rebuilds only if its ranges commit without it", "P13")      \
+  X(752, PermitNeedsCopy, "a node rebuilds only if other copies are freshly verified", "P13")   \
+  X(753, OnePermit, "one node rebuilds at a time", "P13")                                       \
+  X(754, RebuildsRare, "a node rebuilds at most once a day", "P13")                             \
+  X(755, BadDiskSheds, "a node with a bad disk sends its clients to the others", "P13")         \
   X(800, AllSupportLevel, "the level is raised only if all nodes support it", "levels")         \
   X(801, SilentMayBeOlder, "the level is not raised while a member is silent", "levels")        \
   X(802, OlderGivesUp, "a release below the level of its cluster ends", "levels")

@@ -140,6 +140,8 @@ constexpr Key kKeys[] = {
    "gradually; 0 = disconnect all at once", {}},
   {"node", "watch_files", in<kNode, &N::watch_files>, 0, 1, "",
    "reload when the configuration file, or a file that it names, changes", {}},
+  {"node", "rebuilds_per_day", in<kNode, &N::rebuilds_per_day>, 0, 86'400, "",
+   "how often a damaged node of a cluster may empty its data directory by itself; 0 = never", {}},
 
   {"listener", "bind", in_listener<&Listener::bind>, 1, kMaxSocketPath, "",
    "IPv4 or IPv6 address; `0.0.0.0` or `::` for all; `localhost`: 127.0.0.1 and, if there is, ::1; "

@@ -30,6 +30,7 @@ struct NodeOptions {
   std::string public_address;
   std::uint32_t stop_grace_s = 0;
   bool watch_files = true;
+  std::uint32_t rebuilds_per_day = 1;
 
   bool operator==(const NodeOptions&) const = default;
 };

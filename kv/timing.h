@@ -133,8 +133,24 @@ inline constexpr std::uint64_t kFlushAfterMs = 10 * 60 * 1000;
 inline constexpr std::uint64_t kReopenAfterMs = 1000;
 /// After the disk has refused a write, the ballast does not grow for this long.
 inline constexpr std::uint64_t kBallastRestsUs = 3'000'000;
-/// A store warns at most this often that a replica has no room to catch up.
+/// A store warns at most this often that a replica has no room to catch up, or that a read has
+/// failed.
 inline constexpr std::uint64_t kWarnOfRoomMs = 60'000;
+
+// -- Damage (docs/internals/damage.md)
+
+inline constexpr std::uint64_t kDayMs = 24 * 3'600'000;
+inline constexpr std::uint64_t kScrubEveryMs = 7 * kDayMs;
+/// A scrub that could not read a file, for another reason than damage, begins again after this
+/// time.
+inline constexpr std::uint64_t kScrubAgainMs = 10'000;
+/// The pause between two slices of an urgent digest, in which the store does its other work.
+inline constexpr std::uint64_t kDigestPauseUs = 2000;
+/// A scrub that has not led to a permit is too old after this time, which then doubles.
+inline constexpr std::uint64_t kFreshScrubUs = 10'000'000;
+inline constexpr std::uint64_t kFreshScrubMaxUs = 600'000'000;
+/// A node sends its clients to the others while one write of its log takes longer.
+inline constexpr std::uint64_t kDiskHangsUs = 5'000'000;
 
 // -- Publishes for other nodes (mqtt/wire/delivery_channel.h)
 

@@ -296,6 +296,23 @@ void AdminActor::handle(std::uint64_t requester, admin::RaiseLevel& command) {
 }
 
 template <>
+void AdminActor::handle(std::uint64_t requester, admin::Scrub&) {
+  if (node_.options.node.data_dir.empty())
+    return answer(requester, admin::Refused{"this node has no data directory"});
+  const std::uint64_t since_ms = node_.disk.with(
+      [this](host::DiskHealth& health) { return health.ask_now(node_.clock.now_ms()); });
+  answer(requester, admin::ScrubBegun{Clock::wall_time().of(since_ms)});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::ConfirmSalvage&) {
+  if (!records::is_unconfirmed(*node_.records.newest()))
+    return answer(requester, admin::Done{"nothing waits to be confirmed"});
+  commit(requester, {{records::unconfirmed_key()}},
+         admin::Done{"all clients and tokens are admitted again"});
+}
+
+template <>
 void AdminActor::handle(std::uint64_t requester, admin::OpenClient&) {
   answer(requester, admin::Refused{"this needs a tenant, and a program on the node's own machine"});
 }
@@ -497,7 +514,13 @@ void AdminActor::complete() {
   status_.expiring = expiries.expiring;
   if (status_.nodes.empty()) {
     status_.nodes.push_back({status_.self, node_.options.node.name, {}, true, 0, {}});
-    status_.nodes.back().zone = node_.options.node.zone;
+    admin::NodeInfo& own = status_.nodes.back();
+    const host::DiskHealth health = node_.disk.get();
+    own.zone = node_.options.node.zone;
+    own.scrubs = !node_.options.node.data_dir.empty();
+    own.scrubbed_ms = health.verified_ms;
+    own.scrub_percent = health.percent;
+    own.damage = health.damage;
   }
   add_epochs(epochs_);
   for (admin::RangeInfo& range : status_.ranges) {
@@ -506,6 +529,8 @@ void AdminActor::complete() {
     range.operations_per_s = state.weight.operations_per_s;
     range.incoming = state.incoming;
     range.outgoing = state.outgoing;
+    range.compared = state.compared;
+    range.differs = state.differs;
   }
   admin::drop_lost_leaders(status_);
   admin::sort_rows(status_.ranges, &admin::RangeInfo::store);
@@ -539,8 +564,10 @@ void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
     number = std::max(number, epoch.number);
   }
   if (node_.state().has_loops()) find(status_.self).epoch = node_.epoch.number;
-  for (admin::NodeInfo& one : status_.nodes)
+  for (admin::NodeInfo& one : status_.nodes) {
     one.epoch.value = Clock::wall_time().of(one.epoch.value);
+    one.scrubbed_ms = Clock::wall_time().of(one.scrubbed_ms);
+  }
   admin::sort_rows(nodes, [](const admin::NodeInfo& node) {
     return std::pair(node.name.empty(), std::pair(node.name, node.id));
   });
@@ -559,8 +586,7 @@ std::vector<std::string> AdminActor::waits() const {
     what.emplace_back("this node does not reach the leaders of the dist and retain ranges");
   }
   if (node_.state().is_drained()) {
-    const std::string why =
-        node_.state().is_leaving ? "this node is stopping" : "an operator is draining this node";
+    const std::string why = node_.state().why_drained();
     what.push_back(why +
                    "; connections that are left: " + std::to_string(node_.open_connections()));
   }

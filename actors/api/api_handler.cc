@@ -163,6 +163,7 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
   awaits_records_ = !is_current && as_of.first == 0;
   if (std::exchange(stored_as_of_, as_of) == as_of) return;
   stored_.clear();
+  if (records::is_unconfirmed(table)) return;
   for (const auto& [name, value] : table.all(records::Kind::token)) {
     auto token = config::read_api_token(name + " " + value);
     if (!token) continue;  // the token is disabled

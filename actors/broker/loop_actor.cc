@@ -145,7 +145,7 @@ void LoopActor::on_exit() {
 void LoopActor::new_burst() {
   broker_.set_time(node_.clock.now_ms());
   broker_.set_cannot_commit(node_.state().cannot_commit);
-  broker_.set_drain(node_.state().drain_rate, node_.state().is_leaving);
+  broker_.set_drain(node_.state().drain_rate, node_.state().drain_cause());
   broker_.new_burst();
 }
 

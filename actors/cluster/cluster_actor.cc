@@ -170,7 +170,13 @@ ClusterInfo ClusterActor::look(StatusWanted wanted) {
     info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
                           one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
                           one.drains, one.zone});
-    info.nodes.back().edge = one.is_edge;
+    admin::NodeInfo& added = info.nodes.back();
+    added.edge = one.is_edge;
+    if (!one.disk) continue;
+    added.scrubs = true;
+    added.scrubbed_ms = one.scrubbed_ms;
+    added.scrub_percent = one.disk->percent;
+    added.damage = one.disk->damage;
   }
   info.ranges = cluster_.ranges();
   return info;
@@ -246,6 +252,14 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
          RecordsWanted{records::creations(records::Kind::setting, ready.first_settings), {}, {}});
   }
+  if (const auto& permit = ready.permit) {
+    const records::Change change{records::key_of(records::Kind::setting, cluster::kPermitSetting),
+                                 permit->second, permit->first};
+    send(node_.stores[static_cast<std::size_t>(StoreKind::dist)], RecordsWanted{{change}, {}, {}});
+  }
+  if (ready.scrub)
+    node_.disk.with([&ready](host::DiskHealth& health) { health.ask(*ready.scrub); });
+  if (ready.sheds_clients) node_.sheds_clients = *ready.sheds_clients;
   if (ready.bootstrap) send(bootstrap_, BootstrapWanted{std::move(*ready.bootstrap)});
   for (auto& [store, landscape] : ready.landscapes) {
     send(node_.stores[static_cast<std::size_t>(store)], StoresInfo{std::move(landscape)});

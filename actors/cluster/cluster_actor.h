@@ -17,6 +17,7 @@
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/operations/question.h"
+#include "actors/process/entropy.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
@@ -55,6 +56,11 @@ class ClusterActor final : public Pinned, private cluster::Environment {
     return node_.records.newest()->all(records::Kind::setting);
   }
   std::uint32_t level() const override { return node_.level; }
+  host::DiskHealth disk_health() const override { return node_.disk.get(); }
+  std::uint64_t writing_us() const override {
+    return node_.log_stats.busy_us() / Clock::time_scale();
+  }
+  NodeId new_node_id() const override { return NodeId{random_u64()}; }
   bool are_settings_current() const override {
     return now_us() < node_.serve_until(StoreKind::dist);
   }

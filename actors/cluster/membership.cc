@@ -49,6 +49,7 @@ std::vector<std::string> lines_of(const std::vector<landscape::KnownNode>& nodes
 
 Result<cluster::Start> Membership::read() {
   cluster::Start start{{}, nodes_of(data_.members()), nodes_of(data_.removed()), node_.seed};
+  start.rebuilt_ms = data_.rebuilt_ms();
   if (Status current = read_counters(start.removed); !current) return current.error();
   const config::ClusterOptions& options = node_.options.cluster;
   landscape::Introduction& self = start.self;
@@ -56,7 +57,7 @@ Result<cluster::Start> Membership::read() {
   self.name = node_.options.node.name;
   self.endpoint = config::to_string(config::Endpoint{options.host, options.port});
   self.cluster = data_.cluster();
-  if (!self.cluster && data_.in_use()) {
+  if (!self.cluster && data_.in_use() && data_.soundness()) {
     // The node has run standalone so far, so it founds a new cluster. If the node holds no data, it
     // may later abandon that cluster and join another (`yields`).
     const Result<bool> keeps = keeps_something(data_);
@@ -83,6 +84,7 @@ Status Membership::keep(const cluster::Changes& news) {
 
 Status Membership::read_counters(const std::vector<landscape::KnownNode>& removed) {
   const Result<std::string> text = data_.read_counters();
+  if (!text && text.error().is_damage) return {};  // such a node does not vote, so it needs none
   if (!text) return text.error();
   std::istringstream words(*text);
   std::string title, state;
@@ -100,6 +102,7 @@ Status Membership::read_counters(const std::vector<landscape::KnownNode>& remove
 }
 
 void Membership::watch_counters() {
+  if (!counters_) return;
   if (const std::string proof = node_.counters.outdated(); !proof.empty()) {
     write_counters(counters_->get(),
                    // Record on disk that the directory is outdated. After a restart, the peers that

@@ -690,6 +690,21 @@ void add_dispatch(const NodeSummary& summary, Families& out) {
               summary.stale_routes);
 }
 
+void add_disk(const NodeFacts& facts, Families& out) {
+  out.gauge("skald_disk_ballast_bytes",
+            "size of the ballast file, with which the node works when its disk has no space left",
+            facts.ballast_bytes);
+  out.gauge(
+      "skald_disk_compaction_backlog_bytes",
+      "bytes that due compactions must rewrite; writes wait if the disk has little room for them",
+      facts.backlog_bytes);
+  out.gauge("skald_scrub_last_success_timestamp_seconds",
+            "when the last scrub began that found all files of this node sound; 0: none yet",
+            facts.scrubbed_s);
+  out.gauge("skald_disk_full", "1 while too little disk space is left to store more",
+            facts.disk_full ? 1 : 0);
+}
+
 }  // namespace
 
 std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
@@ -722,15 +737,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
               "bytes received from connections before their CONNACK",
               summary.unnamed.bytes_received);
   add_dispatch(summary, out);
-  out.gauge("skald_disk_ballast_bytes",
-            "size of the ballast file, with which the node works when its disk has no space left",
-            facts.ballast_bytes);
-  out.gauge(
-      "skald_disk_compaction_backlog_bytes",
-      "bytes that due compactions must rewrite; writes wait if the disk has little room for them",
-      facts.backlog_bytes);
-  out.gauge("skald_disk_full", "1 while too little disk space is left to store more",
-            facts.disk_full ? 1 : 0);
+  add_disk(facts, out);
   out.gauge("skald_queue_memory_bytes",
             "approximate memory of stored state: sessions, filters, and messages without their "
             "payloads on disk",

@@ -64,6 +64,7 @@ struct NodeFacts {
   std::uint64_t connections_max = 0;
   bool ready = false;
   bool disk_full = false;
+  std::uint64_t scrubbed_s = 0;
   std::uint64_t ballast_bytes = 0;
   std::uint64_t backlog_bytes = 0;
   bool reload_failed = false;

@@ -484,6 +484,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.journal = node_.journal.get();
   facts.ballast_bytes = node_.disk_room().ballast;
   facts.backlog_bytes = node_.disk_room().backlog;
+  facts.scrubbed_s = Clock::wall_time().of(node_.disk.get().verified_ms) / 1000;
   facts.disk_full = node_.state().disk_full;
   const tenant::BudgetUse memory = node_.budgets.nodes().front().memory;
   for (const auto& [tenant, held] : memory.held) facts.queue_memory += held;

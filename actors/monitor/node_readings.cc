@@ -9,10 +9,13 @@ namespace {
 
 problem::Readings::Disk disk_of(const NodeState& node) {
   const LogStats& log = node.log_stats;
-  const std::uint64_t since_us = log.busy_since_us;
-  return {node.options.node.data_dir, since_us == 0 ? 0 : (Clock::monotonic_us() - since_us) / 1000,
+  const host::DiskHealth health = node.disk.get();
+  return {node.options.node.data_dir,
+          log.busy_us() / 1000,
           std::accumulate(log.syncs.begin(), log.syncs.end(), std::uint64_t{0}),
-          log.sync_us / 1000};
+          log.sync_us / 1000,
+          health.damage,
+          health.loss};
 }
 
 std::string trouble_of(const admin::SinkInfo& sink) {

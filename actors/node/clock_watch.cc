@@ -8,7 +8,8 @@ namespace skald::actors {
 
 Status ClockWatch::begin(store::DataDirectory& directory) {
   const Result<WallTime> stored = directory.read_clock();
-  if (!stored) return stored.error();
+  if (!stored)
+    return stored.error().is_damage ? Status() : stored.error();  // the start knows of it
   directory_ = &directory;
   difference_ = node::ClockDifference(*stored);
   const std::uint64_t wall_ms = clock_.now_ms();

@@ -76,9 +76,12 @@ int ended(int exit_code) {
 
 class Node {
  public:
-  Node(const config::Loaded& config, WatchedFiles& watched)
-      : capacity_(capacity_for(config.options)),
+  Node(const config::Loaded& config, WatchedFiles& watched, ServiceManager& manager,
+       std::string occasion)
+      : occasion_(std::move(occasion)),
+        capacity_(capacity_for(config.options)),
         watched_(watched),
+        manager_(manager),
         system_(configure(config_, capacity_.workers)),
         core_(system_, mail()) {
     state_.options = config.options;
@@ -166,24 +169,13 @@ class Node {
 
   bool is_alive() const { return state_.is_alive(); }
 
-  /// True if start() failed because the node emptied its data directory to join another cluster.
-  /// The caller should start again with a new Node.
-  bool left_own_cluster() const { return left_own_cluster_; }
-
-  /// Ends the few actors that already run while a starting node waits for its cluster.
-  bool stop_waiting() {
-    // Destroy the membership first. Otherwise a late ClusterChanged message could make it write the
-    // member list into the data directory, which has just been emptied.
-    membership_.reset();
-    std::vector<caf::actor> running = observers();
-    running.push_back(state_.cluster);
-    if (!core_.stop(running, [] {}) || !core_.end(running)) return false;
-    close_network();
-    monitor_ = nullptr;
-    state_.admin = nullptr;
-    control_loop_->stop();
-    return true;
-  }
+  /// Set if the node has failed only in order to start again, as a new Node. It has then emptied
+  /// its data directory to join another cluster, or has a permit() to do so.
+  bool starts_again() const { return starts_again_; }
+  const std::optional<NodeDirectory::Permit>& permit() const { return permit_; }
+  Error with_choices(Error error) const { return data_.with_choices(std::move(error)); }
+  std::string damage() const { return state_.disk.get().damage; }
+  bool has_threads() const { return network_ || log_writer_; }
 
   const char* why_begin_anew() const { return lifecycle_->why_begin_anew(); }
 
@@ -191,7 +183,10 @@ class Node {
   /// actors ended in time.
   bool stop() {
     is_stopping_ = true;
-    if (!stop_clients(&node::Lifecycle::stop)) return false;
+    if (starts_again_) membership_.reset();  // it must not write into an emptied directory
+    if (state_.state().has_loops() ? !stop_clients(&node::Lifecycle::stop)
+                                   : !stop_and_wait(observers()) || !core_.end(observers()))
+      return false;
     if (!stop_and_wait(stores()) || !core_.end(stores())) return false;
     if (state_.cluster && (!stop_and_wait({state_.cluster}) || !core_.end({state_.cluster}))) {
       return false;
@@ -207,6 +202,7 @@ class Node {
     background_.stop();
     control_loop_->stop();
     for (auto& loop : store_loops_) loop->stop();
+    if (!log_writer_) return true;
     log_writer_->stop();
     const store::LogCounters log = log_writer_->log().counters();
     spdlog::info("log: {} synced writes, {} entries, {} bytes", log.commits, log.entries,
@@ -295,6 +291,7 @@ class Node {
     for (;; core_.take_mail(std::chrono::milliseconds(node::kStartPollMs))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
       if (!monitor_ && !state_.waits_for.get().empty()) start_monitor();  // for an operator
+      manager_.alive();
       if (!told_to_end()) continue;
       // No client is served yet, so no orderly stop is needed.
       spdlog::warn("asked to stop before this node began to serve; {}", state_.waits_for.get());
@@ -342,8 +339,10 @@ class Node {
 
   /// Passes the time and the state of leases, disks and quorums to the lifecycle.
   void watch() {
-    clock_watch_.look();
+    if (!starts_again_) clock_watch_.look();
     if (log_writer_ && !is_stopping_) files_.look();
+    if (log_writer_) state_.disk.note(log_writer_->log().soundness());
+    if (!is_stopping_) data_.look();
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
     // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
@@ -354,7 +353,8 @@ class Node {
         {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node, files_.free_bytes()),
-         .quorums_stay = state_.margin >= 0});
+         .quorums_stay = state_.margin >= 0,
+         .is_damaged = state_.disk.get().is_damaged()});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
     for (const Notice& notice :
@@ -374,7 +374,15 @@ class Node {
     switch (step) {
       case node::Step::empty_directory:
         return empty_directory();
+      case node::Step::rebuild:
+        permit_ = {state_.options.node.data_dir, lifecycle_->successor(), lifecycle_->cluster(),
+                   state_.clock.now_ms()};
+        starts_again_ = true;
+        return Error{
+            "the cluster can do without this damaged node: it empties its data directory, and gets "
+            "new copies"};
       case node::Step::give_up:
+        if (!network_) return store::damage(state_.disk.get().damage);
         return Error{state_.waits_for.get()};
       case node::Step::begin_founding:
         return data_->begin_founding(lifecycle_->cluster());
@@ -411,7 +419,8 @@ class Node {
 
   std::vector<caf::actor> stores() const {
     std::vector<caf::actor> all;
-    for (const StoreKind kind : kStoreKinds) all.push_back(state_.stores[index(kind)]);
+    std::ranges::copy_if(state_.stores, std::back_inserter(all),
+                         [](const auto& one) { return !!one; });
     return all;
   }
   static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
@@ -420,11 +429,8 @@ class Node {
     if (state_.options.node.data_dir.empty()) return {};
     files_.begin(state_.options.node.data_dir, state_.options.node.disk_reserve_bytes);
     state_.disk_room = [this] { return files_.room(); };
-    auto opened = open_data_directory(files_, state_.options.node.data_dir);
-    if (!opened) return opened.error();
-    data_ = std::move(*opened);
-    state_.epoch.node = data_->node();
-    return clock_watch_.begin(*data_);
+    if (Status opened = data_.open(); !opened) return opened;
+    return clock_watch_.begin(*data_.get());
   }
 
   Status open_cluster() {
@@ -432,10 +438,11 @@ class Node {
     // node waits for its cluster, so that clients try another node.
     for (const net::ListeningSocket& socket : sockets_) net::close_listening(socket);
     start_monitor();
-    Result<cluster::Start> start = membership_.emplace(state_, *data_).read();
+    Result<cluster::Start> start = membership_.emplace(state_, *data_.get()).read();
     if (!start) return start.error();
-    lifecycle_.emplace(
-        node::Start{true, start->self.cluster, data_->in_use(), state_.options.cluster.time_scale});
+    lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use(),
+                                   state_.options.cluster.time_scale,
+                                   data_.inspection().lacks_log});
     auto network = open_network(system_, state_.options, state_.epoch.node, state_.clock,
                                 state_.counters, certificates_.of_cluster());
     if (!network) return network.error();
@@ -458,7 +465,7 @@ class Node {
     spdlog::info("{} held no client data and was emptied to join the cluster",
                  state_.options.node.data_dir);
     if (Status emptied = data_->empty(NodeId{random_u64()}); !emptied) return emptied;
-    left_own_cluster_ = true;
+    starts_again_ = true;
     return Error{"restarting as a node of that cluster"};
   }
 
@@ -477,9 +484,9 @@ class Node {
       const std::string& name = state_.options.node.name;
       state_.problems = std::make_shared<problem::Watch>(state_.epoch.node, name, Clock::wall_ms());
       state_.journal = std::make_shared<journal::Buffer>(name);
-      state_.journal->add(
-          {journal::Kind::node, std::string("Skald ") + kRelease.version + " has started"},
-          Clock::wall_ms());
+      state_.journal->add({journal::Kind::node,
+                           std::string("Skald ") + kRelease.version + " has started" + occasion_},
+                          Clock::wall_ms());
     }
     if (admin) {
       spdlog::info("{}://{}/ for operators, /metrics",
@@ -509,9 +516,9 @@ class Node {
   }
 
   Status open_stores() {
-    auto opened = actors::open_stores(state_, data_.get(), background_);
+    auto opened = actors::open_stores(state_, data_, background_);
     while (!opened && state_.network != nullptr && wait_for_disk(opened.error())) {
-      opened = actors::open_stores(state_, data_.get(), background_);
+      opened = actors::open_stores(state_, data_, background_);
     }
     if (!opened) return opened.error();
     log_writer_ = std::move(opened->log);
@@ -618,13 +625,15 @@ class Node {
     return core_.stop(actors, [this] { watch(); });
   }
 
+  const std::string occasion_;  // of this start, for the journal
   const Capacity capacity_;
   WatchedFiles& watched_;
+  ServiceManager& manager_;
   BallastedDisk files_;
-  std::unique_ptr<store::DataDirectory> data_;  // null if the node keeps all data in memory
   caf::actor_system_config config_;
   caf::actor_system system_;
   NodeState state_;
+  NodeDirectory data_{state_, files_};
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<Loop>> store_loops_;
   std::unique_ptr<LogWriter> log_writer_;
@@ -635,7 +644,8 @@ class Node {
   std::vector<net::ListeningSocket> sockets_;  // held until they are passed to the acceptor
   std::optional<net::ListeningSocket> admin_socket_;
   std::optional<node::Lifecycle> lifecycle_;
-  bool left_own_cluster_ = false;
+  bool starts_again_ = false;
+  std::optional<NodeDirectory::Permit> permit_;
   bool is_stopping_ = false;
   bool are_clients_gone_ = false;
   std::uint64_t rules_version_ = 0;
@@ -706,27 +716,39 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
   log_warnings(config.warnings);
   Clock::set_time_scale(options.cluster.time_scale);
   ServiceManager manager(supervision);
-  for (;;) {
-    Node node(config, files);
-    if (const Status started = node.start(); !started) {
-      if (node.left_own_cluster() && node.stop_waiting()) continue;
-      log_errors("", started.error().message);
+  std::optional<config::Loaded> newer;
+  for (std::string occasion;;) {
+    std::optional<Node> node(std::in_place, newer ? *newer : config, files, manager, occasion);
+    Status outcome = node->start();
+    if (outcome) {
+      manager.ready();
+      outcome = serve(*node, reload, manager);
+    }
+    if (!outcome && !node->starts_again()) {
+      log_errors("", node->with_choices(outcome.error()).message);
       const int code = ended(told_to_end() ? 0 : 1);  // a requested stop is not a failure
-      // No client was served, so exit without joining the threads that wait for other nodes.
-      if (options.cluster.port != 0) std::_Exit(code);
+      if (node->has_threads()) std::_Exit(code);      // they may wait for other nodes
       return code;
     }
-    manager.ready();
-    if (const Status served = serve(node, reload, manager); !served) {
-      log_errors("", served.error().message);
-      std::_Exit(ended(1));
-    }
-    if (!node.stop()) {
+    const std::optional<NodeDirectory::Permit> permit = node->permit();
+    if (permit) spdlog::warn("{}", outcome.error().message);
+    if (!node->stop()) {
       spdlog::critical("did not stop in time");
       write_last_lines();
       std::abort();
     }
-    break;
+    if (outcome) break;
+    if (!permit) continue;
+    occasion = " with an empty data directory, because of " + node->damage();
+    node.reset();
+    // Like a new process, it reads its files. Those of its start may have wider rights.
+    Result<config::Loaded> read = reload();
+    if (const Status done = read ? NodeDirectory::rebuild(*permit) : read.error(); !done) {
+      log_errors("", done.error().message);
+      return ended(1);
+    }
+    newer = std::move(*read);
+    Clock::set_time_scale(newer->options.cluster.time_scale);
   }
   spdlog::info("stopped");
   return ended(0);

@@ -51,9 +51,13 @@ struct NodeInfo {
   /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
   /// unknown.
   std::string certificates{};
-  bool edge = false;  ///< see `node.role`
+  bool edge = false;              ///< see `node.role`
+  bool scrubs = false;            ///< it has a data directory, and reports the following
+  std::uint64_t scrubbed_ms = 0;  ///< when its last complete scrub began, in ms since 1970; 0: none
+  std::uint64_t scrub_percent = 0;  ///< of its files, by their size
+  std::string damage{};             ///< empty if none is known
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files, denies, certificates, edge)
+               other_files, denies, certificates, edge, scrubs, scrubbed_ms, scrub_percent, damage)
 };
 
 /// A range, and this node's copy of it.
@@ -80,9 +84,11 @@ struct RangeInfo {
   std::uint64_t operations_per_s = 0;
   std::vector<NodeId> incoming{};  ///< nodes that are about to become voters
   std::vector<NodeId> outgoing{};  ///< voters that are about to go
+  std::uint64_t compared = 0;      ///< the replicas that the last scrub has compared
+  bool differs = false;            ///< they are not all equal
   SKALD_RECORD(store, id, conf_ver, boundary_ver, leader, voters, learners, changing, here, applied,
                last, bytes, halted, start, level, stored_bytes, operations_per_s, incoming,
-               outgoing)
+               outgoing, compared, differs)
 };
 
 /// A numeric balancer setting that operators can change with `skald ctl tune`.

@@ -103,6 +103,31 @@ struct RaiseLevel {
   }
 };
 
+struct ScrubBegun {
+  std::uint64_t since_ms = 0;  ///< a node has finished when its `scrubbed_ms` reaches this
+  SKALD_RECORD(since_ms)
+};
+
+struct Scrub {
+  using Answer = ScrubBegun;
+  static constexpr OperationInfo kInfo{
+      .name = "scrub",
+      .help = "verify the files of all nodes, and compare their copies",
+      .details = "`skald ctl` waits for the end. The API does not; `status` has the results.",
+      .role = config::Role::operate};
+
+  static std::string view(const ScrubBegun&, const ClusterStatus&) {
+    return "the scrub has begun; `status` shows how far it is\n";
+  }
+};
+
+struct ConfirmSalvage {
+  static constexpr OperationInfo kInfo{
+      .name = "confirm",
+      .help = "after a salvage: the users, roles, tokens and bans are right; admit all clients",
+      .role = config::Role::operate};
+};
+
 struct Moved {
   Scope scope;
   std::uint64_t closed = 0;   ///< number of connections closed
@@ -137,7 +162,7 @@ struct MoveClients {
 };
 
 inline constexpr Task<ReloadFiles, SetLogLevel, MayStop, DrainNode, RemoveNode, RaiseLevel,
-                      MoveClients, ListBackups>
+                      MoveClients, ListBackups, Scrub, ConfirmSalvage>
     kMaintenanceTask{"Maintenance"};
 
 }  // namespace skald::admin

@@ -53,6 +53,13 @@ std::string may_fail_text(const ClusterStatus& status, bool all_are_led) {
   return "no node: start or add one, or `remove` those that are gone for good";
 }
 
+std::string scrub_text(const NodeInfo& node) {
+  if (!node.damage.empty()) return "damaged";
+  return (node.scrubbed_ms == 0 ? "none since its start" : time_text(node.scrubbed_ms) + " UTC") +
+         (node.scrub_percent < 100 ? "; one is at " + std::to_string(node.scrub_percent) + " %"
+                                   : "");
+}
+
 std::string level_text(const ClusterStatus& status) {
   std::string text = std::to_string(status.level);
   const auto below = std::ranges::count_if(
@@ -229,6 +236,10 @@ std::string status_text(const ClusterStatus& status) {
   line("clients",
        status.waits.empty() && status.expired.empty() ? "served" : "not served, or not fully:");
   for (const std::string& what : status.waits) line("", config::escaped(what));
+  for (const NodeInfo& node : status.nodes) {
+    if (node.scrubs && (node.id == status.self || node.scrub_percent < 100))
+      line("scrub", name_of(status, node.id) + ": " + scrub_text(node));
+  }
   for (const BottleneckInfo& one : status.room) line("room", bottleneck_text(one));
   for (const std::string& name : status.balancers_off) {
     line("balancer", config::escaped(name) + " is switched off");

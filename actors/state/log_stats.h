@@ -7,6 +7,8 @@
 #include <atomic>
 #include <cstdint>
 
+#include "actors/process/clock.h"
+
 namespace skald::actors {
 
 struct LogStats {
@@ -29,6 +31,11 @@ struct LogStats {
   std::atomic<std::uint64_t> memory_bytes{0};
   std::atomic<std::uint64_t> disk_bytes{0};  // approximate size of the log on disk
 
+  /// The duration so far of the disk thread's present work.
+  std::uint64_t busy_us() const {
+    const std::uint64_t since_us = busy_since_us;
+    return since_us == 0 ? 0 : Clock::monotonic_us() - since_us;
+  }
   void note_sync(std::uint64_t us) {
     std::size_t bucket = 0;
     while (bucket < kBoundsUs.size() && us > kBoundsUs[bucket]) ++bucket;

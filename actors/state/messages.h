@@ -135,6 +135,7 @@ struct LogRead {
   std::shared_ptr<Result<range::HostStart>> found;  ///< null in a reply to LogWriter::fetch()
   store::ReplicaKey key{};
   std::vector<raft::Entry> entries{};
+  Status fetched{};
 };
 /// Background thread -> store: a flush of the store's data to disk has finished or failed.
 struct DataFlushed {

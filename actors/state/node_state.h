@@ -34,6 +34,7 @@
 #include "actors/state/network.h"
 #include "actors/state/reload_status.h"
 #include "actors/state/shared_budgets.h"
+#include "actors/state/shared_disk_health.h"
 #include "actors/state/shared_in_memory_sessions.h"
 #include "actors/state/shared_receivers.h"
 #include "actors/state/shared_retained.h"
@@ -136,6 +137,7 @@ struct NodeState {
   SharedBudgets budgets;
   StuckTable stuck;
   LogStats log_stats;
+  SharedDiskHealth disk;
   /// Thread-safe. Set before the stores open.
   std::function<host::DiskRoom()> disk_room = [] { return host::DiskRoom{}; };
   BridgeStatus bridges;
@@ -189,7 +191,8 @@ struct NodeState {
   /// The node's lifecycle state, written by the main thread. An actor address below is safe to read
   /// once this state says that the actor exists.
   std::atomic<node::State> lifecycle{};
-  node::State state() const { return lifecycle; }
+  std::atomic<bool> sheds_clients{false};  // by the cluster actor
+  node::State state() const { return lifecycle.load().with_bad_disk(sheds_clients); }
   std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
 
   // The voter counts of the ranges that this node leads. Published by the cluster actor, which also

@@ -118,7 +118,9 @@ void LogWriter::read(store::StoreNumber number, range::AppliedIndexes applied, c
 
 void LogWriter::fetch(const range::LogFetch& fetch, caf::actor who) {
   read_in_turn([this, fetch, who = std::move(who)] {
-    caf::anon_send(who, LogRead{nullptr, fetch.key, range::read_entries(*log_, fetch)});
+    auto entries = range::read_entries(*log_, fetch);
+    caf::anon_send(who, entries ? LogRead{nullptr, fetch.key, std::move(*entries)}
+                                : LogRead{nullptr, fetch.key, {}, entries.error()});
   });
 }
 
@@ -218,6 +220,7 @@ bool LogWriter::write_until_done(const store::WriteSet& set) {
                   written.error().message);
   }
   while (!written) {
+    stats_.busy_since_us.store(0, std::memory_order_relaxed);  // a disk that refuses does not hang
     {
       std::unique_lock lock(mutex_);
       if (wake_.wait_for(lock, kRetryAfter, [this] { return stopping_; })) return false;

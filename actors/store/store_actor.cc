@@ -49,8 +49,9 @@ caf::behavior StoreActor::make_behavior() {
   return {[this](RangeRequests& asked) { store_.request(requester(), std::move(asked.requests)); },
           [this](LogSynced synced) { store_.logged(synced.commit); },
           [this](LogRead& read) {
-            read.found ? store_.reopened(std::move(*read.found))
-                       : store_.fetched(read.key, std::move(read.entries));
+            if (read.found) return store_.reopened(std::move(*read.found));
+            read.fetched ? store_.fetched(read.key, std::move(read.entries))
+                         : store_.fetched(read.key, read.fetched.error());
           },
           [this](const DataFlushed& done) { store_.flushed(done.status); },
           [this](const DataTidied& done) { store_.tidied(done.status, done.worth); },
@@ -296,6 +297,7 @@ void StoreActor::log(const Notice& notice) {
 }
 
 void StoreActor::tell_node(stores::Ready& ready) {
+  node_.disk.note(ready.soundness);
   if (ready.failing && std::exchange(is_failing_, *ready.failing) != *ready.failing) {
     is_failing_ ? ++node_.stores_failing : --node_.stores_failing;
   }

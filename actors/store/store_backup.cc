@@ -53,7 +53,10 @@ admin::Part StoreBackups::answer(const admin::CopyRange& question) {
     if (replica != nullptr && question.from.empty()) replica->end_pause();
     const std::uint64_t most = std::min(question.max_bytes, kPageBytes);
     auto page = copies_.read(key, question.from, most, Clock::monotonic_us());
-    if (!page) return {admin::Refused{page.error().message}, {}};
+    if (!page)
+      return {admin::Refused{page.error().message +
+                             (page.error().is_damage ? "; see `skald ctl problems`" : "")},
+              {}};
     copy.records = std::move(page->records);
     copy.next = std::move(page->next);
     return {std::move(copy), {}};

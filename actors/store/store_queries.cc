@@ -157,7 +157,7 @@ admin::Part part(host::Store& store, const admin::ShowQueue& question, const std
        .from = question.after + 1,
        .max_messages = static_cast<std::uint32_t>(admin::rows_of(question.limit)),
        .max_bytes = kFetchBytes},
-      store.placement().led_here(inbox::inbox_prefix(name)), store.data());
+      store.placement().led_here(inbox::inbox_prefix(name)), store);
   for (const inbox::Message& message : fetched.messages) {
     admin::QueuedMessage& row = found.messages.emplace_back();
     row.seq = message.seq;
@@ -185,7 +185,8 @@ admin::Part part(host::Store& store, const admin::ListWaits& question, const std
 
 admin::Part part(host::Store& store, const admin::ListCopies&, const std::string&) {
   admin::Copies found;
-  if (store.host() == nullptr) return {std::move(found), {}};
+  if (store.host() == nullptr || store.condition() == landscape::Condition::log_only)
+    return {std::move(found), {}};
   for (const auto& [id, range] : store.host()->ranges()) {
     if (!range->initialised()) continue;
     const raft::MemoryLog& log = range->durable_log();

@@ -25,6 +25,7 @@ class StoreEnvironment final : public stores::Node {
   LinkState link(NodeId node) const override { return node_.network->link(node, port_of(kind_)); }
   bool network_is_idle() const override { return node_.network->in_idle_mode(); }
   host::DiskRoom disk_room() const override { return node_.disk_room(); }
+  host::DiskHealth disk_health() const override { return node_.disk.get(); }
   std::vector<range::Descriptor> first_ranges() override {
     if (!node_.state().founds) return {};
     const range::Replica own{store_of(node_.epoch.node), ReplicaId{1},

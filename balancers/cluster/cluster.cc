@@ -37,7 +37,8 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
       peers_(std::move(start.members), environment, ready_),
       landscapes_(self_.node, gossip_, ready_),
       controls_(options, environment, ready_),
-      removals_(std::move(start.removed)) {
+      removals_(std::move(start.removed)),
+      rebuilds_({options.node.rebuilds_per_day, start.rebuilt_ms}, states_, scrubs_, ready_) {
   self_.is_edge = options.node.role == config::NodeRole::edge;
   gossip_.set(kRoleKey, self_.is_edge ? "edge" : "core");
 }
@@ -73,7 +74,13 @@ void Cluster::tick() {
   gossip_.tick(peers_.members_heard(), now_us);
   ready_.registry_changed = true;
   follow_settings();
-  if (is_starting()) wait_for(missing());
+  watch_disks();
+  if (!serves_ && !scrubs_.own().damage.empty()) {
+    if (!status_.successor)
+      wait_for("this node is damaged, and waits to be rebuilt: " + rebuilds_.obstacle());
+  } else if (is_starting()) {
+    wait_for(missing());
+  }
   landscapes_.share();
   record_counts();
   gossip_.set(kUnlinkedKey, gossip::encode(states_.unlinked()));
@@ -95,6 +102,15 @@ void Cluster::tick() {
   remove_replaced();
   part_from_removed();
   forget_edges();
+}
+
+void Cluster::watch_disks() {
+  scrubs_.hear();
+  rebuilds_.tick();
+  scrubs_.tell();
+  status_.successor = rebuilds_.successor();
+  ready_.sheds_clients = states_.has_bad_disk(self_.node) && states_.has_refuge_from(self_.node) &&
+                         SKALD_GUARD(Guard::kBadDiskSheds);
 }
 
 /// The leader of the dist range writes the first counts. In a new cluster, that is the founder.
@@ -158,6 +174,14 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
     }
   }
   if (status_.cluster || status_.gives_up) return;
+  // If damage has cost this node the id of its cluster, only a node that it knows can tell it.
+  const auto confirms = [&](const KnownNode& one) {
+    return peers_.all().contains(one.node) &&
+           peers_.all().at(one.node).says.cluster == plan.cluster;
+  };
+  if (!self_.cluster && environment_.disk_health().is_damaged() &&
+      (plan.action != Action::kJoin || std::ranges::none_of(peers_.members(), confirms)))
+    return wait_for("this node is damaged, and waits for the nodes that it knows");
   status_.gives_up = plan.action == Action::kGiveUp;
   if (plan.action == Action::kWait || status_.gives_up) return wait_for(plan.waits_for);
   status_.founds = plan.action == Action::kFound;
@@ -449,7 +473,8 @@ Result<std::string> Cluster::may_stop(NodeId node) const {
   }
   return Error{"without " + name +
                ", a range would have no quorum now. Wait until the other "
-               "nodes are ready and have direct links that keep up, add one (it takes three), or "
+               "nodes are ready, with sound disks and direct links that keep up, add one (it takes "
+               "three), or "
                "`remove` those that are gone for good"};
 }
 
@@ -489,7 +514,13 @@ std::map<RangeId, RangeState> Cluster::ranges() const {
   for (const StoreKind store : kStoreKinds) {
     const balancers::View view = view_of(store);
     if (view.landscape == nullptr) continue;
-    for (const auto& [id, range] : view.ranges()) all[id].weight = view.weight_of(id);
+    for (const auto& [id, range] : view.ranges()) {
+      all[id].weight = view.weight_of(id);
+      for (const auto& [hash, nodes] : scrubs_.compare(store, range)) {
+        all[id].differs = all[id].compared > 0;
+        all[id].compared += nodes.size();
+      }
+    }
     if (!controls_.is_on(std::string(store_name(store)) + ".replica_cnt")) continue;
     for (const balancers::Command& command : balancers::replica_cnt(view)) {
       const auto& next = std::get<range::ChangeReplicas>(command.body).voters;
@@ -548,9 +579,10 @@ std::vector<NodeInfo> Cluster::nodes() const {
   const auto add = [&](const KnownNode& known, bool is_connected, std::uint64_t silent_us) {
     nodes.push_back({known, is_connected, silent_us, removals_.has(known.node),
                      controls_.drain_rate(known.node).has_value(),
-                     states_.entry_of(known.node, kZoneKey),
-
-                     states_.is_edge(known.node)});
+                     states_.entry_of(known.node, kZoneKey), states_.is_edge(known.node)});
+    if (scrubs_.reports().contains(known.node))
+      nodes.back().disk = scrubs_.reports().at(known.node);
+    nodes.back().scrubbed_ms = scrubs_.scrubbed_ms(known.node);
   };
   const std::uint64_t now_us = environment_.now_us();
   add({self_.node, self_.endpoint, self_.name}, true, 0);
@@ -583,7 +615,7 @@ Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rat
   if (rate.value_or(0) > kDrainRateMax) {
     return Error{"the rate is at most " + std::to_string(kDrainRateMax) + " clients a second"};
   }
-  if (rate && !controls_.drain_rate(node) && !has_refuge_from(node)) {
+  if (rate && !controls_.drain_rate(node) && !states_.has_refuge_from(node)) {
     return Error{"no other node could take the clients of " + name +
                  ": all others are silent, drained or being removed"};
   }
@@ -597,7 +629,8 @@ Result<std::string> Cluster::drain(NodeId node, std::optional<std::uint64_t> rat
 /// Starts or ends the drain of this node, following the operators' settings. A drain takes effect
 /// only while another node can take the clients, so that clients always find a node.
 void Cluster::follow_drain() {
-  const bool has_refuge = has_refuge_from(self_.node) || !SKALD_GUARD(Guard::kDrainNeedsRefuge);
+  const bool has_refuge =
+      states_.has_refuge_from(self_.node) || !SKALD_GUARD(Guard::kDrainNeedsRefuge);
   auto rate = has_refuge ? controls_.drain_rate(self_.node) : std::nullopt;
   if (has_refuge && removals_.has(self_.node)) rate = std::max(rate.value_or(0), kRemovalRate);
   if (std::exchange(status_.drain_rate, rate) == rate) return;
@@ -607,19 +640,6 @@ void Cluster::follow_drain() {
                   std::to_string(*rate) + " of its clients a second to leave"
        : has_refuge ? "this node takes clients again: an operator has ended its drain"
                     : "this node takes clients again: no other node could take them");
-}
-
-/// True if some other node can take the clients of `node`.
-bool Cluster::has_refuge_from(NodeId node) const {
-  const auto takes = [&](NodeId one) {
-    return one != node && !controls_.drain_rate(one) && !removals_.has(one);
-  };
-  // A starting node may get its leases from peers whose introductions are still under way.
-  const auto may_take = [&](NodeId one) {
-    const bool may_be_member = peers_.is_member(one) || !peers_.all().contains(one);
-    return may_be_member && peers_.is_heard(one) && takes(one);
-  };
-  return takes(self_.node) || std::ranges::any_of(peers_.connected(), may_take);
 }
 
 // -- removals -------------------------------------------------------------------------------------

@@ -21,6 +21,7 @@
 #include "balancers/cluster/node_states.h"
 #include "balancers/cluster/peers.h"
 #include "balancers/cluster/ready.h"
+#include "balancers/cluster/rebuilds.h"
 
 namespace skald::cluster {
 
@@ -30,6 +31,7 @@ struct Start {
   std::vector<KnownNode> members{};
   std::vector<KnownNode> removed{};
   std::uint64_t seed = 0;
+  std::uint64_t rebuilt_ms = 0;  ///< see Rebuilds::Own
 };
 
 /// A node as it is shown to operators.
@@ -41,6 +43,8 @@ struct NodeInfo {
   bool drains = false;
   std::string zone{};
   bool is_edge = false;
+  std::optional<DiskReport> disk{};
+  std::uint64_t scrubbed_ms = 0;  ///< see Scrubs
 };
 
 class Cluster {
@@ -123,7 +127,7 @@ class Cluster {
   bool is_starting() const;
   void follow_settings();
   void follow_drain();
-  bool has_refuge_from(NodeId node) const;
+  void watch_disks();
   std::string why_not_removed(NodeId node) const;
   void learn_removals(const std::vector<KnownNode>& nodes);
   void remove_replaced();
@@ -144,7 +148,9 @@ class Cluster {
   balancers::Removals removals_;
   const NodeStates states_{self_.node, started_us_, environment_, gossip_,
                            peers_,     landscapes_, controls_,    removals_};
-  ClusterSymptoms symptoms_{states_, self_.name};
+  Scrubs scrubs_{states_, gossip_, ready_};
+  Rebuilds rebuilds_;
+  ClusterSymptoms symptoms_{states_, scrubs_, rebuilds_, self_.name};
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;

@@ -26,6 +26,7 @@ constexpr std::uint64_t kMoveUs = 30'000'000;
 std::vector<problem::Symptom> ClusterSymptoms::look(const Ready& ready) {
   add_nodes();
   add_links();
+  add_damage();
   add_redundancy(ready);
   std::map<NodeId, Moves> moves;
   for (const auto& [store, view] : ready.views) {
@@ -73,6 +74,25 @@ void ClusterSymptoms::add_nodes() {
       !states_.landscapes.cannot_write(states_.self))
     symptoms_.add(Kind::disk_slow, {}, own_name_,
                   "it is far slower than the disks of the other nodes");
+}
+
+void ClusterSymptoms::add_damage() {
+  if (!rebuilds_.obstacle().empty())
+    symptoms_.add(Kind::rebuild_waits, {}, own_name_, rebuilds_.obstacle());
+  for (const StoreKind store : kStoreKinds) {
+    for (const auto& [id, range] : states_.landscapes.ranges(store)) {
+      const auto by_hash = scrubs_.compare(store, range);
+      if (by_hash.size() < 2) continue;
+      std::string detail;
+      for (const auto& [hash, nodes] : by_hash) {
+        detail += detail.empty() ? "one state is on " : "; another on ";
+        for (const NodeId node : nodes)
+          detail += (node == nodes.front() ? "" : ", ") + name_of(node);
+      }
+      symptoms_.add(Kind::replicas_differ, {},
+                    std::string(store_name(store)) + " " + hex_id(id.value), detail);
+    }
+  }
 }
 
 void ClusterSymptoms::add_links() {

@@ -10,14 +10,16 @@
 #include <vector>
 
 #include "balancers/cluster/node_states.h"
+#include "balancers/cluster/rebuilds.h"
 #include "config/problems/symptoms.h"
 
 namespace skald::cluster {
 
 class ClusterSymptoms {
  public:
-  ClusterSymptoms(const NodeStates& states, std::string own_name)
-      : states_(states), own_name_(std::move(own_name)) {}
+  ClusterSymptoms(const NodeStates& states, const Scrubs& scrubs, const Rebuilds& rebuilds,
+                  std::string own_name)
+      : states_(states), scrubs_(scrubs), rebuilds_(rebuilds), own_name_(std::move(own_name)) {}
 
   /// Call it once a second. Requires: `ready` has new views, voters and a margin.
   std::vector<problem::Symptom> look(const Ready& ready);
@@ -39,6 +41,7 @@ class ClusterSymptoms {
   bool is_dead(NodeId node) const;
   void add_nodes();
   void add_links();
+  void add_damage();
   void add_redundancy(const Ready& ready);
   void add_leaders(StoreKind store, const balancers::View& view);
   void add_zones(StoreKind store, const balancers::View& view);
@@ -47,6 +50,8 @@ class ClusterSymptoms {
   void add_moves(std::map<NodeId, Moves> moves);
 
   const NodeStates& states_;
+  const Scrubs& scrubs_;
+  const Rebuilds& rebuilds_;
   const std::string own_name_;
   problem::Symptoms symptoms_;
   std::map<RangeId, Leaders> leaders_;

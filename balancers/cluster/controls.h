@@ -87,6 +87,9 @@ class Controls {
   std::optional<Change> take_change() { return std::exchange(change_, std::nullopt); }
   /// Applies the committed settings.
   void follow();
+  /// Null if there is no such setting.
+  const std::string* find(const std::string& name) const;
+  bool are_settings_current() const { return are_settings_current_; }
   /// True if this node has seen up-to-date settings at least once since it started.
   bool knows_settings() const { return knows_settings_; }
 
@@ -102,7 +105,6 @@ class Controls {
   bool records_counts() const { return level_ >= balancers::kSpreadLevel; }
   void take_numbers();
   void warn_of_file(const Settings& before);
-  const std::string* find(const std::string& name) const;
 
   const config::Options& options_;
   const Environment& environment_;

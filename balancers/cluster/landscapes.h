@@ -33,6 +33,7 @@ class Landscapes {
   const balancers::Ranges& ranges(StoreKind store) const {
     return of(store).landscape.routes().ranges();
   }
+  const landscape::Landscape& landscape(StoreKind store) const { return of(store).landscape; }
   /// A View with `landscape` and `loads` filled in. `landscape` is null until the local store runs.
   balancers::View view(StoreKind store) const;
   /// True if the ranges known to this node do not cover the whole key space.

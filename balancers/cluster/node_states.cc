@@ -79,7 +79,7 @@ std::vector<StoreInfo> NodeStates::stores(StoreKind of) const {
         {.store = store,
          .silent_us = silent,
          .leaves = removals.has(node),
-         .drains = controls.drain_rate(node) ||
+         .drains = controls.drain_rate(node) || has_bad_disk(node) ||
                    (landscapes.has_slow_disk(node) && SKALD_GUARD(Guard::kSlowDiskLeadsNothing)),
          .declines = entry_of(node, holds_key(of)) == "no",
          .starts = starts(node),
@@ -91,7 +91,7 @@ std::vector<StoreInfo> NodeStates::stores(StoreKind of) const {
          .is_edge = is_edge(node),
          .lingers = of != StoreKind::inbox && silent == 0 && entry_of(node, kServesKey) == "yes" &&
                     SKALD_GUARD(Guard::kClientsLeaveFirst),
-         .cannot_write = landscapes.cannot_write(node),
+         .cannot_write = landscapes.cannot_write(node) || has_bad_disk(node),
          .free = landscapes.free_room(node, of)});
   }
   return all;
@@ -103,6 +103,18 @@ std::vector<StoreInfo> NodeStates::as_heard(std::vector<StoreInfo> all) const {
     if (seen.silent_us == 0 && node != self && !peers.is_heard(node)) seen.silent_us = 1;
   }
   return all;
+}
+
+bool NodeStates::has_refuge_from(NodeId node) const {
+  const auto takes = [&](NodeId one) {
+    return one != node && !controls.drain_rate(one) && !removals.has(one) && !has_bad_disk(one);
+  };
+  // A starting node may get its leases from peers whose introductions are still under way.
+  const auto may_take = [&](NodeId one) {
+    const bool may_be_member = peers.is_member(one) || !peers.all().contains(one);
+    return may_be_member && peers.is_heard(one) && takes(one);
+  };
+  return takes(self) || std::ranges::any_of(peers.connected(), may_take);
 }
 
 gossip::Nodes NodeStates::able(NodeId without) const {
@@ -118,7 +130,8 @@ gossip::Nodes NodeStates::able(NodeId without) const {
         environment.now_us() - peers.connected_us(node) < 2 * timing::kGossipRoundUs;
     return node == without || starts(node) || landscapes.cannot_write(node) || has_just_come ||
            entry_of(node, kStopsKey) == "yes" || entry_of(node, kLagsKey) == "yes" ||
-           !landscapes.votes(node);
+           !landscapes.votes(node) ||
+           (has_bad_disk(node) && SKALD_GUARD(Guard::kDamagedNotCounted));
   });
   // Two nodes without a direct link count as one, because their relay may be the next to stop.
   const auto broken_links = [&](NodeId node) {

@@ -32,6 +32,9 @@ inline constexpr std::string_view kServesKey = "serves";
 /// The node's NodeStates::unlinked().
 inline constexpr std::string_view kUnlinkedKey = "unlinked";
 
+/// "sound", "hangs" or "damaged".
+inline constexpr std::string_view kDiskKey = "disk";
+
 struct NodeStates {
   /// Returns the value that `node` has gossiped under `key`, or an empty string if there is none.
   std::string entry_of(NodeId node, std::string_view key) const;
@@ -39,6 +42,11 @@ struct NodeStates {
   /// process has set it. Requires: `key` sorts after kRoleKey, as Registry::heard_digest() does.
   std::map<NodeId, std::string_view> live_entries(std::string_view key) const;
   bool starts(NodeId node) const { return entry_of(node, kSeatedKey) == "no"; }
+  bool has_bad_disk(NodeId node) const {
+    const std::string disk = entry_of(node, kDiskKey);
+    return !disk.empty() && disk != "sound";
+  }
+  bool is_heard(NodeId node) const { return node == self || peers.is_heard(node); }
   /// A voter is never an edge node, so that no edit of one file costs a range its copy.
   bool is_edge(NodeId node) const;
   /// The voters that are alive, but have no direct link to this node.
@@ -49,6 +57,8 @@ struct NodeStates {
   /// Makes each silent node of stores() count as dead. Gossip takes seconds to declare it
   /// dead, and answers to operators must not count on that node meanwhile.
   std::vector<balancers::StoreInfo> as_heard(std::vector<balancers::StoreInfo> all) const;
+  /// True if some other node can take the clients of `node`.
+  bool has_refuge_from(NodeId node) const;
   /// The nodes that count towards quorums, besides `without`: see Cluster::margin().
   gossip::Nodes able(NodeId without) const;
 

@@ -17,6 +17,7 @@
 #include "config/base/store_kind.h"
 #include "config/problems/symptoms.h"
 #include "gossip/gossip.h"
+#include "kv/host/disk_health.h"
 #include "kv/landscape/node_status.h"
 
 namespace skald::cluster {
@@ -26,6 +27,8 @@ using landscape::KnownNode;
 
 /// The operators' settings (controls.h), by name.
 using Settings = std::map<std::string, std::string>;
+
+inline constexpr const char* kPermitSetting = "rebuild";  ///< see rebuilds.h
 
 /// Gives Cluster access to the clocks, the state of the network and the operators' settings. The
 /// cluster actor and the simulator implement it.
@@ -54,6 +57,11 @@ class Environment {
   virtual bool are_settings_current() const { return true; }
   /// The highest data format version (level) of any range that this node's stores know.
   virtual std::uint32_t level() const { return 1; }
+  virtual host::DiskHealth disk_health() const { return {}; }
+  /// The duration so far of the log's present write.
+  virtual std::uint64_t writing_us() const { return 0; }
+  /// An id that no node has ever had.
+  virtual NodeId new_node_id() const { return {}; }
 
  protected:
   ~Environment() = default;
@@ -73,6 +81,8 @@ struct RangeState {
   landscape::Weight weight{};
   std::vector<NodeId> incoming{};  ///< about to become voters
   std::vector<NodeId> outgoing{};
+  std::uint64_t compared = 0;  ///< the replicas whose digests the last scrub has compared
+  bool differs = false;
 };
 
 /// Changes for the node's Lifecycle and its data directory. An absent field has not changed.
@@ -96,6 +106,12 @@ struct Ready {
   std::vector<NodeId> lapsed;   ///< dead edge nodes, likewise; but these may come back
   /// Settings to commit, on condition that none of them exists. Repeated until they do.
   Settings first_settings;
+  /// The setting kPermitSetting is to change from the first value to the second. Repeated likewise.
+  std::optional<std::pair<std::string, std::string>> permit;
+  std::optional<host::ScrubOrder> scrub;  ///< for DiskHealth::ask()
+  /// For node::State::with_bad_disk(). It must not pass the main thread, which may wait for the
+  /// disk.
+  std::optional<bool> sheds_clients;
 
   /// The input of RangeBootstrap, whose plan goes to Cluster::decide().
   std::optional<balancers::BootstrapView> bootstrap;

@@ -15,6 +15,8 @@ namespace skald {
 /// The reason for a failure, in words for the person who has to fix it.
 struct Error {
   std::string message;
+  /// True if stored bytes are wrong or gone, so that no retry helps (kv/store/files.h).
+  bool is_damage = false;
 
   bool operator==(const Error&) const = default;
 };

@@ -11,6 +11,10 @@ namespace skald::problem {
 /// Causes come before their effects, because lists keep this order. Only names leave the process.
 enum class Kind : std::uint8_t {
   // nodes and their disks
+  disk_damaged,
+  rebuild_waits,
+  data_lost,
+  salvage_unconfirmed,
   node_silent,
   node_stopped,
   node_not_serving,
@@ -27,6 +31,7 @@ enum class Kind : std::uint8_t {
   node_far,
   no_leader,
   replica_halted,
+  replicas_differ,
   redundancy_low,
   leader_changes,
   move_waits,

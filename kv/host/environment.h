@@ -9,6 +9,7 @@
 
 #include "config/base/ids.h"
 #include "config/base/link_state.h"
+#include "kv/host/disk_health.h"
 #include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
 
@@ -28,6 +29,7 @@ class Environment {
   /// cluster.
   virtual bool network_is_idle() const = 0;
   virtual DiskRoom disk_room() const = 0;
+  virtual DiskHealth disk_health() const = 0;
   /// The initial ranges for a store with an empty disk. If there are none, the store waits for
   /// replicas from other nodes.
   virtual std::vector<range::Descriptor> first_ranges() = 0;

@@ -17,6 +17,10 @@ namespace skald::host {
   X(408, HandOverWaits, "a hand-over lasts until the ranges have other leaders", "hand-over")  \
   X(409, HandOverEnds, "a hand-over ends though no other store takes the ranges", "liveness")  \
   X(410, PromisedSynced, "a write is lazy only if all open requests may be lost", "P1")        \
+  X(411, DamagedYields, "a damaged node hands its ranges to sound voters", "P13")              \
+  X(412, DamagedCampaignsLast, "a damaged node campaigns after the others", "P13")             \
+  X(413, LogOutlivesData, "a store whose data is damaged still votes and acks", "P13")         \
+  X(414, DamageReported, "damage that a read has met becomes known", "P13")                    \
   X(620, BallastGivenUp, "a write that the disk refuses gets room from the ballast", "P9")     \
   X(621, BallastKept, "another program that fills the disk gets none of the ballast", "P9")    \
   X(622, GarbageFits, "with little room, garbage is reclaimed sooner", "P9")                   \

@@ -6,6 +6,25 @@
 
 namespace skald::host {
 
+void yield_leaderships(range::StoreHost& host, landscape::Condition own,
+                       const landscape::Landscape* others) {
+  for (const auto& [id, range] : host.ranges()) {
+    if (SKALD_GUARD(Guard::kDamagedCampaignsLast)) range->campaign_last();
+    if (!range->leads() || !range->initialised() || others == nullptr) continue;
+    const raft::Raft& raft = range->raft();
+    std::pair best(own, range::StoreId{});
+    for (const auto& [replica, progress] : raft.progress()) {
+      const range::StoreId store = range->store_of(replica).value_or(host.store());
+      const landscape::StoreView* const seen = others->store(store);
+      if (store != host.store() && seen != nullptr && raft.config().is_voter(replica) &&
+          progress.recently_active && progress.flow == raft::Progress::Flow::kReplicate)
+        best = std::min(best, {seen->last.condition, store});
+    }
+    if (best.second && !raft.transferee() && SKALD_GUARD(Guard::kDamagedYields))
+      host.manage(id, {0, range->epoch(), range::TransferTo{best.second}});
+  }
+}
+
 HandOver::HandOver(const range::StoreHost* host, std::uint64_t now_ms)
     : until_ms_(now_ms + timing::kHandOverMs) {
   if (host == nullptr) return;

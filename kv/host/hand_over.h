@@ -9,9 +9,15 @@
 #include <set>
 
 #include "kv/host/environment.h"
+#include "kv/landscape/landscape.h"
 #include "kv/range/store_host.h"
 
 namespace skald::host {
+
+/// For a store of a damaged node, on every tick: its replicas campaign last, and each leadership
+/// goes to a voter in a better condition that has caught up. `others` may be null.
+void yield_leaderships(range::StoreHost& host, landscape::Condition own,
+                       const landscape::Landscape* others);
 
 class HandOver {
  public:

@@ -58,9 +58,8 @@ constexpr std::size_t kEntryBytes = 128;
 
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
   if (piece.compact && !piece.through) return data.compact_some(*piece.compact);
-  if (piece.compact || piece.verifies) {
-    const Status done =
-        piece.verifies ? data.verify_next() : data.compact(*piece.compact, *piece.through);
+  if (piece.compact) {
+    const Status done = data.compact(*piece.compact, *piece.through);
     if (!done) return done.error();
     return std::optional<store::Garbage>();
   }
@@ -71,10 +70,11 @@ Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& p
 }
 
 void Maintenance::begin(const range::StoreHost& host, std::uint64_t now_ms) {
-  logged_ms_ = flushed_ms_ = began_ms_ = now_ms;
+  logged_ms_ = flushed_ms_ = now_ms;
   // Start at the trim threshold, so that the memory freed during startup is returned to the system
   // once the store is quiet.
   freed_bytes_ = kTrimQuietBytes;
+  is_behind_ = false;
   to_compact_.clear();
   bulk_.clear();
   unflushed_bytes_ = 0;
@@ -241,7 +241,7 @@ bool Maintenance::is_worth_compacting(std::uint64_t now_ms) {
 
 /// True if the data of former replicas and of abandoned snapshots should be deleted now.
 bool Maintenance::is_worth_collecting(std::uint64_t now_ms) {
-  if (data_.counters().garbage_intervals == 0) return false;
+  if (data_.counters().garbage_intervals == 0 || !data_.soundness()) return false;
   if (is_quiet(now_ms) || room_.is_full()) return true;
   const std::uint64_t all = data_.approximate_bytes({store::kFirstSpace, {}}, {kLastSpace, {}});
   return all >= room_.garbage_max() && all - room_.garbage_max() >= replica_bytes();
@@ -283,21 +283,17 @@ void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
   } else if (!to_compact_.empty()) {
     ready_.tidy = std::move(to_compact_.back());
     to_compact_.pop_back();
-  } else if (now_ms >= began_ms_ + timing::kQuietMs && data_.has_unverified()) {
-    ready_.tidy = Tidy{.compact = {}, .verifies = true};
   } else if (is_worth_collecting(now_ms)) {
     ready_.tidy = Tidy{};
   } else {
     return;
   }
   is_tidying_ = true;
-  verifies_ = ready_.tidy->verifies;
   piece_began_ms_ = now_ms;
 }
 
 void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   is_tidying_ = false;
-  if (verifies_) return;
   if (bulk_under_way_) {
     const std::uint64_t before = bulk_bytes_;
     // Pause longer if the interval is still large. That happens when a backup still reads the

@@ -52,14 +52,12 @@ class Maintenance {
   /// Call it when tidy() has finished. `worth` is the interval that tidy() found worth compacting,
   /// if any.
   void tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms);
-  /// Starts the next piece of compaction, garbage collection or verification, if any. Pieces are
+  /// Starts the next piece of compaction or garbage collection, if any. Pieces are
   /// small, so that other stores get their turn.
   void tidy_more(std::uint64_t now_ms, const DiskRoom& room);
 
   /// True while another thread flushes or tidies the data.
   bool is_under_way() const { return is_flushing_ || is_tidying_; }
-  /// True if the most recently started background job (Tidy) is a check for corruption.
-  bool verifies() const { return verifies_; }
   bool is_busy() const { return is_under_way() || !to_compact_.empty(); }
   /// True while writes outrun flushes or compactions, and should be slowed.
   bool is_behind() const { return is_behind_; }
@@ -95,9 +93,7 @@ class Maintenance {
   DiskRoom room_;
   bool is_flushing_ = false;
   bool is_tidying_ = false;
-  bool verifies_ = false;
   bool is_behind_ = false;
-  std::uint64_t began_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
   // Bytes of log entries flushed since free memory was last returned to the system.
   std::size_t freed_bytes_ = 0;

@@ -40,8 +40,6 @@ struct Tidy {
   std::optional<store::Garbage> compact;
   /// If set, the compaction goes on to the end of this interval. Otherwise it may leave a rest.
   std::optional<store::Garbage> through{};
-  /// If true, the job only checks data for corruption, with DataStore::verify_next().
-  bool verifies = false;
 };
 
 struct Announcement {
@@ -97,6 +95,7 @@ struct Ready {
   std::uint64_t round_within_us = 0;  ///< if not 0, the next round must come within this time
 
   std::vector<Notice> notices;
+  Status soundness;             ///< for DiskHealth::note()
   std::optional<bool> failing;  ///< true: writes have begun to fail; false: they work again
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
   /// Set once when the store becomes ready to serve, and once more after each Store::start_again().

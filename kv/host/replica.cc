@@ -56,7 +56,9 @@ Status Replica::begin_rebuild(store::DataStore& data) {
   auto own = data.iterate({{{}, range_->applier().record().local_space}});
   if (!own) return own.error();
   for (; own->valid(); own->next()) {
-    if (Status taken = range_->rebuild_local(own->key(), own->value()); !taken) return taken;
+    const std::string_view value = own->value();
+    if (Status read = own->status(); !read) return read;
+    if (Status taken = range_->rebuild_local(own->key(), value); !taken) return taken;
   }
   auto records = data.iterate(range_->applier().record().extents);
   if (!records) return records.error();
@@ -68,10 +70,11 @@ Status Replica::read_some(std::size_t records) {
   store::DataCursor& at = *rebuild_->records;
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < records && bytes < kSliceBytes && at.valid(); ++i) {
-    const range::Record one{at.key(), at.value()};
+    const std::string_view bulk = bulk_prefix(at.key());
+    const range::Record one{at.key(), bulk.empty() ? at.value() : std::string_view()};
+    if (Status read = at.status(); !read) return read;
     if (Status taken = range_->rebuild_chunk({&one, 1}); !taken) return taken;
     bytes += one.value.size();
-    const std::string_view bulk = bulk_prefix(one.key);
     bulk.empty() ? at.next() : at.seek(prefix_end(bulk));
   }
   return at.status();

@@ -70,6 +70,8 @@ class Replica {
   /// Bulk records are large, are never read by the state machine, and are erased roughly in key
   /// order. A rebuild skips them, and Maintenance compacts them based on their size.
   virtual std::string_view bulk_prefix(std::string_view /*key*/) const { return {}; }
+  /// Gives a record the form that is equal on all replicas, whatever library has compressed it.
+  virtual void uncompress(std::string_view /*key*/, std::string& /*value*/) const {}
 
  protected:
   /// Lets the application do periodic work. Called in each round that includes a tick, after all

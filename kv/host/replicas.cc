@@ -85,7 +85,7 @@ void Replicas::report_halt(RangeId id, const std::string& why, bool has_started)
   if (options_.alone && !exits) ready_.waits_for = ready_.notices.back().text;
 }
 
-Result<bool> Replicas::apply(store::DataStore& data, bool has_started) {
+Result<bool> Replicas::apply(store::DataStore& data, Digests& digests, bool has_started) {
   match();
   const std::vector<RangeId> to_rebuild = host_->to_rebuild();
   for (const RangeId id : to_rebuild) {
@@ -93,7 +93,8 @@ Result<bool> Replicas::apply(store::DataStore& data, bool has_started) {
     const Status read = replica.rebuild(data, kRebuildRecords / to_rebuild.size() + 1, ready_);
     if (!read) {
       // After a failed write, such as a flush on a full disk, the store reopens its data instead.
-      if (data.status()) tell(Notice::Level::fatal, id, " cannot be read: " + read.error().message);
+      if (data.status() && !read.error().is_damage)
+        tell(Notice::Level::fatal, id, " cannot be read: " + read.error().message);
       return read.error();
     }
     if (replica.has_machine()) publish(replica);
@@ -106,6 +107,7 @@ Result<bool> Replicas::apply(store::DataStore& data, bool has_started) {
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
     Replica& replica = *find(id);
+    if (const Status marked = digests.applied(replica, data); !marked) return marked.error();
     data.note_level(replica.range().descriptor().level);
     for (const store::DataWrite& write : batch.writes) {
       if (write.value || options_.in_memory) continue;

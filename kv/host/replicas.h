@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "kv/host/application.h"
+#include "kv/host/digests.h"
 #include "kv/host/maintenance.h"
 #include "kv/host/options.h"
 #include "kv/host/placement.h"
@@ -47,7 +48,7 @@ class Replicas {
   Mail take_mail(std::uint64_t wall_ms);
   /// Returns true if there was something to rebuild or apply, and an Error if the data store has
   /// failed. `has_started`: the store has begun to serve.
-  Result<bool> apply(store::DataStore& data, bool has_started);
+  Result<bool> apply(store::DataStore& data, Digests& digests, bool has_started);
   /// Creates and ends replicas to match the host's ranges.
   void match();
 

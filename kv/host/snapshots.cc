@@ -39,6 +39,7 @@ Status Snapshots::carry_out(const range::HostReady& from, std::uint64_t now_us) 
 
 Status Snapshots::poll(std::uint64_t now_us) {
   range::SnapshotSenders::Out out = senders_.poll(now_us, delay_us_);
+  if (!out.read) read_ = out.read;
   for (auto& [to, chunk] : out.chunks) send(to, false, std::move(chunk));
   for (const auto& [range, to] : out.progress) host_.snapshot_progress(range, to);
   for (const auto& done : out.finished) {

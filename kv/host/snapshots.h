@@ -37,6 +37,9 @@ class Snapshots {
   /// every tick.
   Status poll(std::uint64_t now_us);
 
+  /// The last failed read for a snapshot that was to be sent.
+  Status take_read_status() { return std::exchange(read_, {}); }
+
   /// Extends all timeouts by LinkState::delay_us.
   void set_delay(std::uint64_t delay_us) { delay_us_ = delay_us; }
 
@@ -66,6 +69,7 @@ class Snapshots {
   std::deque<std::pair<range::StoreId, range::SnapshotChunk>> chunks_;
   std::map<RangeId, std::uint64_t> refused_until_us_;    // after room has run out on the way
   std::map<RangeId, std::uint64_t> too_large_since_us_;  // by the sizes in their heads
+  Status read_;
   std::uint64_t delay_us_ = 0;
   // The last chunk:
   std::uint64_t written_us_ = 0;

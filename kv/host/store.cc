@@ -8,27 +8,14 @@
 #include "kv/host/guards.h"
 #include "kv/host/store_id.h"
 #include "kv/range/read_stores.h"
-#include "kv/store/replayable.h"
 #include "kv/timing.h"
 
 namespace skald::host {
 
 namespace {
 
-Status check_logs(const range::HostStart& found, const store::DataStore& data,
-                  const std::string& name) {
-  for (const range::HostStart::Log& log : found.logs) {
-    std::optional<store::Applied> applied;
-    const auto replica = data.replica(log.key.range);
-    if (replica && replica->replica == log.key.replica) applied = data.applied(log.key.range);
-    // Skip a range that was created by a split that never got flushed. It gets its data when its
-    // parent range replays the split.
-    if (!replica && log.log.base.index == 1 && range::decode_birth(log.log.meta).ok()) continue;
-    if (range::discard_of(log.log)) continue;
-    if (Status s = store::check_replayable(log.key, name, log.log, applied); !s) return s;
-  }
-  return {};
-}
+/// A store that applies nothing keeps its new log in memory. Beyond this, it takes no more entries.
+constexpr std::size_t kLogOnlyBytes = 256 << 20;
 
 /// Makes all ranges defer the same followers, because a node is spared a sync only if no range
 /// needs it. The latest choice counts, so one range's discovery of a slow follower serves all.
@@ -81,7 +68,11 @@ Store::Store(Options options, store::DataStore& data, Environment& environment,
       random_(options_.seed) {}
 
 Status Store::open(range::HostStart found) {
-  if (Status fits = check_logs(found, data_, options_.name); !fits) return fits;
+  if (found.has_lost_data) condition_ = landscape::Condition::log_only;
+  found.has_lost_data = is_log_only();
+  if (Status fits = is_log_only() ? Status() : range::check_logs(found, data_, options_.name);
+      !fits)
+    return fits;
   range::add_data(found, data_);
   const bool fresh = found.logs.empty() && found.data.empty();
   auto host = std::make_unique<range::StoreHost>(options_.host, random_.fork());
@@ -89,7 +80,7 @@ Status Store::open(range::HostStart found) {
     return Error{"store " + options_.name + ": " + s.error().message};
   }
   host_ = std::move(host);
-  if (!fresh) return {};
+  if (!fresh || is_log_only()) return {};
   for (const range::Descriptor& range : environment_.first_ranges()) {
     const store::Space space = data_.allocate_space();
     host_->bootstrap(range, space, data_.allocate_space());
@@ -106,6 +97,8 @@ void Store::start() {
   snapshots_.emplace(*host_, data_, ready_, environment_.wall_us());
   read_clocks();
   maintenance_.begin(*host_, now_ms_);
+  digests_ = Digests(wall_ms_);
+  if (is_log_only()) ready_.failing = true;
   cut_ms_ = now_ms_;
   tick();
 }
@@ -113,7 +106,7 @@ void Store::start() {
 void Store::stop() {
   if (!host_) return;
   host_->surrender();
-  cut_logs(data_.flush());
+  if (!is_log_only()) cut_logs(data_.flush());
 }
 
 // -- ticks ----------------------------------------------------------------------------------------
@@ -140,7 +133,40 @@ void Store::begin_tick() {
   for (auto ticks = idle_.ticks_left_out(now_ms_ - before_ms); ticks > 0; --ticks) tick_ranges();
 }
 
+void Store::watch_health() {
+  if (SKALD_GUARD(Guard::kDamageReported) && ready_.soundness) ready_.soundness = data_.soundness();
+  if (options_.alone) return;
+  const DiskHealth health = environment_.disk_health();
+  order_ = health.order;
+  if (health.is_damaged()) condition_ = std::max(condition_, landscape::Condition::damaged);
+  if (host_ && condition_ != landscape::Condition::sound) {
+    wake();
+    yield_leaderships(*host_, condition_, placement_.others());
+  }
+}
+
+/// Does a slice of the work for digests: once in a tick, or more often if somebody waits.
+void Store::scrub() {
+  if (condition_ != landscape::Condition::sound) return void(digests_ = Digests());
+  if (const range::Range* range = digests_.next_mark(replicas(), order_, now_ms_)) {
+    wake();
+    range::DataRequest mark{.boundary_ver = range->epoch().boundary_ver,
+                            .channel = {},
+                            .seq = order_.since_ms,
+                            .bytes = {}};
+    request({range->key().range, std::move(mark)}, [](const range::Reply&) {});
+  }
+  if (!digests_.is_reading()) return;
+  idle_.note_work();
+  if (order_.is_urgent) ready_.round_within_us = timing::kDigestPauseUs;
+  if (environment_.now_us() < digest_us_) return;
+  digest_us_ =
+      environment_.now_us() + (order_.is_urgent ? timing::kDigestPauseUs : timing::kTickUs / 2);
+  has_read(digests_.read(replicas()));
+}
+
 void Store::tick() {
+  watch_health();
   continue_hand_over();
   if (!host_) {
     ready_.reopen = !is_reopening_ && now_ms_ >= reopen_ms_ && !maintenance_.is_under_way();
@@ -148,6 +174,7 @@ void Store::tick() {
   }
   tick_ranges();
   is_ticking_ = true;
+  if (is_log_only()) return;
   if (!options_.in_memory) {
     maintenance_.tick(now_ms_, environment_.disk_room());
     if (now_ms_ >= cut_ms_ + timing::kQuietMs) {
@@ -177,12 +204,16 @@ void Store::finish_tick() {
   if (!options_.alone) {
     snapshots_->set_delay(longest_delay_us());
     if (fail(snapshots_->poll(environment_.now_us()))) return;
+    has_read(snapshots_->take_read_status());
     const bool has_caught_up =
+        !is_log_only() &&
         catch_up_.step(*host_, placement_.known(), [this](RangeId range, Done done) {
           request_here({range, range::ReadRequest{}}, std::move(done));
         });
     if (auto news = placement_.announce(now_ms_, has_caught_up)) {
       news->says.logged_mib_per_s = maintenance_.logged_mib_per_s(now_ms_);
+      news->says.condition = condition_;
+      digests_.add_to(news->says, replicas());
       ready_.announcement = std::move(news);
     }
     give_up_silent();
@@ -301,7 +332,7 @@ void Store::hear(NodeId from, wire::StoreFrame frame) {
       idle_.heard(*packet);
     } else {
       wake();
-      snapshots_->hear(*packet);
+      if (!is_log_only()) snapshots_->hear(*packet);
       std::erase_if(packet->bodies, [this](const range::Body& body) { return !takes(body); });
     }
     return host_->receive(std::move(*packet));
@@ -374,8 +405,30 @@ void Store::logged(std::uint64_t commit) {
   for (const std::uint64_t lazy : lazy_.take_logged()) host_->logged(lazy);
 }
 
-void Store::fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries) {
-  if (host_) host_->fetched(key, std::move(entries));
+void Store::fetched(const store::ReplicaKey& key, Result<std::vector<raft::Entry>> entries) {
+  if (!entries) has_read(entries.error());
+  if (host_) host_->fetched(key, entries ? std::move(*entries) : std::vector<raft::Entry>());
+}
+
+bool Store::has_read(const Status& status) {
+  if (status) return true;
+  if (status.error().is_damage) {
+    if (SKALD_GUARD(Guard::kDamageReported)) ready_.soundness = status;
+  } else if (now_ms_ >= warn_of_read_ms_) {
+    warn_of_read_ms_ = now_ms_ + timing::kWarnOfRoomMs;
+    notice(Notice::Level::warning,
+           "a read has failed, and will be repeated: " + status.error().message);
+  }
+  return false;
+}
+
+std::optional<std::string> Store::get(const range::Range& range, std::string_view key) {
+  const auto space = store::find_space(range.applier().record().extents, key);
+  if (!space) return std::nullopt;
+  auto value = data_.get(*space, key);
+  if (value) return std::move(*value);
+  has_read(value.error());
+  return std::nullopt;
 }
 
 void Store::flushed(const Status& status) {
@@ -416,6 +469,8 @@ bool Store::can_catch_up(std::size_t bytes, std::uint64_t room) {
 bool Store::takes(const range::Body& body) {
   const auto* sent = std::get_if<range::RaftMessage>(&body);
   const auto* append = sent == nullptr ? nullptr : std::get_if<raft::Append>(&sent->message.body);
+  if (append != nullptr && is_log_only() && maintenance_.unflushed_bytes() > kLogOnlyBytes)
+    return false;
   if (append == nullptr || append->commit <= append->prev_index) return true;
   std::size_t bytes = 0;
   for (const raft::Entry& entry : append->entries)
@@ -442,9 +497,17 @@ Status Store::write_chunk() {
 void Store::tidied(const Status& status, std::optional<store::Garbage> worth) {
   const std::uint64_t now_ms = environment_.now_us() / 1000;
   maintenance_.tidied(std::move(worth), now_ms);
-  if (!status && maintenance_.verifies())
-    return notice(Notice::Level::fatal, status.error().message);
   if (!fail(status) && host_) maintenance_.tidy_more(now_ms, environment_.disk_room());
+}
+
+/// Returns true if the error is damage. A node alone has no better copy, so it goes on trying.
+bool Store::gives_up_data(const Error& error) {
+  if (!error.is_damage) return false;
+  ready_.soundness = error;
+  if (options_.alone || !SKALD_GUARD(Guard::kLogOutlivesData)) return true;
+  condition_ = landscape::Condition::log_only;
+  reopen_ms_ = now_ms_;
+  return true;
 }
 
 bool Store::fail(const Status& status) {
@@ -454,10 +517,12 @@ bool Store::fail(const Status& status) {
     notice(Notice::Level::fatal, "cannot create its first ranges; mend the disk and start again: " +
                                      status.error().message);
   }
-  notice(Notice::Level::error,
-         "cannot write its data; reopening it from the log: " + status.error().message);
   ready_.failing = true;
   reopen_ms_ = now_ms_ + timing::kReopenAfterMs;
+  if (!gives_up_data(status.error()))
+    notice(Notice::Level::error,
+           "cannot write its data; reopening it from the log: " + status.error().message);
+  digests_ = Digests();
   if (!options_.alone) ready_.announcement = placement_.announce_failure();
   snapshots_.reset();
   host_.reset();
@@ -472,20 +537,23 @@ bool Store::fail(const Status& status) {
 
 bool Store::reopen() {
   reopen_ms_ = now_ms_ + timing::kReopenAfterMs;
-  const Status status = data_.reopen();
-  if (!status) notice(Notice::Level::error, status.error().message);
+  const Status status = is_log_only() ? Status() : data_.reopen();
+  if (!status && !gives_up_data(status.error()))
+    notice(Notice::Level::error, status.error().message);
   is_reopening_ = status.ok();
   return is_reopening_;
 }
 
 void Store::reopened(Result<range::HostStart> found) {
   is_reopening_ = false;
-  if (!found) return notice(Notice::Level::error, found.error().message);
+  if (!found) return void(has_read(found.error()));
   if (const Status opened = open(std::move(*found)); !opened) {
+    if (is_log_only()) return void(reopen_ms_ = UINT64_MAX);  // its log and its data do not fit
+    if (gives_up_data(opened.error())) return;
     return notice(Notice::Level::fatal, opened.error().message);
   }
   ready_.failing = false;
-  notice(Notice::Level::warning, "reopened");
+  if (data_.soundness()) notice(Notice::Level::warning, "reopened");
   start();
 }
 
@@ -498,6 +566,7 @@ bool Store::gather() {
                          snapshots_->may_write(environment_.now_us(), environment_.disk_room(),
                                                maintenance_.unflushed_bytes());
   if (has_chunk && fail(write_chunk())) return false;
+  if (!options_.alone) scrub();
   pass_requests();  // those of the replicas, and of the tick
   range::HostReady from = host_->take_ready();
   if (from.empty()) return has_chunk || host_->has_inputs();
@@ -515,11 +584,11 @@ void Store::take(range::HostReady& from) {
   for (range::Packet& packet : from.packets) {
     ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
   }
-  if (fail(write(from))) return;
+  if (!is_log_only() && fail(write(from))) return;
   const std::size_t bytes = has_log ? maintenance_.logged(from.log, now_ms_) : 0;
   if (!options_.in_memory) {
     SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the previous Ready
-    ready_.flush_before_log = from.flush;
+    ready_.flush_before_log = from.flush && !is_log_only();
     ready_.is_log_lazy = has_log && lazy_.add(from.commit, bytes, may_be_lost(from));
     ready_.log = std::move(from.log);
     ready_.commit = from.commit;
@@ -601,8 +670,8 @@ void Store::note_election(RangeId id, raft::Term term) {
 }
 
 bool Store::apply() {
-  if (!host_) return false;
-  const Result<bool> worked = replicas_.apply(data_, has_started_);
+  if (!host_ || is_log_only()) return false;
+  const Result<bool> worked = replicas_.apply(data_, digests_, has_started_);
   if (!worked) fail(worked.error());
   return worked.ok() && *worked;
 }
@@ -611,7 +680,7 @@ void Store::end_round() {
   old_log_bytes_ = 0;
   application_.on_round_end();
   requests_.flush(ready_, environment_.wall_us());
-  if (has_started_ || !host_) return;
+  if (has_started_ || !host_ || is_log_only()) return;
   ready_.started = placement_.started(environment_.now_us());
   has_started_ = ready_.started.has_value();
   if (!has_started_) return;

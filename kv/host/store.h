@@ -20,6 +20,9 @@
 // and reopens the data store, which reverts to its last flush. Replaying the log restores the rest.
 // The store retries this every timing::kReopenAfterMs until the disk works. Command channels resend
 // the commands that were in flight.
+//
+// If the error is damage, a store of a cluster reopens only its log. Its replicas then vote and ack
+// until the node is rebuilt, but apply nothing (docs/internals/damage.md).
 #pragma once
 
 #include <cstdint>
@@ -102,12 +105,17 @@ class Store {
   // -- results of the disk work that the Ready requested
 
   void logged(std::uint64_t commit);
-  void fetched(const store::ReplicaKey& key, std::vector<raft::Entry> entries);
+  void fetched(const store::ReplicaKey& key, Result<std::vector<raft::Entry>> entries);
   void flushed(const Status& status);
   void tidied(const Status& status, std::optional<store::Garbage> worth);
   /// If `status` is an error, puts the store into the failed state and returns true. The data is
   /// then unusable until it is reopened.
   bool fail(const Status& status);
+  /// Returns true if a read has succeeded. Otherwise tells operators; the caller may try again
+  /// later.
+  bool has_read(const Status& status);
+  /// The record of a range; nullopt if it is missing, or unless has_read().
+  std::optional<std::string> get(const range::Range& range, std::string_view key);
   /// Reopens the data after a failure. If this returns true, the caller must let its pending log
   /// writes finish, read the log, and pass the result to reopened().
   bool reopen();
@@ -135,6 +143,7 @@ class Store {
   range::Range* find(RangeId range) { return host_ ? host_->find(range) : nullptr; }
   Replica* replica(RangeId range) const { return replicas_.find(range); }
   const std::map<RangeId, std::shared_ptr<Replica>>& replicas() const { return replicas_.all(); }
+  landscape::Condition condition() const { return condition_; }
   const Placement& placement() const { return placement_; }
   const Requests& requests() const { return requests_; }
   const Maintenance& maintenance() const { return maintenance_; }
@@ -155,6 +164,10 @@ class Store {
   void read_clocks();
   void tick_ranges();
   void finish_tick();
+  void watch_health();
+  void scrub();
+  bool gives_up_data(const Error& error);
+  bool is_log_only() const { return condition_ == landscape::Condition::log_only; }
   void continue_hand_over();
   void cut_logs(const Status& flush);
   bool can_catch_up(std::size_t bytes, std::uint64_t room);
@@ -189,6 +202,11 @@ class Store {
   Maintenance maintenance_{data_, ready_, options_.flush_bytes};
   Replicas replicas_{options_, host_, application_, placement_, maintenance_, ready_};
   CatchUp catch_up_;
+  landscape::Condition condition_ = landscape::Condition::sound;
+  Digests digests_;
+  ScrubOrder order_;
+  std::uint64_t digest_us_ = 0;  // time of the next slice of a digest
+  std::uint64_t warn_of_read_ms_ = 0;
   std::optional<Snapshots> snapshots_;  // exists while the host does
   std::optional<HandOver> hand_over_;
   std::map<RangeId, std::uint64_t> leases_us_;

@@ -42,6 +42,22 @@ constexpr std::uint64_t rounded(std::uint64_t amount) {
   return amount < 16 ? amount : amount - amount % (std::bit_floor(amount) / 8);
 }
 
+enum class Condition : std::uint8_t {
+  sound,
+  damaged,   ///< some file of its node is
+  log_only,  ///< its data has failed by damage: its replicas vote and ack, but apply nothing
+};
+
+/// A hash of all records of one replica (kv/host/digests.h).
+struct Digest {
+  RangeId range;
+  std::uint64_t scrub_ms = 0;  ///< host::ScrubOrder::since_ms
+  std::uint64_t index = 0;     ///< of the mark in the log
+  std::uint32_t hash = 0;
+  std::vector<range::StoreId>
+      holders{};  ///< only if it leads: the stores that have synced the mark
+};
+
 /// A store's announcement about itself. `version` grows with each one, also over restarts.
 struct StoreAnnouncement {
   range::StoreId store;
@@ -63,6 +79,9 @@ struct StoreAnnouncement {
   /// leaders, so this does not change when a leader moves.
   std::uint32_t logged_mib_per_s = 0;
   Size free = kUnknownRoom;  ///< the room of its node
+  Condition condition = Condition::sound;
+  std::uint64_t scrubbed_ms = 0;  ///< it takes no more digests for scrubs up to this one
+  std::vector<Digest> digests{};
 };
 
 struct StoreView {

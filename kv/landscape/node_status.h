@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "config/base/cluster_id.h"
+#include "config/base/ids.h"
 
 namespace skald::landscape {
 
@@ -27,6 +28,8 @@ struct NodeStatus {
   bool must_leave = false;  ///< true once this node is removed and its ranges have moved away
   /// Set while an operator drains the node: how many clients per second must leave.
   std::optional<std::uint32_t> drain_rate;
+  /// Set once this damaged node has its permit: it must empty its directory, and take this id.
+  NodeId successor;
 
   bool operator==(const NodeStatus&) const = default;
 };

@@ -21,7 +21,7 @@ bool Raft::hears_leader() const {
 /// A voter that is being removed may still campaign until its removal is committed. It may be the
 /// only replica whose log is recent enough to win (4.2.2). Its own vote does not count then.
 bool Raft::may_campaign() const {
-  if (log_.installing()) return false;
+  if (log_.installing() || candidacy_ == Candidacy::never) return false;
   if (!SKALD_GUARD(Guard::kRemovedCampaigns)) return config().is_voter(id());
   return configs_.may_vote(id());
 }
@@ -37,6 +37,8 @@ void Raft::tick_follower() {
 void Raft::campaign() {
   if (leads() || !may_campaign()) return;
   if (disk_stalled()) return;  // this replica could not even store its own vote
+  // The timeouts of the others end at twice election_ticks.
+  if (candidacy_ == Candidacy::last && election_elapsed_ < 3 * options_.election_ticks) return;
   if (options_.pre_vote && SKALD_GUARD(Guard::kPreVote)) {
     pre_campaign();
   } else {

@@ -87,6 +87,10 @@ class Raft {
   /// Starts an election without waiting for the timeout. For example, after a split, the store that
   /// led the parent range calls this on the new range.
   void campaign();
+  /// For a replica whose data is damaged. It still votes. If it campaigns `last`, it wins only when
+  /// no other log will do, and can then pass its entries on.
+  enum class Candidacy : std::uint8_t { normal, last, never };
+  void set_candidacy(Candidacy candidacy) { candidacy_ = candidacy; }
   /// Reports that the connection to `peer` broke, so messages in flight may be lost. If the peer
   /// leads, this replica may soon ask for pre-votes. The peer may still be alive, so no lease is
   /// shortened.
@@ -267,6 +271,7 @@ class Raft {
   /// durable yet.
   Index matched_ = 0;
   bool ack_owed_ = false;
+  Candidacy candidacy_ = Candidacy::normal;
   bool needs_snapshot_ = false;  ///< see Restart::needs_snapshot
   /// The last index acked to the leader. Used to avoid sending the same ack again while a sync is
   /// pending.

@@ -52,7 +52,7 @@ ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {
     }
     applied_ = {entry.index, entry.term};
     ++result.entries;
-    if (result.split) break;
+    if (result.split || mark_ != 0) break;
   }
   if (result.entries > 0) finish(result);
   return result;
@@ -93,6 +93,7 @@ void Applier::finish(ApplyResult& result) {
 }
 
 Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
+  mark_ = 0;
   if (entry.kind == raft::EntryKind::kNoop) return {};
   if (entry.kind == raft::EntryKind::kConfig) return apply_config(entry, result);
   Result<Command> decoded = decode_command(entry.data ? std::string_view(*entry.data) : "", level_);
@@ -107,6 +108,7 @@ Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
   if (auto* user = std::get_if<UserCommand>(&decoded->body)) {
     context.channel = user->channel;
     context.seq = user->seq;
+    mark_ = user->mark();
     if (Status s = apply_user(context, *user, result); !s.ok()) return s;
     // If the command uses an older format level than the range allows, attach the descriptor to the
     // reply. That is how the sender learns that the level was raised.

@@ -70,7 +70,7 @@ class Applier {
   /// Loads one of the replica's bookkeeping records: command channel state or the last time stamp.
   Status load_local(std::string_view key, std::string_view value);
 
-  /// Applies `entries` in order, but stops after a split.
+  /// Applies `entries` in order, but stops after a split or a mark.
   /// Requires: the first entry directly follows applied().
   ApplyResult apply(const std::vector<raft::Entry>& entries);
   /// Skips an entry that apply() could not understand. Its command channel continues with the next
@@ -82,6 +82,8 @@ class Applier {
   const store::ReplicaRecord& record() const { return record_; }
   const store::Applied& applied() const { return applied_; }
   std::uint64_t stamp_us() const { return stamp_us_; }
+  /// UserCommand::mark() of the entry that was applied last.
+  std::uint64_t mark() const { return mark_; }
   const CommandChannels& channels() const { return channels_; }
   Machine& machine() { return *machine_; }
   const Machine& machine() const { return *machine_; }
@@ -109,6 +111,7 @@ class Applier {
   std::map<ReplicaId, StoreId> stores_;
   CommandChannels channels_;
   std::uint64_t stamp_us_ = 0;
+  std::uint64_t mark_ = 0;
   bool stamp_changed_ = false;
 };
 

@@ -27,6 +27,9 @@ struct UserCommand {
   std::uint64_t boundary_ver = 0;
   std::string_view bytes;  ///< in the request, or in the decoded log entry
 
+  /// A command without channel and bytes changes nothing. It is a *mark*, at which each replica
+  /// takes a digest for the scrub that `seq` names (kv/host/digests.h). 0 for other commands.
+  std::uint64_t mark() const { return bytes.empty() && channel == CommandChannelId{} ? seq : 0; }
   bool operator==(const UserCommand&) const = default;
   void fields(auto& f) { f(channel, seq, boundary_ver, bytes); }
 };

@@ -74,7 +74,7 @@ Status StoreHost::start(HostStart found) {
   for (const auto& [record, applied] : found.data) with_data.insert(record.range);
   for (const auto& [key, log] : logs) {
     const std::optional<ReplicaId> dead = tombstone(key.range);
-    if (dead && *dead >= key.replica) continue;
+    if ((dead && *dead >= key.replica) || found.has_lost_data) continue;
     if (log->log.base.index == 0 || with_data.contains(key.range) || discard_of(log->log)) continue;
     const Result<Birth> birth = decode_birth(log->log.meta);
     if (!birth.ok())
@@ -87,7 +87,7 @@ Status StoreHost::start(HostStart found) {
     if (!status.ok()) return status;
   }
   for (const auto& [key, log] : logs) {
-    if (Status status = start_log(*log); !status.ok()) return status;
+    if (Status status = start_log(*log, found.has_lost_data); !status.ok()) return status;
   }
   return {};
 }
@@ -143,7 +143,7 @@ Status StoreHost::start_data(const store::ReplicaRecord& record, const store::Ap
 
 /// Handles a Raft log that has no replica in the data store. Such a replica was destroyed, or
 /// waits for a snapshot.
-Status StoreHost::start_log(const HostStart::Log& found) {
+Status StoreHost::start_log(const HostStart::Log& found, bool has_lost_data) {
   const std::optional<ReplicaId> dead = tombstone(found.key.range);
   if (dead && *dead >= found.key.replica) {
     store::ReplicaWrite write;
@@ -153,14 +153,18 @@ Status StoreHost::start_log(const HostStart::Log& found) {
     return {};
   }
   const std::optional<Discard> discard = discard_of(found.log);
-  const bool is_pending_child = found.log.base.index > 0 && !discard;
-  if (ranges_.contains(found.key.range) || is_pending_child) return {};
+  if (ranges_.contains(found.key.range)) return {};
+  const bool has_had_data = found.log.base.index > 0 && !discard;
+  if (has_had_data && !has_lost_data) return {};
   RangeStart start;
   start.key = found.key;
   start.log = log_of(found);
   if (discard) start.discarded_conf_ver = discard->conf_ver;
   start.hard_state = found.log.hard_state;
-  start.hard_state.commit = 0;
+  start.has_lost_data = has_had_data;
+  start.hard_state.commit =
+      has_had_data ? std::clamp(start.hard_state.commit, found.log.base.index, found.log.last_index)
+                   : 0;
   add(std::move(start));
   return {};
 }

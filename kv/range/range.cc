@@ -24,6 +24,8 @@ raft::Restart restart_of(const RangeStart& start, raft::Index last) {
   if (start.state) {
     restart.applied = start.state->applied.index;
     restart.config = config_of(start.state->descriptor);
+  } else if (start.has_lost_data) {
+    restart.applied = start.hard_state.commit;
   } else {
     restart.applied = last;
     restart.needs_snapshot = last > 0;
@@ -59,6 +61,7 @@ Range::Range(const RangeOptions& options, RangeStart start, std::unique_ptr<Mach
     was_member_ = descriptor().find(id()) != nullptr;
     applier_->machine().rebuild_start();
   }
+  if (start.has_lost_data) campaign_last();
 }
 
 std::optional<StoreId> Range::store_of(ReplicaId replica) const {

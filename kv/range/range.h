@@ -102,6 +102,8 @@ struct RangeStart {
   /// replay recreates the child range's data.
   raft::Index replay_to = 0;
   std::uint64_t discarded_conf_ver = 0;  ///< see Discard (tombstone.h)
+  /// Without a state: the data is lost, but the log is sound. The replica votes and acks.
+  bool has_lost_data = false;
 };
 
 /// The work that a Range wants done. The caller carries it out in field order.
@@ -191,6 +193,10 @@ class Range {
   /// nothing unless this replica is the leader.
   void repeat_intents();
   void campaign() { raft_.campaign(); }
+  /// A replica without data does not know the members for sure, and so never campaigns.
+  void campaign_last() {
+    raft_.set_candidacy(initialised() ? raft::Raft::Candidacy::last : raft::Raft::Candidacy::never);
+  }
   /// Returns the best store to transfer leadership to: the store of the most up-to-date live voter.
   /// Returns nothing if this replica is not the leader, or has not heard from another voter lately.
   /// A near one goes before a far one, unless it is still catching up.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/store/replayable.h"
+
 namespace skald::range {
 
 namespace {
@@ -20,10 +22,19 @@ AppliedIndexes applied_indexes(const store::DataStore& data) {
   return all;
 }
 
-std::vector<raft::Entry> read_entries(store::LogStore& log, const LogFetch& fetch) {
+Result<AppliedIndexes> committed_indexes(store::LogStore& log) {
+  const Result<store::LogContents> contents = log.recover();
+  if (!contents) return contents.error();
+  AppliedIndexes all;
+  for (const auto& [key, one] : contents->replicas)
+    all[{key.range, key.replica}] = one.hard_state.commit;
+  return all;
+}
+
+Result<std::vector<raft::Entry>> read_entries(store::LogStore& log, const LogFetch& fetch) {
   std::vector<raft::Entry> entries;
   auto stored = log.entries(fetch.key, fetch.from, fetch.to, kFetchBytes);
-  if (!stored) return entries;
+  if (!stored) return stored.error();
   for (store::LogEntry& entry : *stored) {
     entries.push_back({entry.term, entry.index, static_cast<raft::EntryKind>(entry.kind),
                        raft::make_payload(std::move(entry.data))});
@@ -63,6 +74,20 @@ void add_data(HostStart& found, const store::DataStore& data) {
   for (const store::ReplicaRecord& record : data.replicas()) {
     found.data.emplace_back(record, *data.applied(record.range));
   }
+}
+
+Status check_logs(const HostStart& found, const store::DataStore& data, const std::string& name) {
+  for (const HostStart::Log& log : found.logs) {
+    std::optional<store::Applied> applied;
+    const auto replica = data.replica(log.key.range);
+    if (replica && replica->replica == log.key.replica) applied = data.applied(log.key.range);
+    // Skip a range that was created by a split that never got flushed. It gets its data when its
+    // parent range replays the split.
+    if (!replica && log.log.base.index == 1 && decode_birth(log.log.meta).ok()) continue;
+    if (discard_of(log.log)) continue;
+    if (Status s = store::check_replayable(log.key, name, log.log, applied); !s) return s;
+  }
+  return {};
 }
 
 }  // namespace skald::range

@@ -12,11 +12,15 @@ namespace skald::range {
 using AppliedIndexes = std::map<std::pair<RangeId, ReplicaId>, raft::Index>;
 AppliedIndexes applied_indexes(const store::DataStore& data);
 
+/// What stands in for them if the data is lost.
+Result<AppliedIndexes> committed_indexes(store::LogStore& log);
+
 /// Reads one store's Raft logs and small records (such as tombstones) from the log database.
 Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number,
                            const AppliedIndexes& applied = {});
-/// Reads the requested entries. Returns none if the log cannot be read now.
-std::vector<raft::Entry> read_entries(store::LogStore& log, const LogFetch& fetch);
+Result<std::vector<raft::Entry>> read_entries(store::LogStore& log, const LogFetch& fetch);
 void add_data(HostStart& found, const store::DataStore& data);
+/// Fails as damage unless each log reaches back to its data. `name` is that of the store.
+Status check_logs(const HostStart& found, const store::DataStore& data, const std::string& name);
 
 }  // namespace skald::range

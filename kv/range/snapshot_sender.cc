@@ -135,7 +135,10 @@ SnapshotSenders::Out SnapshotSenders::poll(std::uint64_t now_us, std::uint64_t d
 bool SnapshotSenders::send_one(Running& running, std::uint64_t now_us) {
   Position after;
   Result<SnapshotChunk> chunk = make(running, running.positions.back(), after);
-  if (!chunk.ok()) return false;
+  if (!chunk.ok()) {
+    out_.read = chunk.error();
+    return false;
+  }
   std::uint64_t bytes = chunk->head.size();
   for (const store::KeyValue& item : chunk->items) bytes += item.key.size() + item.value.size();
   budget_ -= std::min(budget_, bytes);

@@ -45,6 +45,7 @@ class SnapshotSenders {
     std::vector<std::pair<StoreId, SnapshotChunk>> chunks;
     std::vector<std::pair<RangeId, ReplicaId>> progress;
     std::vector<Finished> finished;
+    Status read;  ///< the error that has ended one of them
   };
 
   SnapshotSenders(store::DataStore& data, const SnapshotOptions& options, std::uint64_t first_id)

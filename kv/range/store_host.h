@@ -56,6 +56,7 @@ struct HostStart {
   std::vector<Log> logs;
   std::vector<std::pair<store::ReplicaRecord, store::Applied>> data;
   std::vector<store::StoreRecord> records;
+  bool has_lost_data = false;  ///< see RangeStart; it concerns the logs that `data` lacks
 };
 
 /// A request to read log entries in [from, to), as many as can be read in a few milliseconds.
@@ -257,7 +258,7 @@ class StoreHost {
   Status start_record(const store::StoreRecord& record);
   Status start_data(const store::ReplicaRecord& record, const store::Applied& applied,
                     const HostStart::Log* found);
-  Status start_log(const HostStart::Log& found);
+  Status start_log(const HostStart::Log& found, bool has_lost_data);
 
   // host_messages.cc
   void on(StoreId from, RaftMessage& body);

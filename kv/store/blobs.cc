@@ -4,7 +4,6 @@
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
-#include <cstdlib>
 #include <utility>
 
 #include "kv/store/files.h"
@@ -12,9 +11,6 @@
 
 namespace skald::store {
 namespace {
-
-/// While this file exists, a start verifies all blob files at once.
-constexpr const char* kBlobDamageMark = "/DAMAGED-BLOB";
 
 leveldb::Slice slice_of(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -31,6 +27,24 @@ struct OpenFile {
 };
 /// Few, because the descriptors belong to clients.
 constexpr std::size_t kOpenFilesMax = 16;
+
+Error bad_blob(const std::string& path, std::uint32_t offset) {
+  return damage(path + ": damaged after byte " + std::to_string(offset));
+}
+
+/// Calls `each(record, address)` for all records of the file, be they live or dead.
+Status visit(FileSystem& files, const std::string& path, std::uint64_t number, auto each) {
+  const Result<std::string> bytes = read_file(files, path);
+  if (!bytes) return bytes.error();
+  for (BlobAddress at{number}; at.offset < bytes->size(); at.offset += at.size) {
+    const std::optional<BlobRecord> record =
+        BlobRecord::at(std::string_view(*bytes).substr(at.offset));
+    if (!record) return bad_blob(path, at.offset);
+    at.size = static_cast<std::uint32_t>(record->bytes.size());
+    if (Status s = each(*record, at); !s) return s;
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -59,23 +73,19 @@ std::string Blobs::path_of(std::uint64_t file) const {
   return options_.path + "/" + std::to_string(file) + ".blob";
 }
 
-Error Blobs::damaged(std::uint64_t file, const char* what) {
-  if (const int mark = files_.create(options_.path + kBlobDamageMark); mark >= 0)
-    files_.close(mark);
-  return Error{path_of(file) + ": " + what + ". " + kDamageChoices};
-}
-
 // -- opening
+
+Status Blobs::verify(FileSystem& files, const std::string& path) {
+  return visit(files, path, 0, [](const BlobRecord&, const BlobAddress&) { return Status(); });
+}
 
 Status Blobs::load() {
   ledger_ = {};
   open_files_->Prune();
-  leveldb::ReadOptions checked;
-  checked.verify_checksums = true;
-  const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(checked));
+  const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(checked_read()));
   for (at->Seek(slice_of(BlobLedger::kPrefix)); at->Valid(); at->Next()) {
     if (!ledger_.load(at->key().ToString(), at->value().ToString()))
-      return Error{options_.path + ": its list of blob files cannot be read. " + kDamageChoices};
+      return Error{options_.path + ": its list of blob files cannot be read"};
   }
   return at->status().ok() ? Status() : database_.explain("read", at->status());
 }
@@ -83,46 +93,21 @@ Status Blobs::load() {
 Status Blobs::open() {
   if (Status s = load(); !s) return s;
   std::uint64_t bytes = 0;
-  if (!has_opened_) unverified_.clear();
+  for (const auto& [number, file] : ledger_.files()) bytes += file.size;
   for (const auto& [number, file] : ledger_.files()) {
     if (std::cmp_not_equal(files_.size(path_of(number)), file.size))
-      return damaged(number, "missing or of the wrong size, unless the MANIFEST is damaged");
-    bytes += file.size;
-    if (!has_opened_ && options_.verify_tables) unverified_.push_back(number);
+      return damage(path_of(number) +
+                    ": missing or of the wrong size, unless the MANIFEST is damaged");
+    if (!options_.mode.verifies || bytes > kVerifyAtOnceBytes) continue;
+    if (Status s = verify(files_, path_of(number)); !s) return s;
   }
-  const bool is_marked = !has_opened_ && files_.exists(options_.path + kBlobDamageMark);
-  while ((is_marked || bytes <= options_.verify_at_open_bytes) && has_unverified()) {
-    if (Status s = verify_next(); !s) return s;
-  }
-  if (is_marked) files_.remove(options_.path + kBlobDamageMark);
-  has_opened_ = true;
   std::vector<std::string> names;
   files_.list(options_.path, names);
   for (const std::string& name : names) {
-    if (name.ends_with(".blob") &&
-        !ledger_.files().contains(std::strtoull(name.c_str(), nullptr, 10)))
+    if (name.ends_with(".blob") && !ledger_.files().contains(number_in(name)))
       files_.remove(options_.path + "/" + name);
   }
   return {};
-}
-
-bool Blobs::has_unverified() const {
-  const std::lock_guard lock(mutex_);
-  return !unverified_.empty();
-}
-
-Status Blobs::verify_next() {
-  const Pin pinned = pin();
-  std::unique_lock lock(mutex_);
-  if (unverified_.empty()) return {};
-  const std::uint64_t file = unverified_.back();
-  unverified_.pop_back();
-  if (!ledger_.files().contains(file)) return {};
-  lock.unlock();
-  // A read may also fail for lack of file descriptors, which is no damage.
-  const Status verified =
-      visit(file, [](const BlobRecord&, const BlobAddress&) { return Status(); });
-  return files_.exists(options_.path + kBlobDamageMark) ? verified : Status();
 }
 
 // -- reading
@@ -141,10 +126,8 @@ std::pair<const leveldb::Snapshot*, Blobs::Pin> Blobs::snapshot() {
 }
 
 Result<std::optional<std::string>> Blobs::stored(std::string_view key) {
-  leveldb::ReadOptions checked;
-  checked.verify_checksums = true;
   std::string value;
-  const leveldb::Status got = database_.db().Get(checked, slice_of(key), &value);
+  const leveldb::Status got = database_.db().Get(checked_read(), slice_of(key), &value);
   if (got.ok()) return std::optional(std::move(value));
   if (got.IsNotFound()) return std::optional<std::string>();
   return database_.explain("read", got);
@@ -169,29 +152,11 @@ std::int64_t Blobs::read_bytes(const BlobAddress& address, std::span<char> into)
 Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address) {
   std::string bytes(address.size, '\0');
   if (const std::int64_t got = read_bytes(address, bytes); got < 0)
-    return io_error(path_of(address.file), "read", got);
+    return database_.noted(read_error(path_of(address.file), got));
   const std::optional<BlobRecord> record = BlobRecord::at(bytes);
   std::optional<std::string> value = record && record->key == key ? record->value() : std::nullopt;
   if (value) return std::move(*value);
-  // The reader may only try again, so verify_next() must find it, too.
-  const std::lock_guard lock(mutex_);
-  std::erase(unverified_, address.file);
-  unverified_.push_back(address.file);
-  return damaged(address.file, "damaged: a checksum is wrong");
-}
-
-/// Calls `each` for all records of the file, be they live or dead.
-Status Blobs::visit(std::uint64_t file, const Visit& each) {
-  const Result<std::string> bytes = read_file(files_, path_of(file));
-  if (!bytes) return bytes.error();
-  for (BlobAddress at{file}; at.offset < bytes->size(); at.offset += at.size) {
-    const std::optional<BlobRecord> record =
-        BlobRecord::at(std::string_view(*bytes).substr(at.offset));
-    if (!record) return damaged(file, "damaged: a checksum is wrong");
-    at.size = static_cast<std::uint32_t>(record->bytes.size());
-    if (Status s = each(*record, at); !s) return s;
-  }
-  return {};
+  return database_.noted(bad_blob(path_of(address.file), address.offset));
 }
 
 std::uint64_t Blobs::live_bytes(std::string_view begin, std::string_view end) const {
@@ -225,9 +190,10 @@ Status Blobs::write(std::span<const WriteView> writes) {
   for (const WriteView& one : writes) {
     if (!one.is_new && ledger_.may_have(one.key)) {
       const auto before = address_in(one.value ? stored(one.key) : erased.find(one.key));
-      if (!before) return database_.poison(before.error());
+      // Behind damage, the old value just stays in its file.
+      if (!before && !before.error().is_damage) return database_.poison(before.error());
       const std::lock_guard lock(mutex_);
-      if (*before) ledger_.remove(one.key, **before);
+      if (before && *before) ledger_.remove(one.key, **before);
     }
     if (makes_file && is_large(one)) {
       const std::size_t offset = draft.file.size();
@@ -276,11 +242,16 @@ Status Blobs::flush() {
   lock.lock();
   const std::vector<std::uint64_t> removable = ledger_.take_removable(batches);
   lock.unlock();
+  std::uint64_t bytes = 0;
   for (const std::uint64_t file : removable) {
     open_files_->Erase(std::to_string(file));
-    freed_bytes_ += std::max<std::int64_t>(files_.size(path_of(file)), 0);
+    bytes += std::max<std::int64_t>(files_.size(path_of(file)), 0);
     files_.remove(path_of(file));  // if that fails, the next open() does it
   }
+  lock.lock();
+  const std::uint64_t moved = std::min(bytes, moved_bytes_);
+  moved_bytes_ -= moved;
+  freed_bytes_ += bytes - moved;
   return {};
 }
 
@@ -295,16 +266,18 @@ Status Blobs::remove_dead() {
 Status Blobs::move_live(std::uint64_t file, Draft& draft) {
   if (!ledger_.files().contains(file)) return {};
   KeyFinder finder(database_);
-  const Status moved = visit(file, [&](const BlobRecord& record, const BlobAddress& address) {
-    const auto now = address_in(finder.find(record.key));
-    if (!now) return Status(now.error());
-    if (*now != address) return Status();
-    draft.file.append(record.bytes);
-    put_address(draft, record.key, draft.file.size() - address.size);
-    const std::lock_guard lock(mutex_);
-    ledger_.remove(record.key, address);
-    return Status();
-  });
+  const Status moved =
+      visit(files_, path_of(file), file, [&](const BlobRecord& record, const BlobAddress& address) {
+        const auto now = address_in(finder.find(record.key));
+        if (!now) return Status(now.error());
+        if (*now != address) return Status();
+        draft.file.append(record.bytes);
+        put_address(draft, record.key, draft.file.size() - address.size);
+        const std::lock_guard lock(mutex_);
+        ledger_.remove(record.key, address);
+        moved_bytes_ += address.size;
+        return Status();
+      });
   if (!moved) return database_.poison(moved.error());
   const std::lock_guard lock(mutex_);
   ledger_.emptied(file);

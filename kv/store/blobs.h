@@ -42,6 +42,9 @@ class Blobs {
   /// Until this is called, all new values stay in the database.
   void allow() { is_allowed_ = true; }
 
+  /// Checks all checksums of one file.
+  static Status verify(FileSystem& files, const std::string& path);
+
   /// Requires: each key comes once.
   Status write(std::span<const WriteView> writes);
   /// Flushes the database, and removes the files that may go then.
@@ -61,23 +64,17 @@ class Blobs {
   Result<std::string> read(std::string_view key, const BlobAddress& address);
 
   std::uint64_t live_bytes(std::string_view begin, std::string_view end) const;
-  /// The size of the files removed so far.
+  /// The size of the files removed so far, less what was moved out of them.
   std::uint64_t freed_bytes() const { return freed_bytes_; }
-  /// See Engine::verify_next().
-  bool has_unverified() const;
-  Status verify_next();
 
  private:
   /// A file, and a batch with its addresses.
   struct Draft;
-  using Visit = std::function<Status(const BlobRecord&, const BlobAddress&)>;
 
   std::string path_of(std::uint64_t file) const;
-  Error damaged(std::uint64_t file, const char* what);
   Status load();
   Pin begin_reading(bool also_later);
   std::int64_t read_bytes(const BlobAddress& address, std::span<char> into);
-  Status visit(std::uint64_t file, const Visit& each);
   void put_address(Draft& draft, std::string_view key, std::size_t offset);
   Status write_file(const Draft& draft);
   Status commit(Draft& draft);
@@ -89,11 +86,10 @@ class Blobs {
   const std::unique_ptr<leveldb::Cache> open_files_;  // by their numbers
   std::atomic<bool> is_allowed_ = false;
   std::atomic<std::uint64_t> freed_bytes_ = 0;
-  bool has_opened_ = false;
   std::mutex writing_;        // held for a whole batch; locked before mutex_
   mutable std::mutex mutex_;  // guards the following
   BlobLedger ledger_;
-  std::vector<std::uint64_t> unverified_;
+  std::uint64_t moved_bytes_ = 0;  // out of files that are still there
 };
 
 }  // namespace skald::store

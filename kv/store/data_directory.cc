@@ -1,6 +1,7 @@
 #include "kv/store/data_directory.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -11,9 +12,13 @@
 
 #include "config/base/assert.h"
 #include "config/base/hex.h"
+#include "kv/store/blobs.h"
 #include "kv/store/crc32c.h"
-#include "kv/store/database.h"
 #include "kv/store/files.h"
+#include "kv/store/last_synced.h"
+#include "kv/store/manifest.h"
+#include "kv/store/record_log.h"
+#include "kv/store/table_file.h"
 
 namespace skald::store {
 namespace {
@@ -29,8 +34,6 @@ constexpr std::string_view kMember = "member";
 /// Once the CLUSTER file exists, this name is added to the list of databases in the FORMAT file. A
 /// later start can then detect that CLUSTER has been lost.
 constexpr const char* kClusterName = "cluster";
-
-Error with_choices(std::string what) { return Error{std::move(what) + ". " + kDamageChoices}; }
 
 /// Adds a last line with the checksum of the text.
 std::string sealed(std::string text) {
@@ -53,6 +56,48 @@ template <class T>
 bool parse(std::string_view text, T& value, int base) {
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), value, base);
   return failed == std::errc() && end == text.data() + text.size();
+}
+
+constexpr std::array<std::string_view, 8> kCheckedFiles = {
+    "FORMAT", "NODE", "CLUSTER", "MEMBERS", "REMOVED", "COUNTERS", "CLOCK", "log.synced"};
+
+std::string name_in(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+
+bool is_of_database(const std::string& name) {
+  return name == "CURRENT" || name.starts_with("MANIFEST-") ||
+         (number_in(name) != 0 &&
+          (name.ends_with(".ldb") || name.ends_with(".log") || name.ends_with(".blob")));
+}
+
+Status verify_file(FileSystem& disk, const std::string& path, std::uint64_t synced) {
+  const std::int64_t size = disk.size(path);
+  if (size < 0) return read_error(path, size);
+  if (std::cmp_less(size, synced))
+    return damage(path + ": has " + std::to_string(size) + " of its " + std::to_string(synced) +
+                  " bytes");
+  const std::string name = name_in(path);
+  if (name.ends_with(".ldb")) return TableFile::verify(disk, path);
+  if (name.ends_with(".blob")) return Blobs::verify(disk, path);
+  Result<std::string> content =
+      name == "CURRENT" ? current_manifest(disk, directory_of(path)) : read_file(disk, path);
+  if (!content) return content.error();
+  if (name == "CURRENT") return {};
+  content->resize(synced);
+  const bool is_sound = is_of_database(name)
+                            ? inspect_record_log(*content, RecordLogKind::kManifest).kind ==
+                                  RecordLogState::Kind::kClean
+                        : name == "log.synced" ? LastSynced::is_sound(*content)
+                                               : unsealed(*content).has_value();
+  return is_sound ? Status() : damage(path + ": damaged");
+}
+
+/// True if the FORMAT file would be sound with one of this release's versions in its first line.
+bool has_checksum_of_ours(const std::string& content) {
+  const std::string rest = content.substr(std::min(content.find('\n'), content.size()));
+  for (int version = 1; version <= kFormat; ++version) {
+    if (unsealed(std::string(kFormatWords) + std::to_string(version) + rest)) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -79,18 +124,52 @@ DataDirectory::~DataDirectory() {
 
 Result<std::unique_ptr<DataDirectory>> DataDirectory::open(FileSystem& files, std::string path,
                                                            NodeId fresh) {
+  auto directory = open_damaged(files, std::move(path), fresh);
+  if (directory && !(*directory)->soundness_) return (*directory)->soundness_.error();
+  return directory;
+}
+
+Result<std::unique_ptr<DataDirectory>> DataDirectory::open_damaged(FileSystem& files,
+                                                                   std::string path, NodeId fresh) {
   std::unique_ptr<DataDirectory> directory(new DataDirectory(files, std::move(path)));
   if (Status s = ensure_directory(files, directory->path_); !s) return s.error();
   if (Status s = directory->take_lock(); !s) return s.error();
-  if (Status s = directory->read_format(); !s) return s.error();
-  if (Status s = directory->read_node(fresh); !s) return s.error();
-  if (Status s = directory->read_cluster(fresh); !s) return s.error();
-  if (Status s = directory->read_list(ListFile::kMembers, directory->members_); !s)
-    return s.error();
-  if (Status s = directory->read_list(ListFile::kRemoved, directory->removed_); !s)
-    return s.error();
-  if (Status s = ensure_directory(files, directory->path_ + "/stores"); !s) return s.error();
+  if (Status s = directory->read_files(fresh); !s) return s.error();
   return directory;
+}
+
+/// Fails for anything but damage.
+Status DataDirectory::read_files(NodeId fresh) {
+  files_.add_existing(path_);
+  Status failure;
+  const auto goes_on = [&](const auto& read) {
+    if (!read && !read.error().is_damage) failure = read.error();
+    if (!read && soundness_) soundness_ = read.error();
+    return failure.ok();
+  };
+  if (!goes_on(read_format()) || !goes_on(read_node(fresh)) || !goes_on(read_cluster(fresh)))
+    return failure;
+  const Status members = read_list(ListFile::kMembers, members_);
+  may_have_peers_ = !members || !members_.empty();
+  if (!goes_on(members) || !goes_on(read_list(ListFile::kRemoved, removed_)) ||
+      !goes_on(read_counters()) || !goes_on(read_clock()))
+    return failure;
+  return ensure_directory(files_, path_ + "/stores");
+}
+
+std::vector<Inventory::File> DataDirectory::files() const {
+  std::vector<Inventory::File> all = files_.files();
+  std::erase_if(all, [this](const Inventory::File& one) {
+    const std::string name = name_in(one.path);
+    return one.path == path_ + "/" + name ? std::ranges::count(kCheckedFiles, name) == 0
+                                          : !is_of_database(name);
+  });
+  return all;
+}
+
+Status DataDirectory::verify(FileSystem& disk, const Inventory::File& file) const {
+  const Status verified = verify_file(disk, file.path, file.bytes);
+  return files_.has(file) ? verified : Status();
 }
 
 Status DataDirectory::take_lock() {
@@ -106,7 +185,7 @@ Status DataDirectory::read_format() {
   const std::string file = path_ + "/FORMAT";
   if (!files_.exists(file)) {
     if (files_.exists(path_ + "/NODE") || files_.exists(path_ + "/log")) {
-      return with_choices(file + ": missing, in a data directory that has been in use");
+      return damage(file + ": missing, in a data directory that has been in use");
     }
     return {};  // a new directory; FORMAT is always written before NODE and the log
   }
@@ -120,13 +199,16 @@ Status DataDirectory::read_format() {
   const bool known = line.starts_with(kFormatWords) &&
                      parse(std::string_view(line).substr(kFormatWords.size()), version, 10);
   if (known && version > kFormat) {
+    if (has_checksum_of_ours(*content))
+      return damage(file + ": damaged: it names format " + std::to_string(version) +
+                    ", but has the checksum of an earlier one");
     return Error{file + ": the data directory has format " + std::to_string(version) +
                  ", this release reads up to " + std::to_string(kFormat) +
                  ". Choices: start the release that wrote it, or a later one; or give this one "
                  "another data directory"};
   }
   const std::optional<std::string> text = unsealed(*content);
-  if (!known || version < 1 || !text.has_value()) return with_choices(file + ": damaged");
+  if (!known || version < 1 || !text.has_value()) return damage(file + ": damaged");
   format_ = version;
   lines.str(*text);
   std::getline(lines, line);
@@ -158,8 +240,8 @@ Status DataDirectory::write_format() {
 Status DataDirectory::read_node(NodeId fresh) {
   const std::string file = path_ + "/NODE";
   if (!files_.exists(file)) {
-    if (!databases_.empty()) {
-      return with_choices(file + ": missing, in a data directory that has been in use");
+    if (!databases_.empty() || !soundness_) {
+      return damage(file + ": missing, in a data directory that has been in use");
     }
     // Write the FORMAT file first. Otherwise a crash could leave a NODE file without FORMAT, and
     // the next start would refuse the directory.
@@ -173,7 +255,7 @@ Status DataDirectory::read_node(NodeId fresh) {
       text.has_value() && text->starts_with(kNodeWords) && text->ends_with('\n') &&
       parse(std::string_view(*text).substr(kNodeWords.size(), text->size() - kNodeWords.size() - 1),
             node_.value, 16);
-  if (!good) return with_choices(file + ": damaged: it does not say who the node is");
+  if (!good) return damage(file + ": damaged: it does not say who the node is");
   return {};
 }
 
@@ -189,7 +271,7 @@ Status DataDirectory::read_cluster(NodeId fresh) {
   const std::string file = path_ + "/CLUSTER";
   if (!files_.exists(file)) {
     if (!databases_.contains(kClusterName)) return {};
-    return with_choices(file + ": missing, in the data directory of a cluster's node");
+    return damage(file + ": missing, in the data directory of a cluster's node");
   }
   const Result<std::string> content = read_file(files_, file);
   if (!content) return content.error();
@@ -198,7 +280,7 @@ Status DataDirectory::read_cluster(NodeId fresh) {
   std::string what, state, number;
   words >> what >> state >> number;
   if (what + " " != kClusterWords || !parse(number, cluster_.value, 16) || !cluster_) {
-    return with_choices(file + ": damaged: it does not say which cluster the node belongs to");
+    return damage(file + ": damaged: it does not say which cluster the node belongs to");
   }
   return state == kFounding ? empty(fresh) : Status{};
 }
@@ -220,8 +302,7 @@ Status DataDirectory::read_list(const ListFile& list, std::vector<std::string>& 
   std::istringstream lines(text.value_or(""));
   std::string line;
   if (!std::getline(lines, line) || line != list.first_line) {
-    return Error{file + ": damaged. It lists " + list.content +
-                 "; delete the file, and this node gets the list from the others"};
+    return damage(file + ": damaged: it does not list " + list.content);
   }
   while (std::getline(lines, line)) into.push_back(line);
   return {};
@@ -253,9 +334,7 @@ Result<std::string> DataDirectory::read_counters() {
   const Result<std::string> content = read_file(files_, file);
   if (!content) return content.error();
   if (std::optional<std::string> text = unsealed(*content)) return std::move(*text);
-  return Error{file +
-               ": damaged. Choices: start this node with an empty data directory, and it gets "
-               "copies from the others; or stop all nodes, and delete this file on each of them"};
+  return damage(file + ": damaged");
 }
 
 Status DataDirectory::write_counters(std::string text) {
@@ -272,9 +351,9 @@ Result<WallTime> DataDirectory::read_clock() {
   std::string what, number;
   words >> what >> number;
   if (what == kClockWord && parse(number, wall.ahead_ms, 10)) return wall;
-  return Error{file +
-               ": damaged. It says by how much this machine's clock has been set. If you delete "
-               "the file, sessions, messages and bans may expire early by that much"};
+  return damage(file +
+                ": damaged. It says by how much this machine's clock has been set. If you delete "
+                "the file, sessions, messages and bans may expire early by that much");
 }
 
 Status DataDirectory::write_clock(WallTime wall) {
@@ -321,6 +400,29 @@ Status DataDirectory::empty(NodeId fresh) {
   return ensure_directory(files_, path_ + "/stores");
 }
 
+/// The node's old id must never vote with an empty log. So FORMAT misses the databases until NODE
+/// has the new one.
+Status DataDirectory::rebuild(NodeId fresh, ClusterId cluster, std::uint64_t now_ms) {
+  for (const char* name : {"/log.synced", "/log", "/stores", "/COUNTERS"}) {
+    if (Status s = files_.exists(path_ + name) ? remove_all(path_ + name) : Status(); !s) return s;
+    if (const int synced = files_.sync_directory(path_); synced < 0)
+      return io_error(path_, "sync directory", synced);
+  }
+  if (!read_clock()) files_.remove(path_ + "/CLOCK");  // the other nodes have the time
+  if (Status s = set_members(members_); !s) return s;
+  if (Status s = set_removed(removed_); !s) return s;
+  if (Status s = write_cluster(kMember, cluster); !s) return s;
+  if (Status s = write_node(fresh); !s) return s;
+  databases_.clear();
+  if (Status s = remember(kClusterName); !s) return s;
+  return replace_file(files_, path_ + "/REBUILT", sealed(std::to_string(now_ms) + "\n"));
+}
+
+std::uint64_t DataDirectory::rebuilt_ms() {
+  const Result<std::string> content = read_file(files_, path_ + "/REBUILT");
+  return content ? number_in(unsealed(*content).value_or("")) : 0;
+}
+
 /// Removes a file, or a directory with all its contents.
 Status DataDirectory::remove_all(const std::string& path) {
   if (files_.remove(path) >= 0) return {};
@@ -338,6 +440,7 @@ Status DataDirectory::remove_all(const std::string& path) {
 Result<std::unique_ptr<LogStore>> DataDirectory::open_log(DiskLogOptions options) {
   options.path = path_ + "/log";
   options.must_exist = databases_.contains("log");
+  files_.add_existing(options.path);
   Result<std::unique_ptr<LogStore>> log = open_disk_log(files_, options);
   if (!log || options.must_exist) return log;
   if (Status s = remember("log"); !s) return s.error();
@@ -353,6 +456,7 @@ Result<std::unique_ptr<DataStore>> DataDirectory::open_store(const std::string& 
   const std::string database = "stores/" + name;
   options.path = path_ + "/" + database;
   options.must_exist = databases_.contains(database);
+  files_.add_existing(options.path);
   options.before_blob = [this] { return announce_blobs(); };
   Result<std::unique_ptr<Engine>> engine = open_disk_engine(files_, options);
   if (!engine) return engine.error();

@@ -8,13 +8,14 @@
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
 //   COUNTERS          how far this directory and those of the other nodes have come
 //   CLOCK             by how many ms the wall clock was ahead of node time; absent: by none
-//   CHECKED           empty; no format here is older than Skald 1.0.0 (actors/store/open_stores.h)
+//   REBUILT           when the node last emptied the directory because of damage; absent: never
+//   CHECKED           empty; no format here is older than Skald 1.0.0 (see actors::NodeDirectory)
 //   BALLAST           holds free space for a full disk (actors/store/ballasted_disk.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
 //
 // Opening fails if a later release wrote the directory, if a file is missing, or if data is
-// damaged. The error names the file and tells the operator what to do.
+// damaged. The error names the file.
 //
 // Owned by the node; must outlive the stores it opens.
 #pragma once
@@ -33,6 +34,7 @@
 #include "kv/store/disk_engine.h"
 #include "kv/store/disk_log_store.h"
 #include "kv/store/file_system.h"
+#include "kv/store/inventory.h"
 
 namespace skald::store {
 
@@ -42,10 +44,17 @@ class DataDirectory {
   /// `fresh` as the node's id.
   static Result<std::unique_ptr<DataDirectory>> open(FileSystem& files, std::string path,
                                                      NodeId fresh);
+  /// Like open(), but goes on behind damage, which soundness() then tells. What a damaged file held
+  /// is 0 or empty.
+  static Result<std::unique_ptr<DataDirectory>> open_damaged(FileSystem& files, std::string path,
+                                                             NodeId fresh);
   ~DataDirectory();
   DataDirectory(const DataDirectory&) = delete;
   DataDirectory& operator=(const DataDirectory&) = delete;
 
+  const Status& soundness() const { return soundness_; }
+  /// False if the node has certainly never met another one.
+  bool may_have_peers() const { return may_have_peers_; }
   NodeId node() const { return node_; }
   /// The cluster that the directory belongs to, or 0 if there is none.
   ClusterId cluster() const { return cluster_; }
@@ -75,6 +84,16 @@ class DataDirectory {
   /// id because other nodes may still believe that the old one holds replicas. Requires: no
   /// database is open.
   Status empty(NodeId fresh);
+  /// The same for a damaged directory, which stays in `cluster`, and so never founds one. If this
+  /// is interrupted, the directory is still found damaged.
+  Status rebuild(NodeId fresh, ClusterId cluster, std::uint64_t now_ms);
+  /// The node time of the last rebuild(); 0 if none is known.
+  std::uint64_t rebuilt_ms();
+
+  /// The files that have checksums, with those of the open databases. Thread-safe.
+  std::vector<Inventory::File> files() const;
+  /// Reads one of them through `disk`, and fails if it is damaged. Thread-safe.
+  Status verify(FileSystem& disk, const Inventory::File& file) const;
 
   /// Opens the log store. Overrides `path` and `must_exist` in the options.
   Result<std::unique_ptr<LogStore>> open_log(DiskLogOptions options);
@@ -85,6 +104,7 @@ class DataDirectory {
  private:
   DataDirectory(FileSystem& files, std::string path);
   Status take_lock();
+  Status read_files(NodeId fresh);
   Status read_format();
   Status read_node(NodeId fresh);
   Status write_node(NodeId node);
@@ -100,9 +120,11 @@ class DataDirectory {
   Status write_format();
   Status announce_blobs();
 
-  FileSystem& files_;
+  Inventory files_;
   const std::string path_;
   int lock_ = -1;
+  Status soundness_;
+  bool may_have_peers_ = false;
   NodeId node_;
   ClusterId cluster_;
   std::vector<std::string> members_;

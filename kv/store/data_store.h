@@ -168,9 +168,8 @@ class DataStore {
   std::uint64_t freed_bytes() { return engine_->freed_bytes(); }
   std::uint64_t cancelled_deletes() { return engine_->cancelled_deletes(); }
 
-  /// Deferred checks of the data files for damage; see Engine::verify_next().
-  bool has_unverified() const { return engine_->has_unverified(); }
-  Status verify_next() { return engine_->verify_next(); }
+  /// See Engine::soundness().
+  Status soundness() const { return engine_->soundness(); }
 
   Status status() const { return engine_->status(); }
   /// Invalidates all snapshots, reopens the engine and reloads the catalog.

@@ -4,7 +4,6 @@
 #include <leveldb/db.h>
 #include <leveldb/env.h>
 #include <leveldb/filter_policy.h>
-#include <leveldb/table.h>
 #include <leveldb/write_batch.h>
 
 #include <charconv>
@@ -14,17 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "kv/store/disk_env.h"
 #include "kv/store/files.h"
 #include "kv/store/manifest.h"
 #include "kv/store/record_log.h"
+#include "kv/store/table_file.h"
 
 namespace skald::store {
-
-const char* const kDamageChoices =
-    "Choices: put the original file back, if you still have it; or move this data directory away "
-    "and start with an empty one. If the ranges have other voters, this node then rejoins as a new "
-    "replica and loses nothing; if it is the only voter, its data is lost";
 
 namespace {
 
@@ -34,37 +28,8 @@ class NoLog final : public leveldb::Logger {
   void Logv(const char*, std::va_list) override {}
 };
 
-Error with_choices(const Error& error) { return Error{error.message + ". " + kDamageChoices}; }
-
 /// The number of 0xff bytes that span() appends to make a key just below the end of an interval.
 constexpr std::size_t kSpanBytes = 32;
-
-/// This marker file is written when a damaged table is found. While it exists, a start verifies all
-/// tables at once.
-constexpr const char* kDamageMark = "/DAMAGED";
-
-leveldb::Status verify_table(leveldb::Env& env, const std::string& path) {
-  leveldb::Options options;
-  options.env = &env;
-  options.paranoid_checks = true;
-  std::uint64_t size = 0;
-  leveldb::Status status = env.GetFileSize(path, &size);
-  if (!status.ok()) return status;
-  leveldb::RandomAccessFile* file = nullptr;
-  status = env.NewRandomAccessFile(path, &file);
-  if (!status.ok()) return status;
-  const std::unique_ptr<leveldb::RandomAccessFile> owned_file(file);
-  leveldb::Table* table = nullptr;
-  status = leveldb::Table::Open(options, file, size, &table);
-  if (!status.ok()) return status;
-  const std::unique_ptr<leveldb::Table> owned_table(table);
-  leveldb::ReadOptions read;
-  read.verify_checksums = true;
-  read.fill_cache = false;
-  const std::unique_ptr<leveldb::Iterator> at(table->NewIterator(read));
-  for (at->SeekToFirst(); at->Valid();) at->Next();
-  return at->status();
-}
 
 /// A manual compaction goes in slices of about this many tables. LevelDB would rewrite the whole
 /// interval before it deletes any input, which needs as much free space as the interval has data.
@@ -115,6 +80,12 @@ std::vector<std::string> slice_ends(leveldb::DB& db, std::string_view begin, std
 
 }  // namespace
 
+leveldb::ReadOptions checked_read() {
+  leveldb::ReadOptions read;
+  read.verify_checksums = true;
+  return read;
+}
+
 Database::Database(FileSystem& files, DatabaseOptions options)
     : files_(files),
       options_(std::move(options)),
@@ -127,6 +98,7 @@ Database::~Database() { close(); }
 
 void Database::close() {
   backlog_.watch(nullptr);
+  hold_.reset();
   if (db_ != nullptr) {
     const DiskEnv::Release release(*env_);
     db_.reset();
@@ -145,6 +117,7 @@ Status Database::open() {
     close();
     if (remove_unfinished_tables(files_, options_.path)) opened = open_clean();
   }
+  if (!opened) noted(opened.error());
   const std::lock_guard lock(mutex_);
   status_ = opened;
   return opened;
@@ -154,10 +127,9 @@ Status Database::open_clean() {
   const std::string current = options_.path + "/CURRENT";
   if (Status s = ensure_directory(files_, options_.path); !s) return s;
   if (files_.exists(current)) {
-    if (Status s = mend_record_logs(files_, options_.path); !s)
-      return is_refusal_of_disk(s.error()) ? s.error() : with_choices(s.error());
+    if (Status s = mend_record_logs(files_, options_.path, !options_.discard_logs); !s) return s;
   } else if (options_.must_exist) {
-    return with_choices(Error{current + ": missing, in a data directory that has been in use"});
+    return damage(current + ": missing, in a data directory that has been in use");
   }
   env_ = std::make_unique<DiskEnv>(files_,
                                    DiskEnvOptions{.discard_logs = options_.discard_logs,
@@ -176,88 +148,50 @@ Status Database::open_clean() {
   options.compression = options_.compress ? leveldb::kSnappyCompression : leveldb::kNoCompression;
   options.reuse_logs = false;
   options.filter_policy = filter_.get();
-  std::string damaged;
-  {
-    // Hold back compactions while opening, because a half-written table would look like damage.
-    const DiskEnv::Hold hold(*env_);
-    leveldb::DB* db = nullptr;
-    const leveldb::Status status = leveldb::DB::Open(options, options_.path, &db);
-    db_.reset(db);
-    if (!status.ok()) return explain("open", status);
-    backlog_.watch(db);
-    if (options_.verify_tables && !verified_ && !may_verify_later()) damaged = damaged_tables();
-  }
+  hold_.emplace(*env_);
+  leveldb::DB* db = nullptr;
+  const leveldb::Status status = leveldb::DB::Open(options, options_.path, &db);
+  db_.reset(db);
+  if (!status.ok()) return explain("open", status);
+  backlog_.watch(db);
+  if (Status s = options_.mode.verifies ? verify_tables() : Status(); !s) return s;
+  if (options_.mode.only_looks) return {};
+  hold_.reset();
   settle();
   if (Status s = env_->status(); !s)
     return Error{options_.path + ": open failed: " + s.error().message};
-  verified_ |= damaged.empty();
-  if (!damaged.empty()) return with_choices(Error{options_.path + ": damaged tables: " + damaged});
   return {};
 }
 
-std::vector<std::string> Database::tables() {
+/// Requires: the database has just been opened, so that no table is half written.
+Status Database::verify_tables() {
   std::vector<std::string> names;
-  files_.list(options_.path, names);
-  std::erase_if(names,
-                [](const auto& one) { return !one.ends_with(".ldb") && !one.ends_with(".sst"); });
-  return names;
-}
-
-bool Database::may_verify_later() {
-  std::vector<std::string> names = tables();
-  std::uint64_t bytes = 0;
+  if (const int listed = files_.list(options_.path, names); listed < 0)
+    return read_error(options_.path, listed);
+  std::erase_if(names, [](const auto& one) { return !one.ends_with(".ldb"); });
+  std::int64_t bytes = 0;
+  for (const std::string& name : names) bytes += files_.size(options_.path + "/" + name);
+  if (std::cmp_greater(bytes, kVerifyAtOnceBytes)) return {};
   for (const std::string& name : names) {
-    std::uint64_t size = 0;
-    if (env_->env().GetFileSize(options_.path + "/" + name, &size).ok()) bytes += size;
+    if (Status s = TableFile::verify(files_, options_.path + "/" + name); !s) return s;
   }
-  if (bytes <= options_.verify_at_open_bytes || files_.exists(options_.path + kDamageMark))
-    return false;
-  const std::lock_guard lock(mutex_);
-  unverified_ = std::move(names);
-  return true;
-}
-
-bool Database::has_unverified() const {
-  const std::lock_guard lock(mutex_);
-  return status_.ok() && !unverified_.empty();
-}
-
-Status Database::verify_next() {
-  std::unique_lock lock(mutex_);
-  if (unverified_.empty()) return {};
-  const std::string path = options_.path + "/" + unverified_.back();
-  unverified_.pop_back();
-  lock.unlock();
-  // Only corruption counts as damage. Reading may also fail because a compaction has replaced the
-  // table, or file descriptors have run out.
-  const leveldb::Status status = verify_table(env_->env(), path);
-  return status.IsCorruption() ? explain("read", status) : Status();
-}
-
-std::string Database::damaged_tables() {
-  std::string damaged;
-  for (const std::string& name : tables()) {
-    const leveldb::Status status = verify_table(env_->env(), options_.path + "/" + name);
-    // A missing table does not count as damage, because a compaction may just have replaced it.
-    if (status.ok() || status.IsNotFound()) continue;
-    if (!damaged.empty()) damaged += ", ";
-    damaged += name + " (" + status.ToString() + ")";
-  }
-  const std::string mark = options_.path + kDamageMark;
-  if (!damaged.empty()) {
-    leveldb::WriteStringToFile(&env_->env(), damaged + "\n", mark);
-  } else if (files_.exists(mark)) {
-    env_->env().RemoveFile(mark);
-  }
-  return damaged;
+  return {};
 }
 
 Error Database::explain(std::string_view action, const leveldb::Status& status) {
-  Error error{options_.path + ": " + std::string(action) + " failed: " + status.ToString()};
-  if (!status.IsCorruption()) return error;
-  const std::string damaged = damaged_tables();
-  if (!damaged.empty()) error.message += "; damaged tables: " + damaged;
-  return with_choices(error);
+  return noted({options_.path + ": " + std::string(action) + " failed: " + status.ToString(),
+                status.IsCorruption()});
+}
+
+Error Database::noted(Error error) {
+  const std::lock_guard lock(mutex_);
+  if (error.is_damage && soundness_) soundness_ = error;
+  return error;
+}
+
+Status Database::soundness() const {
+  const std::lock_guard lock(mutex_);
+  return soundness_;
 }
 
 Status Database::usable() const {
@@ -266,6 +200,7 @@ Status Database::usable() const {
 }
 
 Error Database::poison(Error reason) {
+  noted(reason);
   const std::lock_guard lock(mutex_);
   if (status_.ok()) status_ = std::move(reason);
   return status_.error();
@@ -335,7 +270,9 @@ Status Database::span(std::string_view begin, std::string_view end) {
   const std::lock_guard lock(writing_);
   for (const std::string& key : {std::string(begin), last}) {
     std::string value;
-    if (db_->Get({}, key, &value).IsNotFound()) batch.Delete(key);
+    const leveldb::Status got = db_->Get(checked_read(), key, &value);
+    if (got.IsCorruption()) return explain("read", got);
+    if (got.IsNotFound()) batch.Delete(key);
   }
   return write(batch, !options_.discard_logs);
 }
@@ -368,7 +305,7 @@ std::string Database::slice_end(std::string_view begin, std::string_view end) {
 }
 
 void Database::settle() {
-  if (env_ != nullptr) env_->settle();
+  if (env_ != nullptr && !hold_) env_->settle();
 }
 
 std::shared_ptr<void> Database::pin() {

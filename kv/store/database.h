@@ -5,9 +5,8 @@
 // So any failed write, sync or flush poisons the handle: every later call fails with the first
 // reason until `open` has closed, reopened and recovered the database.
 //
-// `open` refuses a database with missing or damaged files. Its error names the file and the
-// operator's options (design.md section 6). A last write that a crash left incomplete is not
-// damage, and is cut off (record_log.h).
+// `open` refuses a database with missing or damaged files. Its error names the file. A last write
+// that a crash left incomplete is not damage, and is cut off (record_log.h).
 //
 // Thread-safe, except for `open`, `close` and destruction.
 #pragma once
@@ -15,26 +14,28 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/base/result.h"
 #include "kv/store/compaction_backlog.h"
+#include "kv/store/disk_env.h"
 #include "kv/store/file_system.h"
+#include "kv/store/open_mode.h"
 
 namespace leveldb {
 class Cache;
 class DB;
 class FilterPolicy;
 class Logger;
+struct ReadOptions;
 class Status;
 class WriteBatch;
 }  // namespace leveldb
 
 namespace skald::store {
-
-class DiskEnv;
 
 struct DatabaseOptions {
   std::string path;
@@ -50,20 +51,14 @@ struct DatabaseOptions {
   int open_files_max = 0;
   bool bloom_filter = false;
   bool compress = false;
-  /// If set, the first `open` reads every table, so that damage is found before the node votes or
-  /// serves. Later calls skip this slow check, because the database is reopened every second while
-  /// the disk is full.
-  bool verify_tables = true;
-  /// If the tables are larger than this in total, `open` does not verify them, and `verify_next`
-  /// does so later. This limit is ignored once damage has been found. Normal reads always verify
-  /// the blocks that they touch.
-  std::uint64_t verify_at_open_bytes = UINT64_MAX;
+  OpenMode mode{};
   /// For tests; see DiskEnvOptions.
   bool hold_background = false;
 };
 
-/// Text for error messages that tells the operator what to do about a damaged data directory.
-extern const char* const kDamageChoices;
+/// The options for every read. One without checksums would put a damaged block into the cache,
+/// where all later reads would trust it.
+leveldb::ReadOptions checked_read();
 
 class Database {
  public:
@@ -96,14 +91,14 @@ class Database {
   std::string slice_end(std::string_view begin, std::string_view end);
   /// The size of the memtables and the block cache; 0 while the database is unusable.
   std::uint64_t memory_bytes();
-  /// Deferred checks of the tables for damage; see Engine::verify_next().
-  bool has_unverified() const;
-  Status verify_next();
+  /// The first damage that any call has met. It outlasts `open`.
+  Status soundness() const;
+  /// Keeps `error` for soundness(), if it is damage, and returns it.
+  Error noted(Error error);
   /// For tests: runs the background work that `hold_background` has delayed.
   void settle();
 
-  /// Turns a failed LevelDB status into an Error. For corruption, the message also names the
-  /// damaged tables and the operator's options.
+  /// Turns a failed LevelDB status into an Error, which is noted().
   Error explain(std::string_view action, const leveldb::Status& status);
 
   /// Iterators and snapshots hold a pin, so that `open` does not close the database under them.
@@ -120,9 +115,7 @@ class Database {
   /// overlaps it. Without this trick, deleted records that were flushed straight to the deepest
   /// level would stay on disk.
   Status span(std::string_view begin, std::string_view end);
-  std::vector<std::string> tables();
-  bool may_verify_later();
-  std::string damaged_tables();
+  Status verify_tables();
 
   FileSystem& files_;
   const DatabaseOptions options_;
@@ -131,6 +124,7 @@ class Database {
   std::unique_ptr<leveldb::Cache> cache_;
   CompactionBacklog backlog_{files_};
   std::unique_ptr<DiskEnv> env_;
+  std::optional<DiskEnv::Hold> hold_;
   std::unique_ptr<leveldb::DB> db_;
   // Blocks other writers while span() checks that a key is absent and then deletes it.
   std::recursive_mutex writing_;
@@ -138,10 +132,7 @@ class Database {
   std::atomic<std::uint64_t> written_bytes_ = 0;
   mutable std::mutex mutex_;
   Status status_;
-  // An earlier `open` has verified the tables, or left them to `verify_next`.
-  bool verified_ = false;
-  // The names of the tables that verify_next() has yet to check. Guarded by `mutex_`.
-  std::vector<std::string> unverified_;
+  Status soundness_;
   std::atomic<int> pins_ = 0;
 };
 

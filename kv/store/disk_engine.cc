@@ -17,12 +17,6 @@ namespace {
 leveldb::Slice slice(std::string_view s) { return {s.data(), s.size()}; }
 std::string_view view(const leveldb::Slice& s) { return {s.data(), s.size()}; }
 
-leveldb::ReadOptions checked_read() {
-  leveldb::ReadOptions read;
-  read.verify_checksums = true;
-  return read;
-}
-
 class DiskSnapshot final : public EngineSnapshot {
  public:
   DiskSnapshot(Database& database, std::pair<const leveldb::Snapshot*, Blobs::Pin> taken)
@@ -50,26 +44,36 @@ class DiskCursor final : public EngineCursor {
         files_(std::move(files)),
         at_(database.db().NewIterator(read)) {}
 
-  void seek(std::string_view key) override { at_->Seek(slice(key)); }
-  void next() override { at_->Next(); }
+  void seek(std::string_view key) override {
+    at_->Seek(slice(key));
+    check();
+  }
+  void next() override {
+    at_->Next();
+    check();
+  }
   bool valid() const override {
-    return at_->Valid() && blob_.ok() && !key().starts_with(BlobLedger::kPrefix);
+    return at_->Valid() && status_ && !key().starts_with(BlobLedger::kPrefix);
   }
   std::string_view key() const override { return view(at_->key()); }
   std::string_view value() const override {
     const std::optional<BlobAddress> address = blob_address(view(at_->value()));
     if (!address) return view(at_->value());
-    if (blob_.ok() && std::exchange(address_, *address) != *address)
-      blob_ = blobs_.read(key(), *address);
-    return blob_.ok() ? std::string_view(*blob_) : std::string_view();
+    if (status_ && std::exchange(address_, *address) != *address) {
+      Result<std::string> read = blobs_.read(key(), *address);
+      read ? void(blob_ = std::move(*read)) : void(status_ = read.error());
+    }
+    return status_ ? std::string_view(blob_) : std::string_view();
   }
-  Status status() const override {
-    if (!blob_.ok()) return blob_.error();
-    if (at_->status().ok()) return {};
-    return database_.explain("read", at_->status());
-  }
+  Status status() const override { return status_; }
 
  private:
+  /// LevelDB skips a block that it cannot read, and then shows the older values of its keys.
+  void check() {
+    if (const leveldb::Status read = at_->status(); !read.ok())
+      status_ = database_.explain("read", read);
+  }
+
   const std::shared_ptr<void> pin_;
   Database& database_;
   Blobs& blobs_;
@@ -77,7 +81,8 @@ class DiskCursor final : public EngineCursor {
   const std::unique_ptr<leveldb::Iterator> at_;
   // The last blob that was asked for.
   mutable BlobAddress address_;
-  mutable Result<std::string> blob_ = std::string();
+  mutable std::string blob_;
+  mutable Status status_;
 };
 
 class DiskEngine final : public Engine {
@@ -93,8 +98,7 @@ class DiskEngine final : public Engine {
                           .open_files_max = 512,
                           .bloom_filter = true,
                           .compress = true,
-                          .verify_tables = options.verify_tables,
-                          .verify_at_open_bytes = options.verify_at_open_bytes,
+                          .mode = options.mode,
                           .hold_background = options.hold_background}),
         blobs_(files, database_, options),
         memtable_bytes_(options.write_buffer_bytes),
@@ -146,6 +150,7 @@ class DiskEngine final : public Engine {
     return blobs_.flush();
   }
   Status collect_blobs() override {
+    if (!soundness()) return {};
     const Result<bool> more = blobs_.collect(tolerated_garbage() + memtable_bytes_);
     return more ? Status() : more.error();
   }
@@ -158,6 +163,7 @@ class DiskEngine final : public Engine {
   Status compact(std::string_view begin, std::string_view end) override {
     if (Status s = write_back(); !s) return s;
     if (Status s = blobs_.remove_dead(); !s) return s;  // room for the moves
+    if (!soundness()) return {};  // meeting the damage again would stop all writes
     // New garbage may come as fast as it goes, so each value moves about once at most.
     for (std::uint64_t steps = 2 + blobs_.live_bytes({}, BlobLedger::kPrefix) / memtable_bytes_;
          steps > 0; --steps) {
@@ -198,12 +204,7 @@ class DiskEngine final : public Engine {
     return cache_.cancelled_deletes() + leaving_.cancelled_deletes();
   }
   Status status() const override { return database_.usable(); }
-  bool has_unverified() const override {
-    return database_.has_unverified() || (status() && blobs_.has_unverified());
-  }
-  Status verify_next() override {
-    return database_.has_unverified() ? database_.verify_next() : blobs_.verify_next();
-  }
+  Status soundness() const override { return database_.soundness(); }
   Status reopen() override {
     const std::lock_guard writer(writer_mutex_);
     if (writing_.valid()) static_cast<void>(writing_.get());

@@ -8,6 +8,7 @@
 
 #include "kv/store/engine.h"
 #include "kv/store/file_system.h"
+#include "kv/store/open_mode.h"
 
 namespace skald::store {
 
@@ -16,9 +17,8 @@ struct DiskEngineOptions {
   bool must_exist = false;
   std::size_t write_buffer_bytes = 32 << 20;
   std::size_t cache_bytes = 4 << 20;
-  bool verify_tables = true;
+  OpenMode mode{};
   bool hold_background = false;
-  std::uint64_t verify_at_open_bytes = 4 << 20;  // see DatabaseOptions
   std::size_t table_bytes = 16 << 20;
   /// Values of this size go into a blob file, if one write-back has `blob_file_bytes` of them.
   /// Fewer cost LevelDB little, and would make many small files.

@@ -40,6 +40,12 @@ LStatus to_status(const std::string& path, std::int64_t code) {
   return code == -ENOENT ? LStatus::NotFound(path, reason) : LStatus::IOError(path, reason);
 }
 
+/// For a file that must exist. LevelDB would pass a missing table on as a key that was not found.
+LStatus to_read_status(const std::string& path, std::int64_t code) {
+  return means_damage(code) ? LStatus::Corruption(read_error(path, code).message)
+                            : to_status(path, code);
+}
+
 /// The bytes that this thread's background job has written, less those that it has removed. Empty
 /// outside of such a job.
 thread_local std::optional<std::int64_t> job_bytes;
@@ -59,7 +65,7 @@ class SequentialDiskFile final : public leveldb::SequentialFile {
 
   LStatus Read(std::size_t n, leveldb::Slice* result, char* scratch) override {
     const std::int64_t got = read_fully(files_, file_, offset_, {scratch, n});
-    if (got < 0) return to_status(path_, got);
+    if (got < 0) return to_read_status(path_, got);
     offset_ += static_cast<std::uint64_t>(got);
     *result = leveldb::Slice(scratch, static_cast<std::size_t>(got));
     return LStatus::OK();
@@ -92,7 +98,7 @@ class RandomAccessDiskFile final : public leveldb::RandomAccessFile {
         tail_ ? std::min<std::uint64_t>(n, tail_->offset - std::min(offset, tail_->offset)) : n;
     const std::int64_t got =
         on_disk == 0 ? 0 : read_fully(files_, file_, offset, {scratch, on_disk});
-    if (got < 0) return to_status(path_, got);
+    if (got < 0) return to_read_status(path_, got);
     auto size = static_cast<std::size_t>(got);
     if (tail_ && offset + size - tail_->offset < tail_->bytes.size())
       size += tail_->bytes.copy(scratch + size, n - size, offset + size - tail_->offset);
@@ -349,7 +355,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     *result = nullptr;
     auto tail = failure.tail_of(path);
     const int file = files_.open_read(path);
-    if (file < 0 && (!tail || tail->offset > 0)) return to_status(path, file);
+    if (file < 0 && (!tail || tail->offset > 0)) return to_read_status(path, file);
     *result = new RandomAccessDiskFile(files_, file, path, std::move(tail));
     return LStatus::OK();
   }

@@ -10,6 +10,7 @@
 
 #include "config/base/hex.h"
 #include "kv/store/database.h"
+#include "kv/store/files.h"
 #include "kv/store/last_synced.h"
 #include "kv/store/log_codec.h"
 #include "kv/store/log_commit.h"
@@ -29,10 +30,7 @@ std::string_view text_of(const leveldb::Slice& s) { return {s.data(), s.size()};
 class DiskLogStore final : public LogStore {
  public:
   DiskLogStore(FileSystem& files, DiskLogOptions options)
-      : options_(std::move(options)),
-        must_exist_(options_.must_exist),
-        files_(files),
-        synced_(files, options_.path + ".synced") {}
+      : options_(std::move(options)), files_(files), synced_(files, options_.path + ".synced") {}
 
   Status append(const WriteSet& set) override {
     if (set.empty()) return status();
@@ -54,11 +52,12 @@ class DiskLogStore final : public LogStore {
                                         std::uint64_t max_bytes) override;
   Status note_idle() override {
     if (Status s = status(); !s) return s;
-    return note();
+    return sync_note();
   }
   Status status() const override {
     return database_ == nullptr ? Status(Error{options_.path + ": not open"}) : database_->usable();
   }
+  Status soundness() const override { return database_->soundness(); }
   Status reopen() override;
   Size size() override {
     if (!status()) return {};
@@ -83,7 +82,7 @@ class DiskLogStore final : public LogStore {
 
  private:
   Status commit(const WriteSet& set, std::uint64_t deletes);
-  Status note();
+  Status sync_note();
   Status load();
   Status load_sequence();
   Status load_last_index(leveldb::Iterator& at, const ReplicaKey& who, StoredLog& log);
@@ -93,11 +92,11 @@ class DiskLogStore final : public LogStore {
   void publish(const CommitBuilder& builder);
   void count_garbage();
   Error broken(const std::string& what) {
-    return database_->poison(Error{options_.path + ": damaged: " + what + ". " + kDamageChoices});
+    return database_->poison(damage(options_.path + ": damaged: " + what));
   }
 
   const DiskLogOptions options_;
-  bool must_exist_;
+  bool has_loaded_ = false;
   FileSystem& files_;
   LastSynced synced_;
   std::unique_ptr<Database> database_;
@@ -113,13 +112,13 @@ Status DiskLogStore::reopen() {
   if (database_ == nullptr) {
     database_ = std::make_unique<Database>(
         files_, DatabaseOptions{.path = options_.path,
-                                .must_exist = must_exist_,
+                                .must_exist = options_.must_exist,
                                 .write_buffer_bytes = options_.write_buffer_bytes,
                                 .block_bytes = 16 << 10,
                                 .cache_bytes = 8 << 20,
                                 .file_bytes_max = options_.table_bytes,
                                 .open_files_max = 256,
-                                .verify_tables = options_.verify_tables,
+                                .mode = options_.mode,
                                 .hold_background = options_.hold_background});
   }
   if (Status s = database_->open(); !s) return s;
@@ -129,9 +128,7 @@ Status DiskLogStore::reopen() {
 
 template <class Each>
 Status DiskLogStore::for_each(Tag tag, Each each) {
-  leveldb::ReadOptions read;
-  read.verify_checksums = true;
-  const std::unique_ptr<leveldb::Iterator> at(database_->db().NewIterator(read));
+  const std::unique_ptr<leveldb::Iterator> at(database_->db().NewIterator(checked_read()));
   const std::string prefix = log_codec::tag_prefix(tag);
   for (at->Seek(prefix); at->Valid() && at->key().starts_with(prefix); at->Next()) {
     if (Status s = each(text_of(at->key()), text_of(at->value())); !s) {
@@ -152,14 +149,17 @@ Status DiskLogStore::load_sequence() {
   });
   if (!status) return status;
   std::uint64_t known = 0;
-  if (must_exist_ || sequence_ > 0) {
+  if (options_.must_exist || has_loaded_ || sequence_ > 0) {
     const Result<std::uint64_t> noted = synced_.read();
-    if (!noted) return Error{noted.error().message + ". " + kDamageChoices};
+    if (!noted) return noted.error();
     known = *noted;
   }
   if (sequence_ < known) {
-    return broken("the log ends at group commit " + std::to_string(sequence_) + ", but " +
-                  std::to_string(known) + " was synced and may have been acknowledged");
+    const Error lost =
+        damage(options_.path + ": the log ends at group commit " + std::to_string(sequence_) +
+               ", but " + std::to_string(known) + " was synced and may have been acknowledged");
+    if (!options_.on_lost_end || has_loaded_) return lost;
+    options_.on_lost_end(lost);
   }
   return synced_.start(sequence_);
 }
@@ -182,7 +182,7 @@ Status DiskLogStore::load_last_index(leveldb::Iterator& at, const ReplicaKey& wh
 
 Status DiskLogStore::load() {
   if (Status s = load_sequence(); !s) return s;
-  must_exist_ = true;
+  has_loaded_ = true;
   StoredLogs logs;
   Graves graves;
   const auto on_base = [&logs](std::string_view key, std::string_view value) {
@@ -223,9 +223,7 @@ Status DiskLogStore::load() {
   if (Status s = for_each(Tag::kHardState, on_hard_state); !s) return s;
   if (Status s = for_each(Tag::kMeta, on_meta); !s) return s;
   if (Status s = for_each(Tag::kGarbage, on_garbage); !s) return s;
-  leveldb::ReadOptions read;
-  read.verify_checksums = true;
-  const std::unique_ptr<leveldb::Iterator> at(database_->db().NewIterator(read));
+  const std::unique_ptr<leveldb::Iterator> at(database_->db().NewIterator(checked_read()));
   for (auto& [who, log] : logs) {
     if (Status s = load_last_index(*at, who, log); !s) return s;
   }
@@ -262,6 +260,12 @@ Status DiskLogStore::commit(const WriteSet& set, std::uint64_t deletes) {
   // commit adds, so that they cannot pile up.
   if (counters_.garbage_entries > 0) builder.delete_garbage(deletes + 2 * builder.entries());
   leveldb::WriteBatch& batch = builder.finish(sequence_ + 1);
+  const bool votes = std::ranges::any_of(set.replicas, [this](const ReplicaWrite& write) {
+    const auto old = logs_.find(write.who);
+    const HardState before = old == logs_.end() ? HardState{} : old->second.log.hard_state;
+    return write.hard_state &&
+           (write.hard_state->term != before.term || write.hard_state->vote != before.vote);
+  });
   hide_replaced(builder);
   if (Status s = database_->write(batch, true); !s) return s;
   ++sequence_;
@@ -273,13 +277,12 @@ Status DiskLogStore::commit(const WriteSet& set, std::uint64_t deletes) {
     counters_.deleted_entries += builder.deleted();
     counters_.bytes += batch.ApproximateSize();
   }
-  if (sequence_ - synced_.noted() >= options_.note_every) return note();
-  return {};
+  if (Status s = synced_.note(sequence_); !s) return database_->poison(s.error());
+  return votes || synced_.unsynced() >= options_.note_every ? sync_note() : Status();
 }
 
-Status DiskLogStore::note() {
-  if (synced_.noted() == sequence_) return {};
-  if (Status s = synced_.note(sequence_); !s) return database_->poison(s.error());
+Status DiskLogStore::sync_note() {
+  if (Status s = synced_.sync(); !s) return database_->poison(s.error());
   return {};
 }
 
@@ -347,9 +350,7 @@ Result<std::vector<LogEntry>> DiskLogStore::entries(const ReplicaKey& who, std::
     if (found == logs_.end() || from <= found->second.log.base.index) return result;
     to = std::min(to, found->second.log.last_index + 1);
     if (from >= to) return result;
-    leveldb::ReadOptions read;
-    read.verify_checksums = true;
-    at.reset(database_->db().NewIterator(read));
+    at.reset(database_->db().NewIterator(checked_read()));
   }
   std::uint64_t bytes = 0;
   std::uint64_t index = from;

@@ -6,10 +6,12 @@
 // not scan LevelDB's tombstones.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "kv/store/file_system.h"
 #include "kv/store/log_store.h"
+#include "kv/store/open_mode.h"
 
 namespace skald::store {
 
@@ -18,15 +20,17 @@ struct DiskLogOptions {
   std::string path;
   bool must_exist = false;
   std::size_t write_buffer_bytes = 64 << 20;
-  /// The number of the latest commit is written to the ".synced" file once per this many commits,
-  /// at the cost of one extra sync. If the end of the log is lost, up to this many missing commits
-  /// can go unnoticed.
+  /// The ".synced" file is synced after this many commits, after one with a new term or vote, and
+  /// when the log is idle.
   std::uint64_t note_every = 256;
   /// Each commit deletes up to this many truncated entries, plus twice as many as it appends.
   std::uint64_t deletes_per_commit = 512;
-  bool verify_tables = true;
+  OpenMode mode{};
   bool hold_background = false;
   std::size_t table_bytes = 32 << 20;
+  /// If set, a log that has lost its end opens all the same, and this is told of the loss. Only for
+  /// a node without peers: one that has forgotten votes and acks must not give new ones.
+  std::function<void(const Error&)> on_lost_end{};
 };
 
 Result<std::unique_ptr<LogStore>> open_disk_log(FileSystem& files, DiskLogOptions options);

@@ -101,10 +101,9 @@ class Engine {
   /// The bytes of erased records that have left the disk so far without a compaction.
   virtual std::uint64_t freed_bytes() { return 0; }
 
-  /// True while some files that existed when the engine was opened are not yet checked for damage.
-  virtual bool has_unverified() const { return false; }
-  /// Checks one unverified file. Blocks. Fails only if the file is damaged.
-  virtual Status verify_next() { return {}; }
+  /// The first damage that any call has met, on any thread. So a reader that gives up hides
+  /// nothing.
+  virtual Status soundness() const = 0;
 
   virtual Status status() const = 0;
   /// Closes and reopens the engine, which may lose unflushed writes. Fails while cursors or

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 
 namespace skald::store {
@@ -12,11 +13,28 @@ Error io_error(const std::string& path, std::string_view action, std::int64_t co
                " failed: " + std::strerror(static_cast<int>(-code))};
 }
 
+/// File systems with checksums report them as EIO, EBADMSG or EUCLEAN.
+bool means_damage(std::int64_t code) {
+  return code == -ENOENT || code == -EIO || code == -EBADMSG || code == -EUCLEAN;
+}
+
+Error read_error(const std::string& path, std::int64_t code) {
+  return {code == -ENOENT ? path + ": missing" : io_error(path, "read", code).message,
+          means_damage(code)};
+}
+
+std::uint64_t number_in(std::string_view name) {
+  std::uint64_t n = 0;
+  std::from_chars(name.data(), name.data() + name.size(), n);
+  return n;
+}
+
 /// Compares the message text, because LevelDB does not pass errno on.
 bool is_refusal_of_disk(const Error& error) {
-  return std::ranges::any_of(std::array{ENOSPC, EDQUOT, EIO}, [&error](int code) {
-    return error.message.ends_with(std::strerror(code));
-  });
+  return !error.is_damage &&
+         std::ranges::any_of(std::array{ENOSPC, EDQUOT, EIO}, [&error](int code) {
+           return error.message.ends_with(std::strerror(code));
+         });
 }
 
 std::string directory_of(const std::string& path) {
@@ -27,9 +45,9 @@ std::string directory_of(const std::string& path) {
 
 std::int64_t read_fully(FileSystem& files, int file, std::uint64_t offset, std::span<char> into) {
   std::size_t have = 0;
-  while (have < into.size()) {
+  for (int retries = 2; have < into.size();) {
     const std::int64_t n = files.read_at(file, offset + have, into.subspan(have));
-    if (n == -EINTR) continue;
+    if (n == -EINTR || (n == -EIO && retries-- > 0)) continue;
     if (n < 0) return n;
     if (n == 0) break;
     have += static_cast<std::size_t>(n);
@@ -48,15 +66,19 @@ int write_fully(FileSystem& files, int file, std::string_view data) {
 }
 
 Result<std::string> read_file(FileSystem& files, const std::string& path) {
-  const std::int64_t size = files.size(path);
-  if (size < 0) return io_error(path, "open", size);
   const int file = files.open_read(path);
-  if (file < 0) return io_error(path, "open", file);
-  std::string content(static_cast<std::size_t>(size), '\0');
-  const std::int64_t n = read_fully(files, file, 0, content);
+  if (file < 0) return read_error(path, file);
+  std::string content(static_cast<std::size_t>(std::max<std::int64_t>(files.size(path), 0)) + 1,
+                      '\0');
+  std::size_t have = 0;
+  std::int64_t got = 0;
+  // The file may have grown meanwhile.
+  while ((got = read_fully(files, file, have, std::span(content).subspan(have))) >= 0 &&
+         (have += static_cast<std::size_t>(got)) == content.size())
+    content.resize(have + (64 << 10));
   files.close(file);
-  if (n < 0) return io_error(path, "read", n);
-  content.resize(static_cast<std::size_t>(n));
+  if (got < 0) return read_error(path, got);
+  content.resize(have);
   return content;
 }
 

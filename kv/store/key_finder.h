@@ -24,9 +24,7 @@ class KeyFinder {
     const leveldb::Slice wanted(key.data(), key.size());
     const auto is_before = [&] { return at_->Valid() && at_->key().compare(wanted) < 0; };
     if (!at_) {
-      leveldb::ReadOptions checked;
-      checked.verify_checksums = true;
-      at_.reset(database_.db().NewIterator(checked));
+      at_.reset(database_.db().NewIterator(checked_read()));
     }
     if (last_.empty() || key < last_) at_->Seek(wanted);
     last_ = key;

@@ -12,7 +12,7 @@ namespace skald::store {
 namespace {
 
 constexpr std::size_t kRecord = 12;
-constexpr std::size_t kLongest = 1024 * kRecord;
+constexpr std::size_t kLongest = 8192 * kRecord;
 
 std::string encode(std::uint64_t sequence) {
   std::string out;
@@ -49,7 +49,7 @@ Result<std::uint64_t> LastSynced::read() const {
     const auto sequence = decode(std::string_view(*content).substr(at, kRecord));
     if (sequence.has_value()) highest = std::max(highest.value_or(0), *sequence);
   }
-  if (!highest.has_value()) return Error{path_ + ": damaged: no valid record"};
+  if (!highest.has_value()) return damage(path_ + ": damaged: no valid record");
   return *highest;
 }
 
@@ -65,18 +65,29 @@ Status LastSynced::start(std::uint64_t sequence) {
   if (result == 0) result = files_.sync_directory(directory_of(path_));
   if (result < 0) return io_error(path_, "write", result);
   bytes_ = kRecord;
-  noted_ = sequence;
+  unsynced_ = 0;
   return {};
 }
 
 Status LastSynced::note(std::uint64_t sequence) {
   if (bytes_ >= kLongest) return start(sequence);
-  int result = write_fully(files_, file_, encode(sequence));
-  if (result == 0) result = files_.sync(file_);
-  if (result < 0) return io_error(path_, "write", result);
+  if (const int result = write_fully(files_, file_, encode(sequence)); result < 0)
+    return io_error(path_, "write", result);
   bytes_ += kRecord;
-  noted_ = sequence;
+  ++unsynced_;
   return {};
+}
+
+Status LastSynced::sync() {
+  const int result = std::exchange(unsynced_, 0) == 0 ? 0 : files_.sync(file_);
+  return result < 0 ? Status(io_error(path_, "write", result)) : Status();
+}
+
+bool LastSynced::is_sound(std::string_view content) {
+  for (std::size_t at = 0; at < content.size(); at += kRecord) {
+    if (!decode(content.substr(at, kRecord))) return false;
+  }
+  return true;
 }
 
 }  // namespace skald::store

@@ -1,9 +1,8 @@
-// A file beside the log database that holds the number of a recently synced group commit. If the
-// log ends before that commit, acknowledged writes have been lost, for example because a file was
-// deleted or truncated.
+// A file beside the log database that holds the number of the last synced group commit. If the log
+// ends before that commit, acknowledged writes have been lost. Any other bad end is a torn write.
 //
-// Its records are appended and synced now and then, not with each commit. So it names a commit that
-// was durable, but perhaps not the last one.
+// Each commit appends its number before it is acknowledged, but the file is synced only now and
+// then. So after a power cut it may name an earlier commit.
 #pragma once
 
 #include "config/base/result.h"
@@ -23,11 +22,14 @@ class LastSynced {
   Result<std::uint64_t> read() const;
   /// Atomically replaces the file with a new one that holds only `sequence`.
   Status start(std::uint64_t sequence);
-  /// Appends the commit number `sequence` to the file, and syncs it. Requires: start() has
-  /// succeeded.
+  /// Appends the commit number `sequence` to the file. Requires: start() has succeeded.
   Status note(std::uint64_t sequence);
+  Status sync();
 
-  std::uint64_t noted() const { return noted_; }
+  /// The numbers that were noted since the last sync.
+  std::uint64_t unsynced() const { return unsynced_; }
+  /// True if all records in `content` are valid.
+  static bool is_sound(std::string_view content);
 
  private:
   void close();
@@ -36,7 +38,7 @@ class LastSynced {
   const std::string path_;
   std::size_t bytes_ = 0;
   int file_ = -1;
-  std::uint64_t noted_ = 0;
+  std::uint64_t unsynced_ = 0;
 };
 
 }  // namespace skald::store

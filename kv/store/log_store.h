@@ -10,7 +10,7 @@
 //
 // Threads:
 // * Only one thread at a time may call `append`, `collect_garbage` and `note_idle`.
-// * Any thread may call `entries`, `compact`, `status` and `counters`.
+// * Any thread may call `entries`, `compact`, `status`, `soundness` and `counters`.
 // * `reopen` and the destructor must not overlap with any other call.
 #pragma once
 
@@ -51,12 +51,13 @@ class LogStore {
   /// meanwhile.
   virtual Status compact() = 0;
 
-  /// Call this after a moment without appends. It records the last commit's number in a separate
-  /// file, so that the next start notices if the end of the log was lost.
+  /// Call this after a moment without appends. It syncs the last commit's number (last_synced.h).
   virtual Status note_idle() = 0;
 
   /// Ok, or the failure that has made the store unusable until reopen().
   virtual Status status() const = 0;
+  /// The first damage that any call has met.
+  virtual Status soundness() const { return {}; }
   /// Closes, reopens and recovers the database. If that fails, the store stays unusable and reports
   /// the new error.
   virtual Status reopen() = 0;

@@ -14,15 +14,19 @@ class MemoryEngine::Snapshot final : public EngineSnapshot {
 
 class MemoryEngine::Cursor final : public EngineCursor {
  public:
-  explicit Cursor(std::shared_ptr<const Map> map) : map_(std::move(map)), at_(map_->end()) {}
+  Cursor(MemoryEngine& engine, std::shared_ptr<const Map> map)
+      : engine_(engine), map_(std::move(map)), at_(map_->end()) {}
   void seek(std::string_view key) override { at_ = map_->lower_bound(key); }
   void next() override { ++at_; }
-  bool valid() const override { return at_ != map_->end(); }
+  bool valid() const override { return at_ != map_->end() && status(); }
   std::string_view key() const override { return at_->first; }
   std::string_view value() const override { return at_->second; }
-  Status status() const override { return {}; }
+  Status status() const override {
+    return at_ == map_->end() ? Status() : engine_.check(at_->first);
+  }
 
  private:
+  MemoryEngine& engine_;
   const std::shared_ptr<const Map> map_;
   Map::const_iterator at_;
 };
@@ -56,6 +60,7 @@ std::optional<std::string> MemoryEngine::put(Map& map, const std::string& key,
 
 void MemoryEngine::crash(std::uint64_t kept) {
   SKALD_ASSERT(may_fail_);
+  soundness_ = {};
   Map& map = writable();
   while (undo_.size() > kept) {
     for (auto undo = undo_.back().rbegin(); undo != undo_.back().rend(); ++undo) {
@@ -72,9 +77,15 @@ void MemoryEngine::refuse_reopen(std::optional<Error> reason) {
   refuse_reopen_ = std::move(reason);
 }
 
+Status MemoryEngine::check(std::string_view key) {
+  if (!rotten_ || key < rotten_->first || key > rotten_->second) return {};
+  return soundness_ = Error{"a block is damaged", true};
+}
+
 bool MemoryEngine::fails() {
   if (status_.ok() && fail_next_.has_value()) {
     status_ = *std::exchange(fail_next_, std::nullopt);
+    if (status_.error().is_damage) soundness_ = status_;
   }
   return !status_.ok();
 }
@@ -97,6 +108,7 @@ Result<std::optional<std::string>> MemoryEngine::get(std::string_view key) {
   if (!status_.ok()) return status_.error();
   const auto found = map_->find(key);
   if (found == map_->end()) return std::optional<std::string>();
+  if (Status s = check(key); !s) return s.error();
   return std::optional(found->second);
 }
 
@@ -108,7 +120,7 @@ Result<std::unique_ptr<EngineCursor>> MemoryEngine::cursor(const EngineSnapshot*
   if (!status_.ok()) return status_.error();
   std::shared_ptr<const Map> map = map_;
   if (snapshot != nullptr) map = static_cast<const Snapshot*>(snapshot)->map;
-  return std::unique_ptr<EngineCursor>(std::make_unique<Cursor>(std::move(map)));
+  return std::unique_ptr<EngineCursor>(std::make_unique<Cursor>(*this, std::move(map)));
 }
 
 Status MemoryEngine::flush() {

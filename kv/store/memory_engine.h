@@ -26,6 +26,9 @@ class MemoryEngine final : public Engine {
   /// Makes `reopen` fail with `reason` from now on; nullopt makes it work again.
   void refuse_reopen(std::optional<Error> reason);
 
+  /// Simulates a bad block: from now on, reads of the records in [begin, end] fail as damage.
+  void rot(std::string begin, std::string end) { rotten_ = {std::move(begin), std::move(end)}; }
+
   Status apply(std::vector<WriteView> writes) override;
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::shared_ptr<EngineSnapshot> snapshot() override;
@@ -35,6 +38,7 @@ class MemoryEngine final : public Engine {
   std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) override;
   std::uint64_t memory_bytes() override { return bytes_; }
   Status status() const override;
+  Status soundness() const override { return soundness_; }
   Status reopen() override;
 
  private:
@@ -46,6 +50,7 @@ class MemoryEngine final : public Engine {
   std::optional<std::string> put(Map& map, const std::string& key,
                                  const std::optional<std::string>& value);
   bool fails();
+  Status check(std::string_view key);
 
   const bool may_fail_;
   // The keys and values. A write copies the map first if a cursor or snapshot shares it.
@@ -54,6 +59,8 @@ class MemoryEngine final : public Engine {
   // For each apply() since the last flush, the writes that undo it.
   std::vector<std::vector<EngineWrite>> undo_;
   Status status_;
+  Status soundness_;
+  std::optional<std::pair<std::string, std::string>> rotten_;
   std::optional<Error> fail_next_;
   std::optional<Error> refuse_reopen_;
 };

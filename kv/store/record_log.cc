@@ -1,11 +1,14 @@
 #include "kv/store/record_log.h"
 
 #include <algorithm>
-#include <charconv>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "kv/store/crc32c.h"
 #include "kv/store/files.h"
+#include "kv/store/leveldb_coding.h"
+#include "kv/store/manifest.h"
 
 namespace skald::store {
 namespace {
@@ -17,18 +20,7 @@ constexpr unsigned kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4;
 /// A generous upper bound on the number of writes in one torn batch.
 constexpr std::uint64_t kSequenceSlack = std::uint64_t{1} << 24;
 
-std::uint64_t little_endian(std::string_view bytes) {
-  std::uint64_t v = 0;
-  for (std::size_t i = bytes.size(); i > 0; --i) {
-    v = (v << 8) | static_cast<unsigned char>(bytes[i - 1]);
-  }
-  return v;
-}
-
-std::uint32_t masked_crc(std::string_view bytes) {
-  const std::uint32_t crc = crc32c(bytes);
-  return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
-}
+std::uint32_t masked_crc(std::string_view bytes) { return masked(crc32c(bytes)); }
 
 struct Fragment {
   unsigned type = 0;
@@ -74,12 +66,6 @@ bool later_record_exists(std::string_view log, std::size_t from, RecordLogKind k
   return false;
 }
 
-std::uint64_t number_in(std::string_view name) {
-  std::uint64_t n = 0;
-  std::from_chars(name.data(), name.data() + name.size(), n);
-  return n;
-}
-
 Status mend(FileSystem& files, const std::string& path, RecordLogKind kind) {
   const Result<std::string> content = read_file(files, path);
   if (!content) return content.error();
@@ -92,8 +78,19 @@ Status mend(FileSystem& files, const std::string& path, RecordLogKind kind) {
     case RecordLogState::Kind::kDamaged:
       break;
   }
-  return Error{path + ": damaged after byte " + std::to_string(state.good_bytes) +
-               ", in records that had been acknowledged (later ones are intact)"};
+  return damage(path + ": damaged after byte " + std::to_string(state.good_bytes) +
+                ", in records that had been acknowledged (later ones are intact)");
+}
+
+/// Fails unless `newer` begins with the batch after the last one of `older`. LevelDB would take an
+/// end of zeros for unused space.
+Status check_follows(FileSystem& files, const std::string& older, const std::string& newer) {
+  const Result<std::string> before = read_file(files, older), after = read_file(files, newer);
+  if (!before || !after) return before ? after.error() : before.error();
+  const std::optional<Fragment> first = fragment_at(*after, 0);
+  const std::uint64_t end = inspect_record_log(*before, RecordLogKind::kBatches).next_sequence;
+  if (!first || end == 0 || little_endian(first->payload.substr(0, 8)) <= end) return {};
+  return damage(older + ": its end is lost, though " + newer + " goes on");
 }
 
 void put_little_endian(std::string& out, std::uint64_t value, std::size_t bytes) {
@@ -118,7 +115,9 @@ RecordLogState inspect_record_log(std::string_view log, RecordLogKind kind) {
     const std::optional<Fragment> found = fragment_at(log, at);
     if (!found.has_value() || starts_record(*found) == in_record) {
       const bool later = later_record_exists(log, at, kind, sequence);
-      return {.kind = later ? Kind::kDamaged : Kind::kTorn, .good_bytes = good};
+      return {.kind = later ? Kind::kDamaged : Kind::kTorn,
+              .good_bytes = good,
+              .next_sequence = sequence};
     }
     if (starts_record(*found)) record_sequence = next_sequence(found->payload);
     in_record = found->type == kFirst || found->type == kMiddle;
@@ -128,37 +127,49 @@ RecordLogState inspect_record_log(std::string_view log, RecordLogKind kind) {
       sequence = record_sequence;
     }
   }
-  return {.kind = good < log.size() && in_record ? Kind::kTorn : Kind::kClean, .good_bytes = good};
+  return {.kind = good < log.size() && in_record ? Kind::kTorn : Kind::kClean,
+          .good_bytes = good,
+          .next_sequence = sequence};
 }
 
-Status mend_record_logs(FileSystem& files, const std::string& database) {
-  std::vector<std::string> names;
-  const int listed = files.list(database, names);
-  if (listed < 0) return io_error(database, "list", listed);
-  std::string newest;
-  for (const std::string& name : names) {
-    if (name.ends_with(".log") && number_in(name) >= number_in(newest)) newest = name;
-  }
-  if (!newest.empty()) {
-    if (Status s = mend(files, database + "/" + newest, RecordLogKind::kBatches); !s) return s;
-  }
-  const std::string current = database + "/CURRENT";
-  if (!files.exists(current)) return {};
-  const Result<std::string> manifest = read_file(files, current);
+Status mend_record_logs(FileSystem& files, const std::string& database, bool has_logs) {
+  const Result<std::string> path = current_manifest(files, database);
+  if (!path) return path.error();
+  if (Status s = mend(files, *path, RecordLogKind::kManifest); !s || !has_logs) return s;
+  const Result<std::string> manifest = read_file(files, *path);
   if (!manifest) return manifest.error();
-  if (!manifest->ends_with('\n')) return Error{current + ": damaged: no line end"};
-  const std::string path = database + "/" + manifest->substr(0, manifest->size() - 1);
-  if (!files.exists(path)) return Error{path + ": missing (" + current + " names it)"};
-  return mend(files, path, RecordLogKind::kManifest);
+  const std::uint64_t first = read_manifest(*manifest).log;
+  std::vector<std::string> names;
+  if (const int listed = files.list(database, names); listed < 0)
+    return io_error(database, "list", listed);
+  std::map<std::uint64_t, std::string> logs;
+  for (const std::string& name : names) {
+    if (name.ends_with(".log") && number_in(name) >= first)
+      logs[number_in(name)] = database + "/" + name;
+  }
+  // LevelDB would replay the later ones, and leave a hole.
+  if (first != 0 && !logs.contains(first))
+    return damage(numbered_path(database, first, ".log") + ": missing, unless the end of " + *path +
+                  " is lost");
+  for (auto at = logs.begin(); at != logs.end(); ++at) {
+    if (std::next(at) == logs.end()) return mend(files, at->second, RecordLogKind::kBatches);
+    if (Status s = check_follows(files, at->second, std::next(at)->second); !s) return s;
+  }
+  return {};
 }
 
 std::vector<std::string> records_of(std::string_view log) {
   std::vector<std::string> records;
+  std::optional<std::string> begun;
   for (std::size_t at = 0; at < log.size();) {
     const std::optional<Fragment> found = fragment_at(log, at);
-    if (found && starts_record(*found)) records.emplace_back();
-    if (found) records.back() += found->payload;
-    at = found ? found->end : at + 1;  // the end of a block is padded
+    at = found ? found->end : at - at % kBlock + kBlock;
+    if (!found) begun.reset();
+    if (found && starts_record(*found)) begun.emplace();
+    if (!begun) continue;
+    *begun += found->payload;
+    if (found->type == kFull || found->type == kLast)
+      records.push_back(*std::exchange(begun, std::nullopt));
   }
   return records;
 }

@@ -7,7 +7,7 @@
 //
 // Skald syncs each batch before it writes the next, so only the last batch can be torn. Unreadable
 // bytes are therefore damage if a valid batch follows them. Damage within the last batch looks like
-// a torn tail, and goes undetected (design.md section 6).
+// a torn tail; last_synced.h tells the two apart.
 //
 // The format is LevelDB's: 32 KiB blocks of {masked crc32c, length, type, payload}.
 #pragma once
@@ -29,6 +29,7 @@ struct RecordLogState {
   Kind kind = Kind::kClean;
   /// End of the last complete record before the tear or damage.
   std::uint64_t good_bytes = 0;
+  std::uint64_t next_sequence = 0;  ///< of the batch that should follow there; 0: unknown
 };
 
 /// The kind of file to inspect. In a write-ahead log (kBatches), a record found after unreadable
@@ -38,11 +39,12 @@ enum class RecordLogKind : std::uint8_t { kBatches, kManifest };
 
 RecordLogState inspect_record_log(std::string_view content, RecordLogKind kind);
 
-/// Inspects the newest write-ahead log and the current MANIFEST of a closed database, and cuts off
+/// Inspects the current MANIFEST of a closed database and, if it `has_logs`, those. Cuts off
 /// a torn tail, durably. Damage is an Error that names the file.
-Status mend_record_logs(FileSystem& files, const std::string& database);
+Status mend_record_logs(FileSystem& files, const std::string& database, bool has_logs);
 
-/// Requires: `log` has only good bytes (RecordLogState).
+/// The complete records. After bad bytes it goes on with the next block, because only there can a
+/// fragment not be a part of some payload.
 std::vector<std::string> records_of(std::string_view log);
 void append_record(std::string& log, std::string_view record);
 /// The size of the record with which a log of `size` bytes ends at the same place in a block as one

@@ -11,8 +11,7 @@
 namespace skald::store {
 
 /// Checks that the log reaches back to the data's applied index, which counts as 0 if `data` is
-/// absent. A gap means that flushed data has been lost, and gives an Error for the operator. If the
-/// range has other voters, the caller can recover by destroying the replica and rejoining.
+/// absent. A gap means that flushed data has been lost, which is damage.
 Status check_replayable(const ReplicaKey& who, const std::string& store_name, const ReplicaLog& log,
                         const std::optional<Applied>& data);
 

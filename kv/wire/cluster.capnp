@@ -35,6 +35,17 @@ struct Store {
   loggedMibPerS @4 :UInt32 = 0xffffffff;  # a build without this field always spreads the leaders
   freeDisk @5 :UInt64 = 0x100000000000000;
   freeMemory @6 :UInt64 = 0x100000000000000;
+  condition @7 :UInt8;
+  scrubbedMs @8 :UInt64;
+  digests @9 :List(RangeDigest);
+}
+
+struct RangeDigest {
+  range @0 :UInt64;
+  scrubMs @1 :UInt64;
+  index @2 :UInt64;
+  hash @3 :UInt32;
+  holders @4 :List(UInt64);
 }
 
 struct Replica {

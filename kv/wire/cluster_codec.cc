@@ -70,6 +70,18 @@ std::string encode(const landscape::StoreAnnouncement& store) {
   to.setHasCaughtUp(store.has_caught_up);
   to.setLoggedMibPerS(store.logged_mib_per_s);
   to.setHasSlowDisk(store.has_slow_disk);
+  to.setCondition(static_cast<std::uint8_t>(store.condition));
+  to.setScrubbedMs(store.scrubbed_ms);
+  auto digests = to.initDigests(static_cast<unsigned>(store.digests.size()));
+  for (unsigned i = 0; i < digests.size(); ++i) {
+    const landscape::Digest& digest = store.digests[i];
+    digests[i].setRange(digest.range.value);
+    digests[i].setScrubMs(digest.scrub_ms);
+    digests[i].setIndex(digest.index);
+    digests[i].setHash(digest.hash);
+    auto holders = digests[i].initHolders(static_cast<unsigned>(digest.holders.size()));
+    for (unsigned k = 0; k < holders.size(); ++k) holders.set(k, digest.holders[k].value);
+  }
   auto empty = to.initEmpty(static_cast<unsigned>(store.empty.size()));
   for (unsigned i = 0; i < empty.size(); ++i) empty.set(i, store.empty[i].value);
   return to_bytes(message);
@@ -90,6 +102,14 @@ Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes) {
           store.replicas.push_back({std::move(*range), one.getLeads(), one.getTerm(), weight});
         }
         for (const std::uint64_t range : from.getEmpty()) store.empty.push_back(RangeId{range});
+        store.condition = static_cast<landscape::Condition>(from.getCondition());
+        store.scrubbed_ms = from.getScrubbedMs();
+        for (const auto one : from.getDigests()) {
+          store.digests.push_back(
+              {RangeId{one.getRange()}, one.getScrubMs(), one.getIndex(), one.getHash()});
+          for (const std::uint64_t holder : one.getHolders())
+            store.digests.back().holders.push_back(range::StoreId{holder});
+        }
         return store;
       });
 }

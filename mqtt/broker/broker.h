@@ -75,7 +75,9 @@ class Broker final : public ConnectionHost {
 
   /// Starts or ends a drain: see Drain::set(). The node's own clients are still admitted, and may
   /// stay.
-  void set_drain(std::uint32_t rate, bool node_stops = false) { drain_.set(rate, node_stops); }
+  void set_drain(std::uint32_t rate, Drain::Cause cause = Drain::Cause::command) {
+    drain_.set(rate, cause);
+  }
   /// Disconnects up to `count` clients, so that they move to other nodes. `why` must be a string
   /// literal.
   void send_away(std::size_t count, const char* why);

@@ -23,10 +23,7 @@ std::vector<std::string> why_not_ready(const State& state) {
   std::vector<std::string> why;
   // A full node stays ready, because consumers must get in to make room.
   if (state.disk_full && state.cannot_commit) why.emplace_back("the disk refuses writes");
-  if (state.is_drained()) {
-    why.emplace_back(state.is_leaving ? "this node is stopping"
-                                      : "an operator is draining this node");
-  }
+  if (state.is_drained()) why.emplace_back(state.why_drained());
   if (state.readiness == Readiness::lacks_seats) {
     why.emplace_back(
         "this node waits to become a voter and for its copies to catch up; see `skald ctl ranges` "
@@ -84,6 +81,8 @@ void Lifecycle::decided() {
   if (start_.cluster && start_.cluster != status_.cluster) {
     return steps_.push_back(Step::empty_directory);
   }
+  if (start_.lacks_log && SKALD_GUARD(Guard::kLostLogNeverVotes))
+    return steps_.push_back(Step::settle);
   state_.founds = status_.founds && !start_.has_stores;
   enter(Phase::opening, kStores, 0);
   steps_ = {state_.founds ? Step::begin_founding : Step::settle, Step::open_stores};
@@ -178,8 +177,21 @@ void Lifecycle::handed_over() {
   go_on();
 }
 
+void Lifecycle::end_if_damaged() {
+  const Phase phase = state_.phase;
+  const bool may_end = steps_.empty() && !is_ending_ && !state_.is_leaving &&
+                       (phase < Phase::opening_listeners || phase == Phase::serving);
+  const bool cannot_start =
+      !start_.is_clustered && !state_.has_loops() && health_.is_damaged && health_.disk_fails;
+  if (!may_end || (!status_.successor && !cannot_start)) return;
+  is_ending_ = true;
+  steps_ = {cannot_start ? Step::give_up : Step::rebuild};
+}
+
 /// Moves on to the next phase if the current one has completed or timed out.
 void Lifecycle::go_on() {
+  end_if_damaged();
+  if (is_ending_ && !state_.has_loops()) return;
   const bool is_late = now_us_ >= give_up_us_;
   if (state_.phase == Phase::waiting_for_voters) {
     // A removed node never serves, because it could form a majority with other removed nodes.

@@ -27,7 +27,10 @@ enum class Step : std::uint8_t {
   /// Empty the data directory and start again. This happens when a node leaves its own unused
   /// single-node cluster to join another cluster.
   empty_directory,
-  give_up,         ///< exit, because no cluster was found or this release is too old
+  /// Stop, call DataDirectory::rebuild() with successor(), and start again.
+  rebuild,
+  /// Exit, because no cluster was found, this release is too old, or a node alone is damaged.
+  give_up,
   begin_founding,  ///< call DataDirectory::begin_founding()
   settle,  ///< Record the cluster on disk (DataDirectory::join()), before other nodes are told.
   open_stores,  ///< open the stores, then call stores_opened()
@@ -53,6 +56,9 @@ struct Start {
   ClusterId cluster;             ///< the cluster that the node's data belongs to; 0: none
   bool has_stores = false;       ///< the data directory has been used before
   std::uint32_t time_scale = 1;  ///< tick() time runs slower than real time by this factor
+  /// Its log or its identity is damaged. It may have forgotten votes and acks, so it opens no
+  /// store.
+  bool lacks_log = false;
 };
 
 /// External conditions that the shell samples five times a second, and every kStartPollMs
@@ -62,6 +68,7 @@ struct Health {
   bool disk_fails = false;
   bool disk_is_low = false;
   bool quorums_stay = true;  ///< quorums remain after all stopping nodes have gone
+  bool is_damaged = false;
 };
 
 class Lifecycle {
@@ -99,6 +106,7 @@ class Lifecycle {
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
   const State& state() const { return state_; }
   ClusterId cluster() const { return status_.cluster; }
+  NodeId successor() const { return status_.successor; }
   std::uint64_t newest_stamp_us() const { return stamp_us_; }
   /// The reason why this serving node needs a new liveness epoch, for the log. Null if it needs
   /// none.
@@ -108,6 +116,7 @@ class Lifecycle {
   void decided();
   void enter(Phase phase, std::size_t answers, std::uint64_t timeout_us);
   void go_on();
+  void end_if_damaged();
   Readiness readiness();
 
   const Start start_;
@@ -125,6 +134,7 @@ class Lifecycle {
   EpochNumber ended_;
   std::uint64_t stamp_us_ = 0;
   bool has_epoch_ended_ = false;
+  bool is_ending_ = false;  // because of damage
 };
 
 }  // namespace skald::node

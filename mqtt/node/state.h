@@ -55,6 +55,8 @@ struct State {
   bool cannot_commit : 1 = false;
   /// The node was told to stop, and drains itself first.
   bool is_leaving : 1 = false;
+  /// It drains itself, because its disk hangs or is damaged.
+  bool has_bad_disk : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
   /// has_stores() is true if the store actors exist, and has_loops() if the loops run.
@@ -64,6 +66,24 @@ struct State {
   /// node is addressed to an earlier epoch.
   bool has_epoch() const { return phase >= Phase::ending_last_epoch; }
   bool is_drained() const { return drain_rate != broker::Drain::kOff; }
+  /// The state that loops and probes go by; see cluster::Ready::sheds_clients.
+  State with_bad_disk(bool sheds_clients) const {
+    constexpr std::uint32_t kClientsPerS = 1000;
+    State state = *this;
+    state.has_bad_disk = sheds_clients && !is_leaving;
+    if (state.has_bad_disk) state.drain_rate = kClientsPerS;
+    return state;
+  }
+  /// The reason for the drain, for operators.
+  const char* why_drained() const {
+    return is_leaving     ? "this node is stopping"
+           : has_bad_disk ? "the disk of this node hangs, or is damaged"
+                          : "an operator is draining this node";
+  }
+  broker::Drain::Cause drain_cause() const {
+    using enum broker::Drain::Cause;
+    return is_leaving ? stop : has_bad_disk ? disk : command;
+  }
   /// True if the other nodes store only what this one has room for (tenant::StorageBudgets).
   bool limits_room() const { return !is_drained() && !cannot_commit && phase != Phase::removed; }
 };

@@ -19,7 +19,7 @@ void add_service(const std::string& name, const Readings& now, Symptoms& to) {
     if (silent_ms >= kHangsMs) to.add(Kind::thread_hangs, {}, name, thread + " does not answer");
   }
   if (state.is_leaving) return;
-  if (state.is_drained())
+  if (state.is_drained() && !state.has_bad_disk)
     to.add(Kind::node_drained, {}, name, "it sends its clients to other nodes");
   if (!state.has_loops()) {
     to.add(Kind::node_not_serving, {}, name,
@@ -42,7 +42,12 @@ void add_disk(const std::string& name, const Readings::Disk& before, const Readi
     to.add(Kind::disk_hangs, {}, name,
            which + " has not finished a write for " + duration_text(disk.writing_ms / 1000));
   }
-  if (refuses) {
+  if (!disk.loss.empty()) to.add(Kind::data_lost, {}, name, disk.loss);
+  if (now.records && records::is_unconfirmed(*now.records))
+    to.add(Kind::salvage_unconfirmed, {}, "cluster", "it was restored from a salvaged directory");
+  if (!disk.damage.empty()) {
+    to.add(Kind::disk_damaged, {}, name, disk.damage);
+  } else if (refuses) {
     to.add(Kind::disk_fails, {}, name, which + " refuses writes");
   } else if (now.state.disk_full && now.state.limits_room()) {
     to.add(Kind::disk_full, {}, name, which + " has less free space than node.disk_reserve_bytes");

@@ -26,6 +26,8 @@ struct Readings {
     std::uint64_t writing_ms = 0;  ///< the duration so far of the log's present write
     std::uint64_t syncs = 0;
     std::uint64_t sync_ms = 0;  ///< of all those
+    std::string damage{};       ///< see host::DiskHealth
+    std::string loss{};
   };
   /// A sink or a bridge that runs on this node.
   struct Integration {

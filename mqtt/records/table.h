@@ -70,6 +70,12 @@ class Table {
   std::vector<std::shared_ptr<const Page>> pages_;  // none is empty
   std::array<std::size_t, kKinds.size()> counts_{};
 };
+
+/// The setting by which `skald salvage` says that records may be lost or outdated. Until an
+/// operator erases it, no client from another machine and no stored token is admitted.
+inline std::string unconfirmed_key() { return key_of(Kind::setting, "unconfirmed"); }
+inline bool is_unconfirmed(const Table& table) { return !table.find(unconfirmed_key()).empty(); }
+
 using TableRef = std::shared_ptr<const Table>;
 
 }  // namespace skald::records

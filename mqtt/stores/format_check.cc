@@ -57,10 +57,10 @@ Status check_formats(store::DataDirectory& directory, const std::string& path) {
       ": holds data in a format from before Skald 1.0.0, and was left as it is. Start Skald 1.0.0 "
       "on it, run `skald ctl backup FILE`, and start this release with `--restore FILE` and an "
       "empty data directory"};
-  auto log = directory.open_log({});
+  auto log = directory.open_log({.path = {}, .mode = {.only_looks = true}});
   if (!log) return log.error();
   for (const StoreKind kind : kStoreKinds) {
-    auto data = directory.open_store(store_name(kind), {});
+    auto data = directory.open_store(store_name(kind), {.path = {}, .mode = {.only_looks = true}});
     if (!data) return data.error();
     for (const store::ReplicaRecord& replica : (*data)->replicas()) {
       const auto descriptor = range::decode_descriptor(replica.config);

@@ -48,7 +48,7 @@ void InboxPeers::ask(const broker::FetchMessages& wanted) {
   }
   if (!at) {
     range::Range* range = if_owned_at(service_.epoch().node, wanted.name, placement_.led_here(key));
-    ready_.fetched.push_back(fetch_messages(wanted, range, store_.data()));
+    ready_.fetched.push_back(fetch_messages(wanted, range, store_));
     return;
   }
   put({.session = wanted.session, .from = wanted.from, .at = at, .since_ms = store_.now_ms()},
@@ -202,7 +202,7 @@ void InboxPeers::hear_one(NodeId from, const inbox::FetchQuestion& question) {
                       .from = question.from,
                       .max_messages = question.max_messages,
                       .max_bytes = static_cast<std::size_t>(question.max_bytes)},
-                     if_owned_at(from, question.name, range), store_.data());
+                     if_owned_at(from, question.name, range), store_);
   send(from, inbox::FetchAnswer{question.id, std::move(fetched.messages), fetched.next,
                                 fetched.at_tail, fetched.failed});
 }

@@ -16,14 +16,6 @@
 
 namespace skald::stores {
 
-std::optional<std::string> value_of(const std::string& key, const range::Range& range,
-                                    store::DataStore& data) {
-  const auto space = store::find_space(range.applier().record().extents, key);
-  if (!space) return std::nullopt;
-  auto value = data.get(*space, key);
-  return value ? std::move(*value) : std::nullopt;
-}
-
 namespace {
 
 inbox::Deliver::Leader as_leader(const range::Range& range) {
@@ -60,6 +52,14 @@ std::string_view InboxReplica::bulk_prefix(std::string_view key) const {
   return parsed && is(parsed->tag) ? prefix : std::string_view();
 }
 
+void InboxReplica::uncompress(std::string_view key, std::string& value) const {
+  stream::Block block;
+  std::string messages;
+  if (bulk_prefix(key).ends_with(static_cast<char>(stream::Tag::block)) &&
+      stream::kFormat.read(value, block) && stream::uncompress(block, messages))
+    value = stream::kFormat.encode(kNoLevel, block);
+}
+
 void InboxReplica::requested(std::string_view command) {
   const std::uint64_t now_us = service_.node().now_us();
   if (pause_.is_on(now_us) && has_machine()) {
@@ -91,9 +91,7 @@ std::uint64_t InboxReplica::next_sweep_us() {
 /// Only the leader can find the cuts, because a state machine cannot read its store.
 void InboxReplica::add_trim(inbox::Command& command) {
   const std::uint64_t now_ms = service_.store().wall_ms();
-  const auto get = [this](const std::string& key) {
-    return value_of(key, range(), service_.store().data());
-  };
+  const auto get = [this](const std::string& key) { return service_.store().get(range(), key); };
   std::size_t cost_bytes = 0;
   for (const auto& [due_ms, prefix] : inbox_of(range()).streams().trims()) {
     if (due_ms > now_ms || cost_bytes >= stream::kTrimBytes) return;
@@ -234,7 +232,7 @@ void InboxReplica::repeat_evictions(bool to_all) {
 
 queue::BlockReader InboxReplica::blocks() {
   return queue::BlockReader(
-      [this](const std::string& key) { return value_of(key, range(), service_.store().data()); });
+      [this](const std::string& key) { return service_.store().get(range(), key); });
 }
 
 void InboxReplica::tell(const queue::Claimed& claimed, queue::BlockReader& blocks) {
@@ -335,7 +333,7 @@ broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted,
 /// Reads each message by its key. A scan would first move the store's whole write cache into
 /// LevelDB, and then walk over the deleted messages of the next session.
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
-                                       store::DataStore& data) {
+                                       host::Store& store) {
   broker::MessagesFetched fetched{.session = wanted.session, .messages = {}, .next = wanted.from};
   broker::MessagesFetched failed = fetched;
   failed.failed = true;
@@ -343,7 +341,7 @@ broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, rang
   // List one message more, to learn whether the page ends at the tail of the queue.
   const auto page = inbox_of(*range).page(wanted.name, wanted.from, wanted.max_messages + 1UL);
   if (!page) return failed;
-  const auto read = [&](const std::string& key) { return value_of(key, *range, data); };
+  const auto read = [&](const std::string& key) { return store.get(*range, key); };
   std::size_t bytes = 0;
   for (const inbox::Seq seq : page->seqs) {
     if (fetched.messages.size() >= wanted.max_messages || bytes >= wanted.max_bytes) return fetched;

@@ -35,10 +35,6 @@ inline inbox::StateMachine& inbox_of(range::Range& range) {
   return static_cast<inbox::Machine&>(range.machine()).machine();
 }
 
-/// Returns nullopt if the record is missing or unreadable.
-std::optional<std::string> value_of(const std::string& key, const range::Range& range,
-                                    store::DataStore& data);
-
 class InboxReplica final : public host::Replica {
  public:
   /// Outgoing messages produced by applying commands. All replicas of a store share one instance.
@@ -99,6 +95,7 @@ class InboxReplica final : public host::Replica {
   void proposed(const range::Reply& reply) override;
   void effect(std::string_view ticket) override;
   std::string_view bulk_prefix(std::string_view key) const override;
+  void uncompress(std::string_view key, std::string& value) const override;
   void gone() override { usage_.take_back(); }
 
   std::uint64_t next_sweep_us();
@@ -138,7 +135,7 @@ class InboxReplica final : public host::Replica {
 
 broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted, range::Range* range);
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
-                                       store::DataStore& data);
+                                       host::Store& store);
 /// Forwards a QoS 0 message to the session's connection, bypassing the Raft log.
 void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
              InboxReplica::Out& out);

@@ -54,7 +54,10 @@ Result<mqtt::PublicationRef> read_retained(host::Store& store, const retain::Ent
         retained_of(replica->range()).messages()->tries().find(entry->tenant(), entry->topic());
     if (now == nullptr || &**now != &*entry) return mqtt::PublicationRef();
     const auto value = store.data().get(*space, key);
-    if (!value) return value.error();
+    if (!value) store.has_read(value.error());
+    // A node alone serves the other messages. In a cluster, the reader moves to a sound node.
+    if (!value && value.error().is_damage && store.options().alone) return mqtt::PublicationRef();
+    if (!value) return Error{value.error().message + "; see `skald ctl problems`"};
     if (*value) return retain::decode_record(key, **value);
   }
   return Error{"the retained messages are not here now"};

@@ -81,7 +81,7 @@ void StreamReads::run(Read read, std::size_t& cost_bytes) {
   const stream::Partition* const partition = led_here(prefix);
   if (partition == nullptr) return answer({read.question.requester, {}});
   const range::Range& range = *store.placement().led_here(prefix);
-  const auto get = [&](const std::string& key) { return value_of(key, range, store.data()); };
+  const auto get = [&](const std::string& key) { return store.get(range, key); };
   stream::Fetched fetched = stream::read(*partition, fetch, get, cost_bytes);
   if (!fetched.at_end || !fetched.messages.empty() || store.now_ms() >= read.until_ms)
     return answer({read.question.requester, std::move(fetched)});

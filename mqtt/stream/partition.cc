@@ -7,6 +7,16 @@
 
 namespace skald::stream {
 
+bool is_over(const Chunk& open, const Header& header, std::size_t bytes, std::uint64_t now_ms) {
+  const auto& settings = header.declaration.settings;
+  const std::uint64_t max_bytes = settings.limits.max_bytes / settings.partitions;
+  const std::uint64_t max_age_ms = 1000ULL * settings.limits.max_age_s;
+  return open.messages > 0 &&
+         (open.first < header.kept_from ||
+          open.bytes + bytes > max_bytes / Partition::kLeastChunks ||
+          (max_age_ms != 0 && now_ms > open.first_ms + max_age_ms / Partition::kLeastChunks));
+}
+
 queue::Answer Partition::append(Step& step, const queue::Append& append,
                                 queue::RecentNumbers& recent) {
   using Result = queue::Answer::Result;
@@ -31,12 +41,7 @@ queue::Answer Partition::append(Step& step, const queue::Append& append,
 
 void Partition::store(Step& step, const queue::Intake& intake) {
   if (log_.end() < header_.gap_to) log_.skip_to(step, header_.gap_to);
-  const Chunk& open = log_.open();
-  const bool is_over =
-      open.first < header_.kept_from ||
-      open.bytes + intake.block.size() > max_bytes() / kLeastChunks ||
-      (max_age_ms() != 0 && step.now_ms > open.first_ms + max_age_ms() / kLeastChunks);
-  if (open.messages > 0 && is_over) log_.close(step);
+  if (is_over(log_.open(), header_, intake.block.size(), step.now_ms)) log_.close(step);
   const Layout layout = declaration().layout();
   std::array<std::uint32_t, queue::kMaxBlockMessages> keys;
   Reader reader(intake.block);

@@ -16,6 +16,9 @@
 
 namespace skald::stream {
 
+/// True if the open chunk must be closed before a block of `bytes` is appended.
+bool is_over(const Chunk& open, const Header& header, std::size_t bytes, std::uint64_t now_ms);
+
 class Partition {
  public:
   /// A deleted partition keeps its header for this long, so that a late Follow cannot revive it.

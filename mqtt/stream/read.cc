@@ -159,8 +159,7 @@ class Reading {
   bool take(std::uint64_t number) {
     Block one = block(number);
     if (one.is_compressed) {
-      has_failed_ |= !snappy::Uncompress(one.messages.data(), one.messages.size(), &messages_);
-      one.messages = messages_;
+      has_failed_ |= !uncompress(one, messages_);
       cost_bytes_ += messages_.size();
     }
     if (has_failed_) return false;
@@ -201,6 +200,14 @@ class Reading {
 };
 
 }  // namespace
+
+bool uncompress(Block& block, std::string& buffer) {
+  if (!block.is_compressed) return true;
+  if (!snappy::Uncompress(block.messages.data(), block.messages.size(), &buffer)) return false;
+  block.messages = buffer;
+  block.is_compressed = false;
+  return true;
+}
 
 Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes) {
   if (fetch.birth != partition.declaration().birth) return {};

@@ -22,6 +22,9 @@ using Get = absl::FunctionRef<std::optional<std::string>(const std::string& key)
 /// Adds its cost to `cost_bytes`: the size of the records read, and a little for each.
 Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes);
 
+/// If the block is compressed, makes it point to its messages in `buffer`. False if that fails.
+bool uncompress(Block& block, std::string& buffer);
+
 /// The Trims of one command read about this much.
 inline constexpr std::size_t kTrimBytes = 8 << 20;
 

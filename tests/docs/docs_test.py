@@ -26,7 +26,7 @@ PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
 ON_A_CLUSTER = {
     "newcomer": ["queues", "sinks", "backup"],
     "operator": ["machines", "maintenance", "upgrades", "replace-nodes"],
-    "disaster": ["recovery"],
+    "disaster": ["damage", "recovery"],
 }
 DATA = {"json", "yaml", "sql", "csv"}  # languages of blocks that hold no command
 

@@ -18,7 +18,7 @@ wire_tests = {
   'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
               'transport_attack_test', 'identity_attack_test'],
   'storage': ['disk_test', 'damaged_data_test', 'reopen_test', 'large_commands_test',
-              'scheduled_backups_test',
+              'scheduled_backups_test', 'salvage_test',
               'backup_test', 'zero_bytes_test', 'small_disks_test', 'lazy_writes_test'],
   'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
@@ -57,6 +57,8 @@ slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
   suite: 'wire', timeout: 300)
+test('wire-healing', python, env: python_env, suite: 'wire', timeout: 600, priority: 1,
+  args: [files('storage/healing_test.py'), skald_program], depends: slow_disk)
 spoil_log = executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
   dependencies: range)
 test('wire-halted_range', python, env: python_env, suite: 'wire', timeout: 120,

@@ -2,6 +2,7 @@
 // * `node` runs the broker.
 // * `passwd`, `cert` and `token` create password entries, node certificates and HTTP tokens.
 // * `ctl` and `console` inspect and control a running node.
+// * `salvage` saves what can be read in a damaged data directory.
 // * `import` migrates from Mosquitto.
 // * `bench` generates load.
 #include <fcntl.h>
@@ -39,6 +40,7 @@
 #include "tools/skald/empty_values.h"
 #include "tools/skald/import.h"
 #include "tools/skald/passwd.h"
+#include "tools/skald/salvage.h"
 #include "tools/skald/service_user.h"
 #include "tools/skald/token.h"
 
@@ -287,6 +289,8 @@ int main(int argc, char** argv) {
   const CLI::App* token_command = skald::tools::add_token_command(app, token);
   skald::tools::ImportArguments import;
   const CLI::App* import_command = skald::tools::add_import_command(app, import);
+  skald::tools::SalvageArguments salvage;
+  const CLI::App* salvage_command = skald::tools::add_salvage_command(app, salvage);
   skald::tools::CtlArguments ctl;
   const CLI::App* ctl_command = skald::tools::add_ctl_command(app, ctl);
   skald::tools::ConsoleArguments console;
@@ -303,6 +307,7 @@ int main(int argc, char** argv) {
   if (cert_command->parsed()) return skald::tools::run_cert(cert);
   if (token_command->parsed()) return skald::tools::run_token(token);
   if (import_command->parsed()) return skald::tools::run_import(import);
+  if (salvage_command->parsed()) return skald::tools::run_salvage(salvage);
   if (ctl_command->parsed())
     return !ctl.verified.empty() || find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
   if (console_command->parsed()) {

@@ -4,8 +4,8 @@ commands_sources = bench_cli + files(
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'main.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
-  'import_users.cc', 'rebalance.cc', 'remove.cc')
-commands_dependencies = [spdlog, auth, mosquitto, sink, config, bench, dependency('CLI11'),
+  'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc')
+commands_dependencies = [spdlog, auth, mosquitto, sink, salvage, config, bench, dependency('CLI11'),
   dependency('libedit'), dependency('sqlite3'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,

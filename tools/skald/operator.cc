@@ -20,6 +20,7 @@
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
 #include "tools/skald/remove.h"
+#include "tools/skald/scrub.h"
 #include "tools/skald/trace.h"
 
 namespace skald::tools {
@@ -200,6 +201,14 @@ void add_words(Command& command, admin::DrainNode& drain) {
       .add_flag_callback(
           "--off", [&drain] { drain.on = false; }, "the node takes clients again")
       ->excludes("--rate");
+}
+
+void add_words(Command& command, admin::Scrub&) {
+  command.line.add_flag("--no-wait", command.no_wait, "return before the scrub has ended");
+}
+
+int perform(const Command& command, admin::Scrub& scrub, const Invocation& call) {
+  return command.no_wait ? call.show(scrub) : scrub_and_wait(call);
 }
 
 void add_words(Command& command, admin::RemoveNode&) {

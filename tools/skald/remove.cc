@@ -1,7 +1,5 @@
 #include "tools/skald/remove.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -11,6 +9,7 @@
 #include "actors/operations/maintenance.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
+#include "tools/skald/progress_bar.h"
 
 namespace skald::tools {
 namespace {
@@ -40,15 +39,6 @@ Remainder remainder_of(const admin::ClusterStatus& status, NodeId node) {
   return left;
 }
 
-std::string progress_bar(const Remainder& left, std::size_t replicas) {
-  constexpr std::size_t kWidth = 20;
-  std::string bar(kWidth + 1, '.');
-  bar.front() = '[';
-  std::fill_n(bar.begin() + 1, kWidth - kWidth * left.replicas / replicas, '#');
-  return bar + "] replicas left: " + std::to_string(left.replicas) + ", " + size_text(left.bytes) +
-         left.obstacle;
-}
-
 }  // namespace
 
 int remove_and_wait(const Invocation& call, NodeId node) {
@@ -58,9 +48,9 @@ int remove_and_wait(const Invocation& call, NodeId node) {
   }
   std::fflush(stdout);
   const std::string name = admin::name_of(call.status, node);
-  const bool redraws = isatty(STDERR_FILENO) != 0;
+  ProgressBar bar;
   std::size_t replicas = 1;
-  for (std::string shown;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
     const auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     if (!status)
       return call.fail(status.error().message + "\nKeep " + name +
@@ -72,11 +62,12 @@ int remove_and_wait(const Invocation& call, NodeId node) {
     if (!answers("dist") || !answers("inbox") || !answers("retain")) continue;
     const Remainder left = remainder_of(*status, node);
     replicas = std::max(replicas, left.replicas);
-    if (const std::string bar = progress_bar(left, replicas); std::exchange(shown, bar) != bar)
-      std::fprintf(stderr, redraws ? "\r%s\033[K" : "%s\n", bar.c_str());
+    bar.show(left.replicas, replicas,
+             "replicas left: " + std::to_string(left.replicas) + ", " + size_text(left.bytes) +
+                 left.obstacle);
     if (left.replicas == 0) break;
   }
-  if (redraws) std::fputc('\n', stderr);
+  bar.end();
   if (!call.json) std::printf("%s may be switched off\n", name.c_str());
   return 0;
 }

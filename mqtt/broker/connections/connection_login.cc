@@ -59,6 +59,10 @@ void Connection::log_in() {
   // Load the newest users and bans. This must come after the serve lease was checked, because only
   // a valid lease guarantees that this node's copy is up to date.
   host_.new_burst();
+  if (!peer_.loopback && records::is_unconfirmed(*loop().authority.directory().records())) {
+    return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
+                  "an operator has yet to confirm the salvaged users");
+  }
   if (close_if_barred()) return;
   const auth::Origin origin{.address = peer_.address,
                             .loopback = peer_.loopback,

@@ -17,18 +17,24 @@ class Drain {
   /// The value of `rate` that turns draining off.
   static constexpr std::uint32_t kOff = ~0U;
 
+  enum class Cause : std::uint8_t { command, stop, disk };
+
   /// `loops` is the number of loops on the node. Each loop gets an equal share of the rate, because
   /// all have about the same number of clients.
   explicit Drain(std::uint16_t loops) : loops_(loops) {}
 
   /// `rate`: how many clients per second must leave the node. With 0, the node takes no new
   /// clients, but connected ones may stay.
-  void set(std::uint32_t rate, bool node_stops = false) {
+  void set(std::uint32_t rate, Cause cause = Cause::command) {
     rate_ = rate;
-    node_stops_ = node_stops;
+    cause_ = cause;
   }
   /// Returns the reason for disconnecting, as text for clients and for the log.
-  const char* why() const { return node_stops_ ? "the node stops" : "an operator drains the node"; }
+  const char* why() const {
+    return cause_ == Cause::stop   ? "the node stops"
+           : cause_ == Cause::disk ? "the node's disk is bad"
+                                   : "an operator drains the node";
+  }
   bool is_on() const { return rate_ != kOff; }
 
   /// Returns the number of this loop's clients that must leave now. Call it on every tick. After a
@@ -48,7 +54,7 @@ class Drain {
 
   const std::uint64_t loops_;
   std::uint32_t rate_ = kOff;
-  bool node_stops_ = false;
+  Cause cause_ = Cause::command;
   // The fraction of a client that due() carries over to its next call. One whole client is 1000 *
   // loops_.
   std::uint64_t owed_ = 0;

@@ -153,13 +153,13 @@ BOOST_AUTO_TEST_CASE(a_move_never_undoes_a_write_of_another_thread) {
   BOOST_TEST((world.all() == world.model));
 }
 
-BOOST_AUTO_TEST_CASE(damage_that_a_read_meets_is_reported_by_the_next_check) {
+BOOST_AUTO_TEST_CASE(damage_that_a_read_meets_is_remembered) {
   World world;
   BOOST_REQUIRE(world.put(1).ok() && world.engine->flush().ok());
   world.files.set_content("/data/1.blob",
                           world.files.content("/data/1.blob").replace(99, 3, "rot"));
   BOOST_TEST(!world.engine->get("key1").ok());
-  BOOST_TEST((world.engine->has_unverified() && !world.engine->verify_next().ok()));
+  BOOST_TEST((world.engine->status().ok() && !world.engine->soundness().ok()));
 }
 
 BOOST_AUTO_TEST_CASE(the_format_changes_with_the_first_blob) {

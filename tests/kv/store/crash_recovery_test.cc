@@ -130,7 +130,7 @@ Status World::open() {
     Result<std::unique_ptr<DataStore>> data =
         directory_->open_store(kNames[s], {.path = {},
                                            .write_buffer_bytes = 64 << 10,
-                                           .verify_tables = true,
+                                           .mode = {.verifies = true},
                                            .hold_background = true,
                                            .blob_value_bytes = 500,
                                            .blob_file_bytes = 2000});

@@ -39,13 +39,16 @@ Result<Node> start(FileSystem& files, const std::string& path = "/data") {
   Result<std::unique_ptr<DataDirectory>> directory = DataDirectory::open(files, path, NodeId{77});
   if (!directory) return directory.error();
   node.directory = std::move(*directory);
-  Result<std::unique_ptr<LogStore>> log = node.directory->open_log(
-      {.path = {}, .write_buffer_bytes = 64 << 10, .hold_background = true});
+  Result<std::unique_ptr<LogStore>> log = node.directory->open_log({.path = {},
+                                                                    .write_buffer_bytes = 64 << 10,
+                                                                    .mode = {.verifies = true},
+                                                                    .hold_background = true});
   if (!log) return log.error();
   node.log = std::move(*log);
   Result<std::unique_ptr<DataStore>> data =
       node.directory->open_store("inbox", {.path = {},
                                            .write_buffer_bytes = 64 << 10,
+                                           .mode = {.verifies = true},
                                            .hold_background = true,
                                            .blob_file_bytes = 6000});
   if (!data) return data.error();
@@ -163,7 +166,7 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
              (name.starts_with("MANIFEST") && contains(message, "the MANIFEST")) ||
              contains(message, "stores/inbox: the data of range 0000000000000001 is at log index")),
             path << ": " << message);
-        BOOST_TEST(contains(message, "Choices: "), path << ": " << message);
+        BOOST_TEST(node.error().is_damage, path << ": " << message);
         continue;
       }
       ++harmless;
@@ -175,34 +178,51 @@ BOOST_AUTO_TEST_CASE(each_flipped_bit_is_refused_or_harmless) {
   BOOST_TEST(refused > 5 * harmless);
 }
 
-/// A large store opens without reading its tables, and checks them afterwards. If this check finds
-/// damage, the store must refuse to open the next time.
-BOOST_AUTO_TEST_CASE(damage_of_a_large_store_is_found_after_the_start) {
+Status scrub(const Node& node, FileSystem& files) {
+  for (const Inventory::File& file : node.directory->files()) {
+    if (Status s = node.directory->verify(files, file); !s) return s;
+  }
+  return {};
+}
+
+BOOST_AUTO_TEST_CASE(a_scrub_names_each_damaged_file_of_a_running_node) {
   FaultFileSystem files(1);
   make_node(files);
-  const DiskEngineOptions large{
-      .path = "/data/stores/inbox", .hold_background = true, .verify_at_open_bytes = 0};
-  const auto open_and_verify = [&] {
-    const std::unique_ptr<Engine> engine = must(open_disk_engine(files, large));
-    BOOST_TEST(engine->has_unverified());
-    Status status;
-    while (status.ok() && engine->has_unverified()) status = engine->verify_next();
-    return status;
-  };
-  BOOST_TEST(open_and_verify().ok());
+  Node node = must(start(files));
+  Random random(3);
+  for (int i = 0; i < 20; ++i) BOOST_REQUIRE(work(node, random, 7) && scrub(node, files));
+  BOOST_TEST(node.directory->files().size() > 12U);
+  for (const Inventory::File& file : node.directory->files()) {
+    const std::string sound = files.content(file.path);
+    std::string flipped = sound;
+    flipped[file.bytes / 3] ^= 4;
+    for (const std::string& content :
+         {flipped, sound.substr(0, file.bytes - 1), std::string(sound.size(), '\0')}) {
+      files.set_content(file.path, content);
+      const Status found = scrub(node, files);
+      BOOST_TEST((!found && found.error().is_damage && contains(found.error().message, file.path)),
+                 file.path);
+    }
+    files.set_content(file.path, sound);
+  }
+}
 
-  const std::vector<std::string> paths = files.paths();
-  const auto table = std::ranges::find_if(paths, [&](const std::string& path) {
-    return path.starts_with(large.path) && path.ends_with(".ldb");
-  });
-  BOOST_REQUIRE(table != paths.end());
-  std::string content = files.content(*table);
-  content[content.size() / 2] ^= 1;
-  files.set_content(*table, content);
-  const Status damaged = open_and_verify();
-  BOOST_REQUIRE(!damaged.ok());
-  BOOST_TEST(contains(damaged.error().message, table->substr(large.path.size() + 1)));
-  BOOST_TEST(!open_disk_engine(files, large).ok());
+/// The old id must never come back with less than it had.
+BOOST_AUTO_TEST_CASE(an_interrupted_rebuild_leaves_all_or_damage_or_a_new_node) {
+  FaultFileSystem original(1);
+  const auto expected = make_node(original);
+  for (std::uint64_t call = 1;; ++call) {
+    FaultFileSystem files(call);
+    original.copy_to(files);
+    auto directory = must(DataDirectory::open(files, "/data", NodeId{77}));
+    files.fail_at(files.calls() + call, ENOSPC);
+    if (directory->rebuild(NodeId{78}, ClusterId{5}, 1)) break;
+    directory.reset();
+    Result<Node> node = start(files);
+    BOOST_TEST((node ? node->directory->node() == NodeId{78} || *whole(*node) == expected
+                     : node.error().is_damage),
+               call);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(each_missing_file_is_refused_or_harmless) {
@@ -222,7 +242,7 @@ BOOST_AUTO_TEST_CASE(each_missing_file_is_refused_or_harmless) {
     const std::string name = path.substr(path.rfind('/') + 1);
     const std::string& message = node.error().message;
     BOOST_TEST((contains(message, name) || contains(message, "group commit")), message);
-    BOOST_TEST(contains(message, "Choices: "), message);
+    BOOST_TEST(node.error().is_damage, message);
   }
 }
 
@@ -248,6 +268,9 @@ BOOST_AUTO_TEST_CASE(a_newer_format_is_refused) {
   make_node(files);
   std::string content = files.content("/data/FORMAT");
   content.replace(content.find(" 2\n"), 3, " 3\n");
+  files.set_content("/data/FORMAT", content);
+  BOOST_TEST(start(files).error().is_damage);  // by its checksum
+  content += "what a later release writes\n";
   files.set_content("/data/FORMAT", content);
   const Result<Node> node = start(files);
   BOOST_REQUIRE(!node.ok());

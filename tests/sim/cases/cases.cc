@@ -260,6 +260,18 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_claim_that_has_expired_leaves_when_it_returns, 349),
     SKALD_CASE(a_restart_after_the_clock_was_set_expires_nothing, 491),
     SKALD_CASE(a_clock_that_was_behind_expires_nothing_when_it_is_right_again, 492),
+    SKALD_CASE(a_leader_that_cannot_read_lets_another_deliver, 411),
+    SKALD_CASE(a_leader_that_cannot_read_lets_another_deliver, 414),
+    SKALD_CASE(a_damaged_node_wins_no_election_against_a_sound_one, 412),
+    SKALD_CASE(a_node_without_its_data_keeps_the_quorum, 413),
+    SKALD_CASE(no_node_may_stop_beside_a_damaged_one, 459),
+    SKALD_CASE(a_log_without_its_end_elects_nobody, 487),
+    SKALD_CASE(a_damaged_node_stays_while_the_quorum_needs_it, 751),
+    SKALD_CASE(nothing_is_deleted_if_all_copies_are_damaged, 752),
+    SKALD_CASE(two_damaged_nodes_rebuild_one_after_the_other, 753),
+    SKALD_CASE(a_node_that_rots_again_waits_for_an_operator, 754),
+    SKALD_CASE(a_scrub_names_the_copy_that_differs_and_rebuilds_nothing, 0),
+    SKALD_CASE(clients_leave_a_node_whose_disk_hangs, 755),
 };
 
 }  // namespace

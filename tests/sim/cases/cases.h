@@ -290,6 +290,19 @@ Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split();
 Violation a_replaced_connection_gets_nothing_when_its_node_returns();
 Violation the_only_link_between_two_voters_may_not_stop();
 
+// damage_cases.cc
+Violation a_leader_that_cannot_read_lets_another_deliver();
+Violation a_damaged_node_wins_no_election_against_a_sound_one();
+Violation a_node_without_its_data_keeps_the_quorum();
+Violation no_node_may_stop_beside_a_damaged_one();
+Violation a_log_without_its_end_elects_nobody();
+Violation a_damaged_node_stays_while_the_quorum_needs_it();
+Violation nothing_is_deleted_if_all_copies_are_damaged();
+Violation two_damaged_nodes_rebuild_one_after_the_other();
+Violation a_node_that_rots_again_waits_for_an_operator();
+Violation a_scrub_names_the_copy_that_differs_and_rebuilds_nothing();
+Violation clients_leave_a_node_whose_disk_hangs();
+
 // level_cases.cc
 Violation the_level_stays_while_a_node_has_the_older_release();
 Violation the_level_stays_while_a_member_is_silent();

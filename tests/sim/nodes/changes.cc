@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "balancers/cluster/cluster.h"
+
 namespace skald::sim {
 namespace {
 
@@ -138,13 +140,26 @@ void lose_edges(Operator& by, Random& random) {
   }
 }
 
+/// Beside a second damaged node, the first keeps its log: two lost logs of three need an operator.
+void rot(Operator& by, MqttNode& node, bool has_second, Random& random) {
+  by.await_balance();
+  by.pass(random.below(2 * kSecond));
+  const bool is_down = random.one_in(2);
+  node.rot(static_cast<Rot>(random.below(kRots - (has_second ? 1 : 0))),
+           kStoreKinds[random.below(std::size(kStoreKinds))]);
+  if (is_down) by.crash(node);
+  if (has_second) by.any_member().rot(Rot::kUnreadBit);
+  by.pass(random.below(4 * kSecond));
+  by.await_healing();
+}
+
 }  // namespace
 
 const char* name_of(Change change) {
   static constexpr const char* kNames[] = {"join",          "restart",     "move",   "empty-disk",
                                            "other-machine", "old-disk",    "remove", "mix-releases",
                                            "upgrade",       "raise-level", "grow",   "shrink",
-                                           "edges",         "voters"};
+                                           "edges",         "voters",      "rot",    "rot-twice"};
   return kNames[static_cast<std::size_t>(change)];
 }
 
@@ -195,6 +210,10 @@ void make(Change change, Operator& by, Random& random) {
       break;
     case Change::kEdges:
       lose_edges(by, random);
+      break;
+    case Change::kRot:
+    case Change::kRotTwice:
+      rot(by, node, change == Change::kRotTwice, random);
       break;
     case Change::kVoters:
       by.set_voters(random.one_in(2) ? 1 : 5);

@@ -21,6 +21,8 @@ enum class Change : std::uint8_t {
   kShrink,        ///< removes nodes down to three or more, without a pause for the moves
   kEdges,         ///< edge nodes join, and die together
   kVoters,        ///< changes the number of inbox voters, and back
+  kRot,           ///< the disk of a node rots, while it runs or is down
+  kRotTwice,      ///< the same, while another node has a bit that nobody reads
 };
 /// Random changes are drawn only from the first kChanges values of Change.
 inline constexpr std::size_t kChanges = 7;

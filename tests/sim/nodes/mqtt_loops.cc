@@ -98,7 +98,7 @@ void MqttNode::input(Loop& loop, const std::function<void(broker::Broker&)>& wha
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
   loop.broker->set_cannot_commit(state().cannot_commit);
-  loop.broker->set_drain(state().drain_rate, state().is_leaving);
+  loop.broker->set_drain(state().drain_rate, state().drain_cause());
   read_trace(loop);
   what(*loop.broker);
   read_trace(loop);

@@ -94,6 +94,8 @@ void MqttNode::start() {
   epoch_ = {id_, EpochNumber{0}};
   level_ = 1;
   refusal.clear();
+  health_ = {.damage = directory_.lacks_log ? "the log is damaged" : ""};
+  is_verifying_ = false;
   totals_ = std::make_unique<Totals>();
   budgets_ = std::make_unique<tenant::StorageBudgets>();
   totals_->set_connections_max(options_.connections_max);
@@ -215,11 +217,11 @@ const std::vector<problem::Problem>& MqttNode::problems() const {
   return monitor_->watch().problems();
 }
 
-std::function<void()> MqttNode::copy_disk() {
+std::function<void()> MqttNode::copy_disk(bool only_stores) {
   std::vector<std::function<void()>> copies;
   for (const auto& store : stores_) copies.push_back(store->copy_disk());
-  return [this, copies, directory = directory_] {
-    directory_ = directory;
+  return [this, copies, only_stores, directory = directory_] {
+    if (!only_stores) directory_ = directory;
     for (const auto& put_back : copies) put_back();
   };
 }
@@ -343,6 +345,7 @@ void MqttNode::beat(std::uint64_t beat_ms) {
     cluster_.links.tick(machine());
   }
   if (beat_ms % timing::kClusterTickMs == 0) measure_room();
+  if (state().has_epoch()) verify_files();
   control_->beat(beat_ms);
   if (monitor_ && beat_ms % 1000 == 0) post(kControl, [this] { monitor_->tick(); });
   tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
@@ -443,6 +446,47 @@ void MqttNode::end_loops() {
   for (const auto& store : stores_) {
     store->tell([this](stores::Service& service) { service.serve({id_, {}}); });
   }
+}
+
+// -- damage
+
+void MqttNode::rot(Rot how, StoreKind kind) {
+  if (trace_.loud())
+    trace_.say(id_.value,
+               "rots in way " + std::to_string(static_cast<int>(how)) + ": " + store_name(kind));
+  directory_.is_rotten = true;
+  directory_.lacks_log |= how == Rot::kLog;
+  store(kind).rot(how);
+}
+
+/// Does the work of the Scrubber. A pass misses what rots after its beginning.
+void MqttNode::verify_files() {
+  const auto pass = is_verifying_ ? std::nullopt : health_.next_pass(wall_us() / 1000);
+  if (!pass) return;
+  is_verifying_ = true;
+  after(scrub_time, [this, pass, is_rotten = directory_.is_rotten] {
+    is_verifying_ = false;
+    is_rotten ? health_.note(Error{"a file is damaged", true})
+              : void(health_.verified_ms = pass->since_ms);
+  });
+}
+
+std::set<RangeId> MqttNode::logged_ranges() const {
+  std::set<RangeId> all;
+  for (const auto& store : stores_) all.merge(store->logged_ranges());
+  return all;
+}
+
+void MqttNode::rebuild(NodeId successor, ClusterId cluster) {
+  if (trace_.loud()) trace_.say(id_.value, "goes on as node " + std::to_string(successor.value));
+  MqttNode& blank = cluster_.node(successor);
+  blank.address = address;
+  blank.supported_level = supported_level;
+  blank.directory_ = {.cluster = cluster,
+                      .members = directory_.members,
+                      .removed = directory_.removed,
+                      .rebuilt_ms = wall_us() / 1000};
+  on_rebuild(blank);
 }
 
 // -- state shared by all loops

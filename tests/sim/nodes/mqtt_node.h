@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "config/base/store_kind.h"
 #include "config/options.h"
 #include "gossip/counters.h"
+#include "kv/host/disk_health.h"
 #include "kv/host/disk_room.h"
 #include "kv/landscape/known_node.h"
 #include "kv/raft/options.h"
@@ -39,6 +41,7 @@
 #include "tests/sim/engine/scheduler.h"
 #include "tests/sim/engine/trace.h"
 #include "tests/sim/nodes/mqtt_links.h"
+#include "tests/sim/nodes/rot.h"
 
 namespace skald::cluster {
 class Cluster;
@@ -147,6 +150,9 @@ struct Directory {
   std::vector<landscape::KnownNode> removed;
   gossip::Counters counters{0, 1, {}};
   WallTime clock{};
+  std::uint64_t rebuilt_ms = 0;
+  bool is_rotten = false;  ///< the truth, which the node may not know yet
+  bool lacks_log = false;
 };
 
 class MqttNode final : private broker::Shared {
@@ -178,8 +184,15 @@ class MqttNode final : private broker::Shared {
   /// arrives. Requires: the node serves.
   Status raise_level(std::uint32_t level);
   /// Copies the disk, and returns a function that restores the copy. The node must be down for
-  /// both.
-  std::function<void()> copy_disk();
+  /// both. With `only_stores`, the copy is without the Directory.
+  std::function<void()> copy_disk(bool only_stores = false);
+  /// Damages the disk for good. The node may be up or down.
+  void rot(Rot how, StoreKind kind = StoreKind::inbox);
+  /// Like `skald ctl scrub --no-wait`.
+  void scrub() { health_.ask_now(wall_us() / 1000); }
+  const host::DiskHealth& disk_health() const { return health_; }
+  /// The ranges of which the disk has a log.
+  std::set<RangeId> logged_ranges() const;
   /// Makes the store's next data write fail. Reopening the data then fails for `duration`.
   void break_data(StoreKind kind, Micros duration);
   /// Disconnects all clients of this node by calling Broker::send_away() on each loop.
@@ -258,7 +271,10 @@ class MqttNode final : private broker::Shared {
   /// Called when the loops have ended, before a new liveness epoch begins. If this callback is
   /// unset, the node stays in the old epoch, as if its main thread were stuck.
   std::function<void()> on_begin_anew;
+  /// Called when the node is to empty its directory, and to go on as the blank `successor`.
+  std::function<void(MqttNode& successor)> on_rebuild;
   std::shared_ptr<const tenant::ExpiryLimits> expiry_limits;  ///< see stores::Node
+  Micros scrub_time = 300 * kMillisecond;                     ///< for one pass over the files
   Micros cleanup_delay = 0;  ///< delay of each step of a bulk deletion that may end sessions
   Micros chunk_delay = 0;    ///< delay of each inbox snapshot chunk sent to this node
   host::DiskRoom disk_room;  ///< as the stores see it
@@ -332,6 +348,8 @@ class MqttNode final : private broker::Shared {
   void end_as_too_old(std::string why);
   void beat(std::uint64_t beat_ms);
   void measure_room();
+  void verify_files();
+  void rebuild(NodeId successor, ClusterId cluster);
   void on_peer(NodeId node, bool connected);
   void epoch_is_silent(LivenessEpoch epoch);
   LivenessEpoch epoch_before() const { return {id_, EpochNumber{epoch_.number.value - 1}}; }
@@ -406,6 +424,8 @@ class MqttNode final : private broker::Shared {
   std::uint64_t records_version_ = 0;
   std::uint32_t level_ = 1;
   Micros epoch_until_ = 0;
+  host::DiskHealth health_;
+  bool is_verifying_ = false;
   bool is_disk_low_ = false;  // it had reached its reserve at the last measurement
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;

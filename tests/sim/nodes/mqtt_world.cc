@@ -339,6 +339,8 @@ void draw_cluster(Random& random, MqttOptions& options) {
   options.network.bytes_per_s = 125'000 << random.below(5);
 }
 
+/// For seeds from here up to kFirstSeedOfScaling, the disks of the `members` simulation rot.
+constexpr std::uint64_t kFirstSeedOfRot = 16'000'000;
 /// For seeds from here up to kFirstSeedOfGathering, the `members` simulation grows and shrinks.
 constexpr std::uint64_t kFirstSeedOfScaling = 17'000'000;
 /// For seeds from here up to kFirstSeedOfUpgrades, the inbox leaders gather on one node.
@@ -465,6 +467,13 @@ void change_members(MqttOptions& options) {
   if (options.seed >= kFirstSeedOfScaling && options.seed < kFirstSeedOfGathering) {
     const Change between[] = {Change::kEdges, Change::kVoters, options.changes.back()};
     options.changes = {Change::kGrow, between[random.below(3)], Change::kShrink};
+  }
+  if (options.seed >= kFirstSeedOfRot && options.seed < kFirstSeedOfScaling) {
+    options.node.nodes = std::max(options.node.nodes, 3U);
+    options.changes = {Change::kRot, options.changes.back(),
+                       random.one_in(2) ? Change::kRot : Change::kRotTwice};
+    options.splits = random.one_in(3) ? 2 : 0;
+    config.node.rebuilds_per_day = 86'400;
   }
   for (auto* times : {&options.crashes, &options.pauses, &options.partitions}) {
     *times = random.one_in(3) ? 1 : 0;

@@ -12,7 +12,7 @@ namespace skald::sim {
 MqttNode::Control::Control(MqttNode& node)
     : node_(node),
       directory_(node.directory_),
-      lifecycle_({!node.alone(), directory_.cluster, directory_.in_use}),
+      lifecycle_({!node.alone(), directory_.cluster, directory_.in_use, 1, directory_.lacks_log}),
       stored_(directory_.counters),
       counters_(stored_.get()) {
   if (node.alone()) return;
@@ -23,9 +23,9 @@ MqttNode::Control::Control(MqttNode& node)
                                      .seeds = node.cluster_.seeds,
                                      .supported_level = node.supported_level};
   const cluster::Environment& environment = *this;
-  cluster_.emplace(
-      cluster::Start{self, directory_.members, directory_.removed, node.random_.next()},
-      node.options_.config, environment);
+  cluster_.emplace(cluster::Start{self, directory_.members, directory_.removed, node.random_.next(),
+                                  directory_.rebuilt_ms},
+                   node.options_.config, environment);
   for (const StoreKind store : kStoreKinds) {
     for (balancers::Balancer& one : balancers::balancers_of(store, node.options_.config)) {
       one.is_enabled &= node.options_.balances;
@@ -49,6 +49,13 @@ void MqttNode::Control::beat(std::uint64_t beat_ms) {
 
 bool MqttNode::Control::are_settings_current() const {
   return now_us() < node_.store(StoreKind::dist).serve_until();
+}
+
+NodeId MqttNode::Control::new_node_id() const {
+  MqttNode& blank =
+      node_.cluster_.add([this](config::Options& file) { file = node_.options_.config; });
+  blank.is_retired = true;  // until the rebuild
+  return blank.id();
 }
 
 void MqttNode::Control::say(const std::string& text) {
@@ -95,7 +102,8 @@ void MqttNode::Control::go_on() {
     lifecycle_.tick(now_us(), {.leases_until_us = std::min(node_.leases().act_until_us,
                                                            node_.leases().retain_until_us),
                                .disk_is_low = node_.is_disk_low_,
-                               .quorums_stay = !after_leaving_ || cluster_->margin() >= 0});
+                               .quorums_stay = !after_leaving_ || cluster_->margin() >= 0,
+                               .is_damaged = node_.health_.is_damaged()});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();
@@ -127,6 +135,12 @@ void MqttNode::Control::take(node::Step step) {
     case node::Step::empty_directory:
       SKALD_ASSERT(false);
       return;
+    case node::Step::rebuild: {
+      const Letter rebuild = [this] {
+        node_.rebuild(lifecycle_.successor(), lifecycle_.cluster());
+      };
+      return state_.has_loops() ? stop(rebuild) : node_.after(0, rebuild);
+    }
     case node::Step::give_up:
       return node_.end_as_too_old(waits_for_);
     case node::Step::begin_founding:
@@ -257,6 +271,12 @@ Result<std::string> MqttNode::Control::command(const Command& command) {
   return answer;
 }
 
+void MqttNode::Control::write(records::Changes changes) {
+  node_.call_store(StoreKind::dist, [changes](stores::Service& dist) {
+    dist.record_writer()->write(changes, [](const Status&) {});
+  });
+}
+
 void MqttNode::Control::carry_out() {
   cluster::Ready ready = cluster_->take_ready();
   const auto send_to_cluster = [this](NodeId to, bool is_urgent, auto input) {
@@ -284,12 +304,13 @@ void MqttNode::Control::carry_out() {
     node_.cluster_.links.part(node_.machine(), static_cast<Machine>(gone.node.value));
   }
   for (const NodeId node : ready.lapsed) counters_.seen.erase(node);
-  if (!ready.first_settings.empty()) {
-    node_.call_store(StoreKind::dist, [first = ready.first_settings](stores::Service& dist) {
-      dist.record_writer()->write(records::creations(records::Kind::setting, first),
-                                  [](const Status&) {});
-    });
-  }
+  if (!ready.first_settings.empty())
+    write(records::creations(records::Kind::setting, ready.first_settings));
+  if (const auto& permit = ready.permit)
+    write({{records::key_of(records::Kind::setting, cluster::kPermitSetting), permit->second,
+            permit->first}});
+  if (ready.scrub) node_.health_.ask(*ready.scrub);
+  sheds_clients_ = ready.sheds_clients.value_or(sheds_clients_);
   if (ready.bootstrap) {
     tell_cluster([plan = balancers::range_bootstrap(*ready.bootstrap)](cluster::Cluster& cluster) {
       cluster.decide(plan);

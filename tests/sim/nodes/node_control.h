@@ -34,7 +34,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   /// Ends the process because its data directory has turned out to be an outdated copy.
   void end_as_outdated();
 
-  const node::State& state() const { return state_; }
+  node::State state() const { return state_.with_bad_disk(sheds_clients_); }
   const std::set<NodeId>& connected() const { return connected_; }
 
  private:
@@ -63,6 +63,9 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   }
   bool are_settings_current() const override;
   std::uint32_t level() const override { return node_.level_; }
+  host::DiskHealth disk_health() const override { return node_.health_; }
+  std::uint64_t writing_us() const override { return node_.disk_.busy_for(); }
+  NodeId new_node_id() const override;
 
   void stop(Letter then);
   void go_on();
@@ -70,6 +73,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void poll_for_lease();
   void keep_counters();
   void collect();
+  void write(records::Changes changes);
   void carry_out();
   void balance(Balancer& balancer, const balancers::View& view);
   /// Sends a message to node `to`. On arrival, `deliver` is called with that node's Control.
@@ -89,6 +93,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> gone_;
   std::string waits_for_;
   bool is_refused_as_removed_ = false;
+  bool sheds_clients_ = false;
   Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true
   Letter on_stopped_;
 };

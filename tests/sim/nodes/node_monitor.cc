@@ -12,7 +12,7 @@ void MqttNode::Monitor::tick() {
                    .state = node_.state(),
                    .has_lease = node_.state().has_loops() && node_.may_act(),
                    .disk = {"data", disk.busy_for() / kMillisecond, disk.counters().finished,
-                            disk.counters().took / kMillisecond},
+                            disk.counters().took / kMillisecond, node_.health_.damage},
                    .clients = {clients_.begin(), clients_.end()},
                    .records = node_.records_});
   for (const problem::Change& change : ready.reported) journal_.add(event_of(change), change.at_ms);

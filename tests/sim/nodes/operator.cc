@@ -66,6 +66,7 @@ void Operator::start(MqttNode& node) {
   node.on_epoch_over = [this, &node] { log("kill", node); };
   node.on_stopping = [this, &node] { log("stop", node); };
   node.on_begin_anew = [this, &node] { await_service(node); };
+  node.on_rebuild = [this, &node](MqttNode& blank) { rebuild(node, blank); };
   ++starts_;
   node.start();
   await_service(node);
@@ -76,6 +77,43 @@ void Operator::start(MqttNode& node) {
 void Operator::restart(MqttNode& node) {
   if (node.is_up() || kept_down_.contains(node.id())) return;
   node.directory().is_founding ? void(replace(node, true)) : start(node);
+}
+
+/// Checks P13 by the disks themselves.
+void Operator::rebuild(MqttNode& damaged, MqttNode& blank) {
+  if (!damaged.directory().is_rotten) fail({"P13", title(damaged) + " deletes a sound directory"});
+  std::set<RangeId> sound;
+  for (const MqttNode* other : members()) {
+    if (!other->directory().is_rotten) sound.merge(other->logged_ranges());
+  }
+  if (!std::ranges::includes(sound, damaged.logged_ranges()))
+    fail({"P13", title(damaged) + " deletes a range that no sound node has"});
+  kill(damaged);
+  std::swap(damaged.is_retired, blank.is_retired);
+  start(blank);
+}
+
+void Operator::await_healing() {
+  Micros scrub_at = 0;
+  const auto why_not = [&]() -> std::string {
+    for (const MqttNode* node : members()) {
+      if (!node->directory().is_rotten) continue;
+      if (!node->disk_health().is_damaged() && scheduler_.now() >= scrub_at) {
+        any_member().scrub();
+        scrub_at = scheduler_.now() + 15 * kSecond;
+      }
+      return title(*node) + " stays damaged";
+    }
+    return std::ranges::all_of(members(), &MqttNode::is_ready) ? "" : "a node is not ready";
+  };
+  await("P13", why_not, 120 * kSecond);
+  const auto compare = [](cluster::Cluster& cluster) {
+    const bool differs =
+        std::ranges::any_of(cluster.ranges(), [](const auto& one) { return one.second.differs; });
+    return std::string(differs ? "the copies of a range differ" : "");
+  };
+  await(
+      "P13", [&] { return *any_member().command(compare); }, 0);
 }
 
 void Operator::await_service(MqttNode& node) {

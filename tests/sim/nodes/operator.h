@@ -41,6 +41,9 @@ class Operator {
   void await_even(Micros timeout = 180 * kSecond);
   MqttNode& replace(MqttNode& lost, bool same_address);
 
+  /// Orders scrubs until no member has a rotten disk, and all are ready.
+  void await_healing();
+
   /// remove() and drain() retry their request until a serving node accepts it.
   void remove(const MqttNode& node);
   void drain(const MqttNode& node, std::optional<std::uint64_t> rate);
@@ -74,6 +77,7 @@ class Operator {
  private:
   void log(const std::string& what, const MqttNode& node);
   void restart(MqttNode& node);
+  void rebuild(MqttNode& damaged, MqttNode& blank);
   void await_service(MqttNode& node);
   void ask(const MqttNode& about, const MqttNode::Command& command);
   std::string imbalance() const;

@@ -10,11 +10,20 @@
 #include "tests/sim/nodes/node_control.h"
 
 namespace skald::sim {
+namespace {
+
+const Error kRotten{"a file has rotted", true};
+
+}  // namespace
 
 MqttNode::StoreShell::StoreShell(MqttNode& node, StoreKind kind) : node_(node), kind_(kind) {
-  auto engine = std::make_unique<store::MemoryEngine>();
-  engine_ = engine.get();
-  data_ = std::move(*store::DataStore::open(std::move(engine)));
+  use_engine(store::MemoryEngine());
+}
+
+void MqttNode::StoreShell::use_engine(store::MemoryEngine engine) {
+  auto own = std::make_unique<store::MemoryEngine>(std::move(engine));
+  engine_ = own.get();
+  data_ = std::move(*store::DataStore::open(std::move(own)));
 }
 
 void MqttNode::StoreShell::start() {
@@ -34,10 +43,17 @@ void MqttNode::StoreShell::start() {
   options.store.flush_bytes = node_.options_.flush_bytes;
   options.store.commit_interval_us = node_.options_.config.store.commit_interval_ms * kMillisecond;
   options.store.seed = node_.random_.next();
+  if (is_lost_) {
+    use_engine(store::MemoryEngine());
+    node_.health_.note(kRotten);
+  }
   process_ = Process{};
   process_->service = stores::make_service(std::move(options), *data_, *this);
-  const Status opened = store().open(
-      *range::read_log(log_, store().options().host.number, range::applied_indexes(*data_)));
+  range::HostStart found =
+      *range::read_log(log_, store().options().host.number,
+                       is_lost_ ? *range::committed_indexes(log_) : range::applied_indexes(*data_));
+  found.has_lost_data = is_lost_;
+  const Status opened = store().open(std::move(found));
   if (!opened) {
     process_.reset();
     return node_.end_as_too_old(opened.error().message);
@@ -72,15 +88,15 @@ void MqttNode::StoreShell::crash() {
   Random& random = node_.random_;
   engine_->crash(random.one_in(2) ? 0 : random.below(engine_->unflushed() + 1));
   engine_->refuse_reopen(std::nullopt);
-  SKALD_ASSERT(data_->reopen().ok());
+  const Status opens = data_->reopen();
+  SKALD_ASSERT(opens || opens.error().is_damage);
+  is_lost_ |= !opens;
 }
 
 std::function<void()> MqttNode::StoreShell::copy_disk() {
   return [this, log = log_, engine = *engine_] {
     log_ = log;
-    auto copy = std::make_unique<store::MemoryEngine>(engine);
-    engine_ = copy.get();
-    data_ = std::move(*store::DataStore::open(std::move(copy)));
+    use_engine(engine);
   };
 }
 
@@ -88,6 +104,32 @@ void MqttNode::StoreShell::break_data(Micros duration) {
   engine_->fail_next(Error{"a script says so"});
   engine_->refuse_reopen(Error{"a script says so"});
   node_.after(duration, [this] { engine_->refuse_reopen(std::nullopt); });
+}
+
+void MqttNode::StoreShell::rot(Rot how) {
+  if (how == Rot::kStore) {
+    is_lost_ = true;
+    engine_->fail_next(kRotten);
+    engine_->refuse_reopen(kRotten);
+  }
+  if (how == Rot::kRecords) engine_->rot("", "\xff");
+  const auto at = engine_->cursor(nullptr);
+  if (how != Rot::kBlock || !at) return;
+  std::vector<std::string> keys;
+  for ((*at)->seek(""); (*at)->valid(); (*at)->next()) keys.emplace_back((*at)->key());
+  if (keys.empty()) return;
+  const std::size_t first = node_.random_.below(keys.size());
+  engine_->rot(keys[first],
+               keys[node_.random_.between(first, std::min(first + 30, keys.size() - 1))]);
+}
+
+std::set<RangeId> MqttNode::StoreShell::logged_ranges() {
+  std::set<RangeId> all;
+  const store::LogContents contents = *log_.recover();
+  for (const auto& [key, log] : contents.replicas) {
+    if (log.last_index > 0) all.insert(key.range);
+  }
+  return all;
 }
 
 std::vector<range::Range*> MqttNode::StoreShell::ranges() const {
@@ -163,6 +205,7 @@ void MqttNode::StoreShell::carry_out() {
     if (!send(frame)) store().not_sent(frame);
   }
   use_disks(ready);
+  node_.health_.note(ready.soundness);
   if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
   if (ready.tick_within_ms != 0)
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
@@ -233,8 +276,11 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
         ready.is_log_lazy ? timing::kLazyWriteMs * kMillisecond : 0);
   }
   for (const range::LogFetch& fetch : ready.fetches) {
-    auto entries = std::make_shared<std::vector<raft::Entry>>();
-    node_.disk_.submit({[this, entries, fetch] { *entries = range::read_entries(log_, fetch); },
+    auto entries = std::make_shared<Result<std::vector<raft::Entry>>>(kRotten);
+    node_.disk_.submit({[this, entries, fetch] {
+                          if (!node_.directory_.lacks_log)
+                            *entries = range::read_entries(log_, fetch);
+                        },
                         after_sync([this, entries, fetch](stores::Service&) {
                           store().fetched(fetch.key, *entries);
                         })});

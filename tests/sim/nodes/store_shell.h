@@ -37,6 +37,8 @@ class MqttNode::StoreShell final : private stores::Node {
   std::function<void()> copy_disk();
   /// The next write of the data fails, and the data cannot be reopened for `duration`.
   void break_data(Micros duration);
+  void rot(Rot how);
+  std::set<RangeId> logged_ranges();
   /// Posts `input` to the store's mailbox. The store may handle several inputs before it produces
   /// output.
   void tell(Input input);
@@ -92,6 +94,7 @@ class MqttNode::StoreShell final : private stores::Node {
     room.free = size - std::min(size, room.used);
     return room;
   }
+  host::DiskHealth disk_health() const override { return node_.health_; }
   std::vector<range::Descriptor> first_ranges() override;
   std::uint32_t merge_level(std::uint32_t level) override {
     return node_.level_ = std::max(node_.level_, level);
@@ -125,6 +128,7 @@ class MqttNode::StoreShell final : private stores::Node {
   void set_has_all(bool) override {}
 
   Actor actor() const { return kStores + static_cast<Actor>(kind_); }
+  void use_engine(store::MemoryEngine engine);
   void tick();
   void collect();
   void round();
@@ -137,6 +141,7 @@ class MqttNode::StoreShell final : private stores::Node {
   store::MemoryLogStore log_;
   store::MemoryEngine* engine_ = nullptr;
   std::unique_ptr<store::DataStore> data_;
+  bool is_lost_ = false;  // a start cannot open the data
   std::optional<Process> process_;
 };
 

@@ -20,6 +20,7 @@ from tests.wire.certificates import Authority
 from tests.wire.cluster.clock_test import wrong_clock
 from tests.wire.harness import folder
 from tools.testbed import Client, Cluster, Node, WireError, check, elapse, equal, free_ports, until
+from tools.testbed.damage import flip, largest, zero_end
 from tools.testbed.links import Links
 from tools.testbed.packets import connect, disconnect, prop, puback, publish, subscribe
 
@@ -163,6 +164,36 @@ def scene_of_topics_that_lose_their_receivers():
             site.ctl("role", "set", "valve", "allow all cmd/#")
             site.node.subscriber("alarms/#", **backend)
             witness.sees_none()
+
+
+def scene_of_damage_in_a_cluster():
+    with Site(3) as site:
+        witness = Witness(site.data(0))
+        site.kill(2)
+        flip(site.data(1) + "/NODE")
+        ctl(site.data(0), "scrub", "--no-wait")
+        witness.sees(disk_damaged="node2: .*/NODE", rebuild_waits="node2: .*no quorum without it")
+        site.start(2)
+        witness.sees_none("disk_damaged", "rebuild_waits")
+        until(lambda: site.has_voters(3), "all nodes vote", 120)
+
+
+def scene_of_a_lost_end_and_a_salvage():
+    with Site(1) as site:
+        data, witness = site.data(0), Witness(site.data(0))
+        for number in range(40):
+            site.ctl("role", "set", f"role{number}", "allow publish " + "x" * 200)
+        site.kill(0)
+        zero_end(largest(data, "log/*.log"))
+        equal(run("salvage", data, data + ".backup")[0], 0)
+        site.start_all()
+        witness.sees(data_lost="node1: .*may have been acknowledged")
+        site.stop()
+        os.rename(data, data + ".damaged")
+        site.start(0, "--restore", data + ".backup")
+        witness.sees(salvage_unconfirmed="cluster")
+        site.ctl("confirm")
+        witness.sees_none()
 
 
 def scene_of_a_hung_disk():

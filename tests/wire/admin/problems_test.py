@@ -40,8 +40,9 @@ def test_each_kind_comes_and_goes_with_its_cause():
     check(not failures, failures)
     with Site(1) as site:
         kinds = {one["kind"] for one in site.ask("explain")["kinds"]}
-    # That one takes a quarter of an hour; tests/mqtt/problems has it in virtual time.
-    check("SCENE" in os.environ or kinds - Witness.shown == {"budget_fills_up"},
+    # The first takes a quarter of an hour; tests/mqtt/problems has it in virtual time. The second
+    # needs wrong records with right checksums; tests/sim/cases/damage_cases.cc makes them.
+    check("SCENE" in os.environ or kinds - Witness.shown == {"budget_fills_up", "replicas_differ"},
           f"never provoked: {kinds - Witness.shown}")
 
 

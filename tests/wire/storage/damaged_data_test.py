@@ -1,14 +1,16 @@
 """A data directory that cannot be what was acknowledged: the node refuses to start, with exit
-code 1 and a message that names the file and the choices."""
+code 1 and a message that names the file and the choices. It changes nothing."""
 import os
-import re
 import shutil
 import signal
 import subprocess
 import sys
 
+from tests.wire.admin.ctl_test import ctl
+from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import brokers, folder, main, slow
 from tools.testbed import Node, check, equal
+from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import disconnect, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -38,9 +40,11 @@ def starts(data):
     equal(keeper.connack.present, 1)
     equal(keeper.next().topic, "kept/0")
     equal(broker.stop(), 0)
+    return broker
 
 
-def refused(data, *words, choices="Choices: "):
+def refused(data, *words, choices="`skald salvage "):
+    before = hashes_of(data)
     settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
     settings["SKALD_NODE__DATA_DIR"] = data
     ended = subprocess.run([Node.program, "node", "--port", "0"], env=settings, text=True,
@@ -50,22 +54,7 @@ def refused(data, *words, choices="Choices: "):
     for word in (*words, choices):
         check(word in ended.stderr, f"{word!r} is not in {ended.stderr!r}")
     check("listens" not in ended.stderr, "it listened")
-
-
-def named(path, pattern):
-    """The largest file of that kind."""
-    found = [f"{path}/{name}" for name in os.listdir(path) if re.search(pattern, name)]
-    check(found, f"no {pattern} in {path}: {os.listdir(path)}")
-    return max(found, key=os.path.getsize)
-
-
-def flip(path, part=0.5):
-    with open(path, "r+b") as file:
-        size = os.path.getsize(path)
-        file.seek(int(size * part))
-        byte = file.read(1)[0]
-        file.seek(int(size * part))
-        file.write(bytes([byte ^ 0x10]))
+    check(hashes_of(data) == before, "the start has changed the directory")
 
 
 def copies(data, scratch):
@@ -90,16 +79,16 @@ def test_after_kill():
         starts(next(fresh))
         for part in (0.1, 0.5, 0.9):
             copy = next(fresh)
-            log = named(copy + "/log", r"\.log$")
+            log = largest(copy + "/log", "*.log")
             flip(log, part)
             refused(copy, log)
         copy = next(fresh)
-        os.remove(named(copy + "/log", r"\.log$"))
+        os.remove(largest(copy + "/log", "*.log"))
         refused(copy, copy + "/log")
         copy = next(fresh)
-        log = named(copy + "/log", r"\.log$")
-        os.truncate(log, os.path.getsize(log) // 2)
-        refused(copy, copy + "/log", "was synced")
+        log = largest(copy + "/log", "*.log")
+        zero_end(log)
+        check(starts(copy).logged("error .*was synced.*serves without"), "it tells of the loss")
 
 
 @slow
@@ -114,32 +103,33 @@ def test_after_stop():
         for store in ("inbox", "retain"):
             place = f"/stores/{store}"
             copy = next(fresh)
-            table = named(copy + place, r"\.ldb$")
+            table = largest(copy + place, "*.ldb")
             flip(table)
             refused(copy, copy + place, os.path.basename(table))
             copy = next(fresh)
-            table = named(copy + place, r"\.ldb$")
+            table = largest(copy + place, "*.ldb")
             os.remove(table)
             refused(copy, copy + place, os.path.basename(table))
             copy = next(fresh)
-            flip(named(copy + place, "^MANIFEST"), 0.3)
+            flip(largest(copy + place, "MANIFEST*"), 0.3)
             refused(copy, copy + place + "/MANIFEST")
             copy = next(fresh)
-            os.remove(named(copy + place, "^MANIFEST"))
+            os.remove(largest(copy + place, "MANIFEST*"))
             refused(copy, copy + place, "MANIFEST")
 
 
 @slow
 @OWN
-def test_a_large_store_is_checked_while_it_serves():
-    """The start does not read the payloads. Once the damage is known, the next start is refused."""
+def test_a_node_serves_beside_damage_that_a_scrub_finds():
     with folder() as data:
         load(data, signal.SIGTERM, 4000)
-        blob = named(data + "/stores/inbox", r"\.blob$")
-        flip(blob)
-        broker = Node(env={"node.data_dir": data})
-        check(broker.ended() != 0, "it ends by itself")
-        Node.started.remove(broker)
+        blob = largest(data + "/stores/inbox", "*.blob")
+        with Node(env={"node.data_dir": data, "node.name": "one"}) as broker:
+            equal(ctl(data, "scrub"), "one: sound\n")
+            flip(blob)
+            check("`skald salvage" in ctl(data, "scrub", fails=True), "the next command")
+            broker.wait_for_log(f"error {blob}: damaged")
+            acked(broker.client(), "kept/more", "x")
         refused(data, os.path.basename(blob))
         flip(blob)
         starts(data)
@@ -174,8 +164,8 @@ def test_formats():
         with open(copy + "/FORMAT", "r+", encoding="ascii") as file:
             text = file.read()
             file.seek(0)
-            file.write("skald-data-directory 3" + text[text.index("\n"):])
-        refused(copy, copy + "/FORMAT", "format 3")
+            file.write("skald-data-directory 3" + text[text.index("\n"):] + "more\n")
+        refused(copy, copy + "/FORMAT", "format 3", choices="Choices: ")
         for name in ("/FORMAT", "/NODE"):
             copy = next(fresh)
             flip(copy + name, 0.6)

@@ -1,0 +1,81 @@
+#include "actors/store/node_directory.h"
+
+#include <spdlog/spdlog.h>
+
+#include <filesystem>
+#include <system_error>
+
+#include "actors/process/entropy.h"
+#include "config/keys.h"
+#include "mqtt/stores/format_check.h"
+
+namespace skald::actors {
+
+/// The file CHECKED spares later starts the search for old formats.
+Status NodeDirectory::inspect() {
+  store::OverlayFileSystem overlay;
+  const auto view = store::DataDirectory::open_damaged(overlay, path(), NodeId{1});
+  if (!view) return view.error();
+  Result<stores::Inspection> found = stores::inspect(**view);
+  if (!found) return found.error();
+  inspection_ = std::move(*found);
+  if (!inspection_.lets_start(node_.options.cluster.port != 0)) return inspection_.soundness;
+  if (!inspection_.soundness || !(*view)->in_use() || files_.exists(path() + "/CHECKED")) return {};
+  spdlog::info("checking the formats in {}; later starts skip this", path());
+  return stores::check_formats(**view, path());
+}
+
+Status NodeDirectory::open() {
+  if (std::error_code failed; !path().starts_with('/')) {
+    const auto absolute = std::filesystem::weakly_canonical("./" + path(), failed);
+    if (!failed)
+      spdlog::info("data_dir {} means {}", config::escaped(path()),
+                   config::escaped(absolute.string()));
+  }
+  if (Status s = files_.exists(path()) ? inspect() : Status(); !s) return s;
+  node_.disk.note(inspection_.soundness);
+  const NodeId fresh{random_u64()};
+  auto opened = inspection_.lacks_log
+                    ? store::DataDirectory::open_damaged(overlay_.emplace(), path(), fresh)
+                    : store::DataDirectory::open(files_, path(), fresh);
+  if (!opened) return opened.error();
+  directory_ = std::move(*opened);
+  node_.epoch.node = inspection_.lacks_log ? inspection_.node : directory_->node();
+  // Ignore a failure, as of a full disk: the next start only repeats the check.
+  if (const int file = inspection_.soundness ? files_.create(path() + "/CHECKED") : -1; file >= 0)
+    files_.close(file);
+  return {};
+}
+
+void NodeDirectory::look() {
+  if (!directory_) return;
+  if (node_.state().has_epoch()) scrubber_.look(*directory_, node_.clock.now_ms());
+  const host::DiskHealth health = node_.disk.get();
+  if (!health.is_damaged() || std::exchange(has_logged_, true)) return;
+  spdlog::error(
+      "{}. {}", config::escaped(health.damage),
+      heals() || inspection_.lacks_log
+          ? "This node rebuilds itself once the cluster can do without it; see `skald ctl problems`"
+          : "Stop this node soon, and run `skald salvage " + path() + " FILE`");
+}
+
+Error NodeDirectory::with_choices(Error error) const {
+  if (!error.is_damage) return error;
+  error.message +=
+      ". Choices: put the original file back; or save what can be read by `skald salvage " +
+      path() + " FILE`, and start with `--restore FILE` and an empty data directory";
+  if (inspection_.has_peers)
+    error.message +=
+        "; or, if the other nodes serve without this one, just start it with an empty data "
+        "directory";
+  return error;
+}
+
+Status NodeDirectory::rebuild(const Permit& permit) {
+  store::PosixFileSystem files;
+  const auto directory = store::DataDirectory::open_damaged(files, permit.path, permit.successor);
+  if (!directory) return directory.error();
+  return (*directory)->rebuild(permit.successor, permit.cluster, permit.now_ms);
+}
+
+}  // namespace skald::actors

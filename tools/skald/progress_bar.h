@@ -1,0 +1,36 @@
+// A progress bar on standard error. A terminal gets one line that is redrawn, anything else a line
+// for each change.
+#pragma once
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+namespace skald::tools {
+
+class ProgressBar {
+ public:
+  /// Requires: 0 < all, and left <= all.
+  void show(std::uint64_t left, std::uint64_t all, const std::string& words) {
+    constexpr std::size_t kWidth = 20;
+    std::string bar(kWidth + 1, '.');
+    bar.front() = '[';
+    std::fill_n(bar.begin() + 1, kWidth - kWidth * left / all, '#');
+    bar += "] " + words;
+    if (std::exchange(shown_, bar) != bar)
+      std::fprintf(stderr, redraws_ ? "\r%s\033[K" : "%s\n", bar.c_str());
+  }
+  void end() const {
+    if (redraws_) std::fputc('\n', stderr);
+  }
+
+ private:
+  const bool redraws_ = isatty(STDERR_FILENO) != 0;
+  std::string shown_;
+};
+
+}  // namespace skald::tools
