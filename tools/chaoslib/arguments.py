@@ -9,7 +9,7 @@ from . import brokers, faults, growth
 MIX = ("kills", "kills/brief", "standstills", "powerlosses", "restarts", "partitions/isolated",
        "partitions", "partitions/slow", "partitions/lossy", "outages", "transfers", "descriptors",
        "memory", "splits", "slowreaders", "slowdisks", "overloads",
-       "replacements/rolling", "moves")
+       "replacements/rolling", "moves", "damages")
 WORKLOADS = "W1,W2,W3,W4,W5,W6,W8"
 HEALTHY = "W1,W3,W8"  # the clients of the others take over each other, and drop messages
 
@@ -95,9 +95,9 @@ def parser_of(doc):
 def fits(name, args):
     """Whether this broker can be given the fault."""
     needs = faults.FAULTS[name.partition("/")[0]].needs
-    if needs == "cluster":
-        return args.is_skald and args.nodes > 2
-    if needs == "ctl":
+    if name == "damages" and args.release:  # an older release does not heal
+        return False
+    if needs in ("cluster", "ctl"):
         return args.is_skald and args.nodes > 2
     if needs == "fail points":
         return False

@@ -14,6 +14,7 @@ import sys
 import time
 
 from tools.testbed import ROOT
+from tools.testbed.damage import damage_any
 
 from . import growth, partitions, problems
 
@@ -305,6 +306,30 @@ async def replace(scene, node, shape):
     scene.probes.up(clock())
 
 
+async def damage(scene, node, shape):
+    """One file of the node is damaged. Only `skald ctl scrub` helps the cluster to heal."""
+    broker, other = scene.cluster.nodes[node], scene.cluster.nodes[node - 1]
+    state = shape or scene.random.choice(["running", "running", "killed", "stopped"])
+    rng = random.Random(scene.random.random())
+    if state == "stopped":
+        scene.probes.stopped(node, clock())
+    else:
+        scene.probes.down(node, clock(), state == "killed")
+    with scene.record.fault("damage", {node}, "") as entry:
+        if state != "running":
+            end = scene.cluster.kill if state == "killed" else scene.cluster.stop
+            await end(scene.history, node)
+        entry["text"] = "node %d, %s: %s" % (node + 1, state, damage_any(broker.data, rng))
+        if state != "running":
+            await scene.cluster.start(scene.history)
+        scene.history.log("still" + broker.name)
+        await growth.until_done(other, "scrub", patience=60)
+        await growth.until_settled(scene, scene.everybody(), entry["text"])
+        await broker.serves(time.monotonic(), 30)
+        scene.history.log("awake" + broker.name)
+    scene.probes.up(clock())
+
+
 class Fault:
     def __init__(self, run, needs="", shapes=()):
         self.run = run
@@ -321,6 +346,7 @@ FAULTS = {
     "slowreaders": Fault(read_slowly, "ctl"), "overloads": Fault(overload, "ctl"),
     "slowdisks": Fault(tire_disk, "ctl"), "moves": Fault(move_replicas, "ctl"),
     "memory": Fault(limit_memory, "ctl"),
+    "damages": Fault(damage, "ctl", ("running", "killed", "stopped")),
     "problems": Fault(problems.check, "ctl", problems.SHAPES),
     "disks": Fault(spoil_disk, "fail points", ("full", "failing", "apply")),
     "clocks": Fault(step_clock, "fail points", ("ahead", "skewed"))}

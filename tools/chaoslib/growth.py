@@ -90,10 +90,10 @@ async def remove(scene, *nodes):
         await until_done(scene.cluster.nodes[0], "remove", "--no-wait", "node%d" % (node + 1))
 
 
-async def until_done(asked, *words):
+async def until_done(asked, *words, **options):
     """A command may be refused at first: `remove`, until the node is taken for dead."""
     end = time.monotonic() + PATIENCE
-    while not await asked.tell(*words):
+    while not await asked.tell(*words, **options):
         if time.monotonic() > end:
             raise RunFailed("skald ctl %s is refused" % " ".join(words))
         await asyncio.sleep(0.5)

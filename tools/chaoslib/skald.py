@@ -69,6 +69,7 @@ class SkaldNode(Broker):
         self.config, self.data, self.program = config, config.data, program
         self.programs = itertools.cycle([release or program, program])
         self.host = host
+        self.env = {}  # further settings, by their keys
         self.slow_disk = None  # the library that slow_down() needs
 
     def slow_down(self, milliseconds):
@@ -82,14 +83,15 @@ class SkaldNode(Broker):
             options["environment"].update(
                 LD_PRELOAD=self.slow_disk, SLOW_DISK_FILE=self.data + ".sync_ms",
                 ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        options.update(program=self.program, as_configured=True, wait=False)
+        options.update(program=self.program, as_configured=True, wait=False, env=self.env)
         arguments = ("--config", self.config.path)
         if not self.host:
             return Node(arguments=(*arguments, "--port", str(self.address[1])), **options)
+        self.env["cluster.trusted_network"] = "true"
         with self.host.entered():
-            return Node(arguments=arguments, env={"cluster.trusted_network": "true"}, **options)
+            return Node(arguments=arguments, **options)
 
-    async def _ctl(self, *words, is_verdict=False):
+    async def _ctl(self, *words, is_verdict=False, patience=5):
         """What it prints; None when it fails, perhaps because the node is in trouble.
         `is_verdict`: its exit code tells of the cluster, and not of a failure."""
         process = await asyncio.create_subprocess_exec(
@@ -97,7 +99,7 @@ class SkaldNode(Broker):
             stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.DEVNULL)
         try:
-            out, _ = await asyncio.wait_for(process.communicate(), 5)
+            out, _ = await asyncio.wait_for(process.communicate(), patience)
         except (asyncio.TimeoutError, asyncio.CancelledError) as error:
             with contextlib.suppress(ProcessLookupError):  # it has ended at the last moment
                 process.kill()
@@ -112,9 +114,9 @@ class SkaldNode(Broker):
         out = await self._ctl("--json", what, **options)
         return json.loads(out) if out else None
 
-    async def tell(self, *words):
+    async def tell(self, *words, **options):
         """Whether it was done."""
-        return await self._ctl(*words) is not None
+        return await self._ctl(*words, **options) is not None
 
     @contextlib.asynccontextmanager
     async def failing(self, point):
@@ -168,4 +170,6 @@ def prepare(args, folder, network_hosts=None):
         nodes.append(SkaldNode(args.skald, config, (config.bind, port), args.release, host))
         if any(name.startswith(("slowdisks", "problems")) for name in args.faults):
             nodes[-1].slow_disk = slow_disk_beside(args.checker)
+        if any(name.startswith("damages") for name in args.faults):
+            nodes[-1].env["node.rebuilds_per_day"] = 86_400
     return nodes, peers

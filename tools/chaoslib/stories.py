@@ -34,7 +34,7 @@ REFUSED = 0x80
 ENDED_BY = {"kill": "up", "stop": "up", "still": "awake"}  # lines of the history
 # Faults of a record (record.py) that the history does not show.
 UNSEEN = ("partition", "delay", "loss", "transfer", "descriptors", "disk", "clock", "replace",
-          "split")
+          "split", "damage")
 # How a story ends, by what the checker says; else the checker's own words.
 ENDS = (
     (r"acked and never delivered to (.*)", r"Message {m} was acknowledged, but \1 never gets it"),

@@ -9,7 +9,7 @@ ROW = 20
 STEPS = (5, 10, 15, 30, 60, 120, 300, 600)
 ORDER = ("kill", "outage", "standstill", "power loss", "restart", "partition", "delay", "loss",
          "transfer", "split", "descriptors", "memory", "disk", "clock", "replace", "slow readers",
-         "overload", "problem", "died")
+         "overload", "damage", "problem", "died")
 LEGEND = (("--load", "operations acknowledged each second"),
           ("--pause", "no load, until everything is delivered"),
           ("--fault", "a fault, from its begin until it is over"),
