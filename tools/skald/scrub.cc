@@ -80,7 +80,10 @@ int scrub_and_wait(const Invocation& call) {
   Scrubbed all;
   std::vector<NodeId> ids;
   for (const admin::NodeInfo& node : call.status.nodes) {
-    if (node.leaves && !node.connected) continue;
+    const bool is_replaced = std::ranges::any_of(call.status.nodes, [&node](const auto& other) {
+      return other.scrubs && other.address == node.address;
+    });
+    if (!node.scrubs && (node.leaves || is_replaced)) continue;
     ids.push_back(node.id);
     all.nodes.push_back({admin::name_of(call.status, node.id), {}});
   }

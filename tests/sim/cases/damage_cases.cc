@@ -107,8 +107,7 @@ Violation a_node_without_its_data_keeps_the_quorum() {
   site.by.kill(site.third);
   site.pass(5 * kSecond);
   for (const StoreKind kind : kStoreKinds) site.second.rot(Rot::kStore, kind);
-  site.connect_to(site.leader.id().value, site.stage.session("w", 0))
-      .publish("a", codec::QoS::at_least_once);
+  site.begin_to_connect(site.leader.id().value, site.stage.session("any", broker::kHour));
   site.pass(10 * kSecond);
   if (!site.leader.is_ready()) return {"P13", "a sound log counts for no quorum"};
   site.by.crash(site.second);

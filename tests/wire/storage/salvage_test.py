@@ -50,7 +50,7 @@ def fill(data, count):
             equal(node.stop(), 0)
             node = start(data)
             writer = node.client()
-            ctl(data, "user", "delete", "ann" if first == count // 2 else "bob", "--yes")
+            ctl(data, "user", "delete", "ann" if first == count // 2 else "bob")
         writer.send(*(publish(f"{PLACES[n % 5]}/{n}", payload_of(n), 1, 1 + n % 50,
                               retain=PLACES[n % 5] == "kept") for n in range(first, first + 50)))
         check(all(writer.next().reason < 0x80 for _ in range(50)), "a publish is refused")
@@ -158,7 +158,7 @@ def test_other_machines_wait_until_the_users_are_confirmed():
         flip(largest(data, "stores/dist/*.ldb"), 0.1)
         check("`skald ctl confirm`" in (report := salvaged(data)), report)
         with open(scratch + "/node.toml", "w", encoding="ascii") as file:
-            file.write('[[listener]]\nport = 0\nproxy = true\nproxy_from = ["127.0.0.1"]\n')
+            file.write('[[listener]]\nport = 0\nproxy = true\nproxy_from = "127.0.0.1"\n')
         with start(data, "--config", file.name, "--restore", data + ".backup") as node:
             equal(connack(node), 0x88)
         with start(data, "--config", file.name) as node:
