@@ -208,7 +208,8 @@ ApiHandler::Reply ApiHandler::identify(const Request& request) const {
     return now(error_response(
         403, "no_tokens",
         "this node has no API tokens. Run `skald ctl token add`; or run `skald token`, add the "
-        "line that it prints to the configuration, and reload the node"));
+        "line that it prints to the configuration, and reload the node. After a salvage, stored "
+        "tokens wait for `skald ctl confirm`"));
   }
   if (token == nullptr) return now(unknown_token(request));
   if (!token->tenant.empty() && !is_active_(token->tenant)) {

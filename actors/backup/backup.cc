@@ -209,9 +209,10 @@ class Backup {
         if (task_.is_interrupted()) return Error{"interrupted"};
         auto page = read(copy->question);
         if (!page) {
-          return Error{"range " + hex_id(copy->question.range.value) +
-                       " cannot be read to its end: " + page.error().message +
-                       ". Start the backup again"};
+          return Error{
+              "range " + hex_id(copy->question.range.value) +
+              " cannot be read to its end: " + page.error().message +
+              ". Start the backup again; a damaged single node needs `skald salvage` instead"};
         }
         if (!page->records.empty()) {
           const range::BackupRecords block{copy->head.number, std::move(page->records)};

@@ -19,7 +19,7 @@ constexpr KindInfo kKinds[] = {
    "a node",
    "The cluster survives fewer failures, because a damaged node may not empty its directory yet.",
    "`skald ctl status` shows the scrubs of the other nodes.",
-   "Start the nodes that are down; if most are damaged, stop those, and see `skald ctl recover`."},
+   "Start any node that is down, or replace a dying disk; docs/guides/damage.md has each case."},
   {Kind::data_lost, "data_lost", Severity::error, lasting(0),
    "a node",
    "The last messages and commands that this single node acknowledged before its start are gone.",

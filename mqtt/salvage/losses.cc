@@ -51,18 +51,20 @@ void Losses::add_record(StoreKind store, std::string_view key) {
 }
 
 void Losses::add_hole(StoreKind store, const store::Interval& keys) {
-  const auto bound = [](std::string_view key, const char* otherwise) {
+  const auto bound = [](std::string_view key, const char* word) {
     const Owner at = retained_at(key);
-    return at.tenant.empty() ? otherwise : "'" + at.name + "' of the tenant " + at.tenant;
+    return at.tenant.empty() ? "" : word + ("'" + at.name + "' of the tenant " + at.tenant);
   };
   if (store == StoreKind::dist) {
     hits_rights |= keys.begin < prefix_end(records::kStoredPrefix);
   } else if (store == StoreKind::retain) {
-    notes.insert("Retained messages may be lost whose topics sort between " +
-                 bound(keys.begin, "the first") + " and " +
-                 bound(keys.end.value_or(""), "the last") + ".");
+    const std::string span = bound(keys.begin, " from ") + bound(keys.end.value_or(""), " up to ");
+    notes.insert(span.empty() ? "Any or all retained messages may be lost."
+                              : "Retained messages may be lost whose topics sort" + span + ".");
   } else {
-    notes.insert("Small sessions, queues or streams may be lost without a trace.");
+    notes.insert(
+        "Small sessions, queues or streams may be lost without a trace; after the restore, look at "
+        "`skald ctl clients`, `queues` and `streams`.");
   }
 }
 

@@ -60,7 +60,8 @@ class Records {
   }
 
   std::vector<store::Interval> holes;
-  std::set<std::string> lost;  ///< keys
+  std::set<std::string> lost;              ///< keys
+  std::set<std::string> doubted_sessions;  ///< the keys of those whose newer record may be lost
 
  private:
   store::DataStore& data_;

@@ -4,6 +4,7 @@
 
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/inbox/record.h"
 #include "mqtt/node/clock_difference.h"
 #include "mqtt/records/command.h"
 #include "mqtt/salvage/holes.h"
@@ -31,8 +32,8 @@ class Salvage {
       return Error{source_.path + ": a later release of Skald has written it"};
     mend(false);
     if (Status s = replay(); !s) return s.error();
+    check_sessions();
     mend(true);
-    find_lost_sessions();
     if (losses_.hits_rights)
       of(StoreKind::dist)
           .set(std::string(records::kStoredPrefix) + records::unconfirmed_key(), "yes");
@@ -73,21 +74,28 @@ class Salvage {
     return {};
   }
 
-  /// Their routes still name them.
-  void find_lost_sessions() {
+  /// Routes still name the lost sessions. A doubted one stays only if a route confirms its user,
+  /// because its messages may be those of a later user of that client id.
+  void check_sessions() {
     Records& inboxes = of(StoreKind::inbox);
     if (inboxes.holes.empty()) return;
-    of(StoreKind::dist)
-        .each({prefix_end(dist::tombstone_prefix()), {}},
-              [&](std::string_view key, std::string_view) {
-                const auto route = dist::decode_route_key(key);
-                const auto* receiver =
-                    route ? std::get_if<dist::InboxReceiver>(&route->receiver) : nullptr;
-                if (receiver == nullptr) return;
-                const inbox::Name name{route->tenant, receiver->inbox};
-                if (!inboxes.get(inbox::session_key(inbox::inbox_prefix(name))))
-                  losses_.of(name).more.insert("the session");
-              });
+    const auto check = [&](std::string_view route_key, std::string_view route_value) {
+      const auto route = dist::decode_route(route_key, route_value);
+      const auto* receiver = route ? std::get_if<dist::InboxReceiver>(&route->receiver) : nullptr;
+      if (receiver == nullptr) return;
+      const inbox::Name name{route->tenant, receiver->inbox};
+      const std::string key = inbox::session_key(inbox::inbox_prefix(name));
+      const std::optional<std::string> value = inboxes.get(key);
+      if (!value) return void(losses_.of(name).more.insert("the session"));
+      if (const auto session = inbox::read_session(*value);
+          session && session->user == receiver->user)
+        inboxes.doubted_sessions.erase(key);
+    };
+    of(StoreKind::dist).each({prefix_end(dist::tombstone_prefix()), {}}, check);
+    for (const std::string& key : inboxes.doubted_sessions) {
+      if (inboxes.get(key)) losses_.add_record(StoreKind::inbox, key);
+      inboxes.set(key, std::nullopt);
+    }
   }
 
   Status write_backup(const Write& write) {

@@ -124,8 +124,12 @@ void SalvagedStore::take(store::Version version, Doubt doubt) {
   }
   if (!is_live(space, key)) return;
   if (version.value && is_worth_keeping(kind_, key, *version.value, doubt)) {
-    if (doubt != Doubt::none)
+    if (doubt != Doubt::none) {
       losses_.notes.insert("What was deleted or replaced may have come back.");
+      if (const auto parsed = inbox::parse_key(key);
+          kind_ == StoreKind::inbox && parsed && parsed->tag == inbox::Tag::session)
+        records_.doubted_sessions.emplace(key);
+    }
     return records_.set(key, std::move(version.value));
   }
   records_.lost.emplace(key);

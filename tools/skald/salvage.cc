@@ -67,8 +67,8 @@ std::string text_of(const salvage::Losses& losses) {
   if (losses.hits_rights) {
     text +=
         "Users, roles, tokens or bans may be lost or outdated. The restored node admits no client "
-        "from "
-        "another machine until you have checked them, and run `skald ctl confirm`.\n";
+        "from another machine until you have checked them, and run `skald ctl confirm`. If no user "
+        "is left, clients on its own machine need no login.\n";
   }
   return text;
 }

@@ -55,7 +55,8 @@ int report_scrub(const Invocation& call, const admin::ClusterStatus& status, Scr
   for (const NodeScrubbed& one : all.nodes)
     text += one.node + ": " + one.result +
             (one.damage.empty() ? "" : ": " + config::escaped(one.damage)) + "\n";
-  if (all.ranges > 0)
+  if (all.ranges > 0 &&
+      std::ranges::count(all.nodes, "sound", &NodeScrubbed::result) == std::ssize(all.nodes))
     text += "ranges whose copies were all compared: " + std::to_string(all.compared) + " of " +
             std::to_string(all.ranges) + "\n";
   for (const std::string& range : all.differing) text += range + ": the copies differ\n";
@@ -102,6 +103,9 @@ int scrub_and_wait(const Invocation& call) {
     bar.show(left, 100 * ids.size(), std::to_string((100 * ids.size() - left) / ids.size()) + " %");
   }
   bar.end();
+  // The report refers to the list of problems, which follows within two looks of the monitor.
+  if (std::ranges::count(all.nodes, "damaged", &NodeScrubbed::result) > 0)
+    std::this_thread::sleep_for(std::chrono::seconds(2));
   return report_scrub(call, status, std::move(all));
 }
 

@@ -137,7 +137,8 @@ void Histories::go_on(std::uint64_t id, bool retries) {
   if (loop_.now_ms < open.since_ms + kTimeoutMs) return fetches_.ask(open.source, retries);
   const Open over = std::move(open_.extract(id).mapped());
   over.done(Error{"the stream " + over.page.stream +
-                  " cannot be read now: a range has no leader (see `status`), or the tenant's "
+                  " cannot be read now: a range has no leader or a disk is damaged (see "
+                  "`problems`), or the tenant's "
                   "readers use all of its memory (see `usage`)"});
 }
 

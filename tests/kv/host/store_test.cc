@@ -51,6 +51,7 @@ struct Shell : Environment, Application {
   std::uint64_t wall_us() const override { return clock_us; }
   std::uint64_t silent_us(NodeId) const override { return 0; }
   bool network_is_idle() const override { return false; }
+  DiskHealth disk_health() const override { return {}; }
   DiskRoom disk_room() const override { return room; }
   std::vector<range::Descriptor> first_ranges() override {
     std::vector<range::Descriptor> ranges(kRanges);

@@ -2,7 +2,9 @@
 environment make a campaign of the random cases."""
 import collections
 import hashlib
+import json
 import os
+import pathlib
 import random
 import shutil
 import statistics
@@ -147,6 +149,26 @@ def test_damage_beside_the_records_costs_nothing():
         check("Nothing is lost" in (report := salvaged(data)), report)
         with start(data, "--port", "0", "--restore", data + ".backup") as node:
             equal([read(node, name, 200) for name in READERS], [200] * 5)
+
+
+@OWN
+def test_an_earlier_user_of_a_client_id_gets_nothing_of_a_later_one():
+    with folder() as scratch:
+        data = scratch + "/data"
+        with start(data) as node:
+            secret = json.loads(ctl(data, "--json", "user", "add", "bob"))["secrets"][0]["secret"]
+            for name in ("device", "other"):
+                session(node, name, "news")
+        with start(data) as node:
+            ctl(data, "end", "device")
+            session(node, "device", "private", user_name="bob", password=secret)
+        table = max(pathlib.Path(data).glob("stores/inbox/*.ldb"))
+        with start(data) as node:
+            equal(node.client().ask(publish("private", "x", 1, 1)).reason, 0)
+        table.unlink()
+        check("1 message; " in (report := salvaged(data)), report)
+        with start(data, "--port", "0", "--restore", data + ".backup") as node:
+            equal([session(node, name).connack.present for name in ("device", "other")], [0, 1])
 
 
 @OWN
