@@ -12,6 +12,12 @@ std::string escaped(std::string_view text) {
     while (digits-- > 0) out.push_back("0123456789ABCDEF"[(number >> (4 * digits)) & 15]);
   };
   while (!text.empty()) {
+    const char* plain = text.data();
+    for (const char* const end = plain + text.size();
+         plain != end && *plain >= ' ' && *plain <= '~';)
+      ++plain;
+    out.append(text.data(), plain);
+    if (text.remove_prefix(static_cast<std::size_t>(plain - text.data())); text.empty()) break;
     const Character next = character_at(text);
     if (next.size == 0) {
       out.append("\\x");

@@ -212,6 +212,19 @@ admin::Part OwnParts::part(const admin::ListVersions&) {
 }
 
 template <>
+admin::Part OwnParts::part(const admin::ListMeters& question) {
+  admin::Meters found;
+  const std::string first = std::max(question.tenant, question.after + '\0');
+  for (const auto& [name, one] : node_.readings.page(first, admin::rows_of(question.limit) + 1)) {
+    if (!question.tenant.empty() && name != question.tenant) break;
+    found.tenants.push_back({name,
+                             {{node_.epoch.node, one.since_ms, one.clients, one.connects,
+                               one.received, one.sent, one.received_bytes, one.sent_bytes}}});
+  }
+  return {std::move(found), {}};
+}
+
+template <>
 admin::Part OwnParts::part(const admin::ListLimits& question) {
   return {list_limits(question, node_), {}};
 }

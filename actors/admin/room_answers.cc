@@ -8,6 +8,16 @@
 
 namespace skald::actors {
 
+/// For a tenant that is too small for the outlook; 0 for the budgets that hold nothing at rest.
+static std::uint64_t held_in(const std::string& budget, const std::string& tenant,
+                             const NodeState& node) {
+  const tenant::Amount held = node.budgets.free_and_held(tenant).second;
+  if (budget == tenant::kDiskBudget) return held.disk;
+  if (budget == tenant::kStoredMemoryBudget) return held.memory;
+  return budget == "connections" ? node.readings.find(tenant).value_or(TenantReadings{}).clients
+                                 : 0;
+}
+
 admin::RoomUsage list_budgets(const admin::ShowUsage& question, const NodeState& node) {
   admin::RoomUsage found;
   const auto outlook = node.outlook.newest();
@@ -25,6 +35,13 @@ admin::RoomUsage list_budgets(const admin::ShowUsage& question, const NodeState&
       found.tenants.push_back({budget.name, one.tenant, node.epoch.node, unit, one.held, one.share,
                                one.full_in_s == 0U, one.full_in_s.value_or(0), counts});
       if (--left == 0) break;
+    }
+    if (left < admin::rows_of(question.limit) ||
+        budget.tenants.size() < tenant::BudgetUse::kListedMax)
+      continue;
+    if (const std::uint64_t held = held_in(budget.name, question.tenant, node)) {
+      found.tenants.push_back({budget.name, question.tenant, node.epoch.node, unit, held,
+                               tenant::share_of(held, budget.free), false, 0, counts});
     }
   }
   return found;

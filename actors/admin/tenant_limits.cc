@@ -6,7 +6,6 @@
 
 #include "actors/state/known_tenants.h"
 #include "config/keys.h"
-#include "config/limits.h"
 
 namespace skald::actors {
 
@@ -30,21 +29,19 @@ config::TenantSettings settings_of(const Tables& tables, const std::string& tena
   return found == tables.end() ? config::TenantSettings() : found->second;
 }
 
-/// Usage summed over all nodes, keyed by tenant and limit.
-using Used = std::map<std::pair<std::string, TenantKey>, std::uint64_t>;
+/// Usage summed over all nodes, for each limit that is counted.
+using Used = std::map<TenantKey, std::uint64_t>;
 
-Used used_by_all(NodeState& node) {
+Used used_by_all(NodeState& node, const std::string& tenant) {
   Used used;
-  for (const tenant::Usage::Limited& one : node.usage.limited(config::kMaxTenants)) {
-    used[{one.tenant, one.total}] = one.used_by_all;
+  for (const tenant::Usage::Limited& one : node.usage.limited(1, tenant)) {
+    if (one.tenant == tenant) used[one.total] = one.used_by_all;
   }
   // The usage of retained messages comes from the retain range. That range already counts them in
   // order to enforce their limits.
-  if (const auto retained = node.retained_use.newest()) {
-    for (const auto& [tenant, use] : *retained) {
-      used[{tenant, TenantKey::total_retain_topics}] = use.messages;
-      used[{tenant, TenantKey::total_retain_message_space_bytes}] = use.bytes;
-    }
+  if (const auto readings = node.readings.find(tenant)) {
+    used[TenantKey::total_retain_topics] = readings->retained;
+    used[TenantKey::total_retain_message_space_bytes] = readings->retained_bytes;
   }
   return used;
 }
@@ -78,10 +75,10 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
     one.emplace(question.tenant, settings_of(in_force, question.tenant));
     in_force = std::move(one);
   }
-  const Used used = used_by_all(node);
   const config::TenantSettings home;
   admin::Limits found{.asked = node.epoch.node, .limits = {}};
   for (const auto& [tenant, settings] : in_force) {
+    const Used used = used_by_all(node, tenant);
     const config::TenantSettings before = settings_of(configured, tenant);
     for (std::size_t i = 0; i < config::kTenantKeys; ++i) {
       const config::TenantRow& row = config::tenant_rows()[i];
@@ -92,7 +89,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
       if (row.support != config::Support::honoured || !is_asked) continue;
       found.more = found.limits.size() == admin::kRowsMax;
       if (found.more) return found;
-      const auto use = used.find({tenant, key});
+      const auto use = used.find(key);
       found.limits.push_back({.tenant = tenant,
                               .name = std::string(row.name),
                               .value = static_cast<std::uint64_t>(settings.get(key)),

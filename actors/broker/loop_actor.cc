@@ -384,7 +384,7 @@ void LoopActor::execute(const OperatorCommand& command) {
 
 LoopReport LoopActor::report() {
   log_.events().tell_left_out(node_.clock.now_ms());
-  LoopReport report = broker_.report();
+  LoopReport report = broker_.report(true);
   report.load.handshakes = tls_line_.size() + plain_line_.size();
   report.load.handshakes_abandoned_total = abandoned_;
   report.events = log_.events().counts();

@@ -2,7 +2,7 @@
 // apply cluster-wide.
 //
 // Each node publishes its usage as an entry in the gossip registry, so a lost message only delays
-// an update.
+// an update. A second entry has the changes since the first (tenant::UseNews).
 //
 // The usage of an unreachable node is not counted, because its clients are reconnecting to other
 // nodes and need the quota there. Owned by the cluster actor.
@@ -39,7 +39,7 @@ class UsageExchange {
  private:
   TenantUsage& usage_;
   tenant::StorageBudgets& budgets_;
-  std::map<NodeId, gossip::Version> counted_;  // version of each node's report in `usage_`
+  std::map<NodeId, gossip::Version> counted_;  // the newest of each node's entries in `usage_`
 };
 
 }  // namespace skald::actors

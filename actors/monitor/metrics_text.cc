@@ -763,7 +763,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_process(facts, out);
   add_tenants(summary, out);
   add_queues(summary.queues, out);
-  add_streams(summary.queues.streams, out);
+  add_streams(*summary.queues.streams, out);
   add_sinks(facts, summary.queues, out);
   add_limited(summary, facts, out);
   add_budgets(facts, out);

@@ -101,15 +101,19 @@ caf::behavior Monitor::make_behavior() {
         });
     live_ = std::make_unique<LiveMessages>(loop().base(), *http_);
   }
+  node_.readings.clear();
   tick();
   return {[this](LoopReport& report) {
             LoopReport& kept = loops_[report.loop];
+            take_tenants(report, summary_, before_);
+            std::ranges::move(kept.sys_tenants, std::back_inserter(report.sys_tenants));
             kept = std::move(report);
             heard(kept.loop, kept.symptoms);
           },
           [this](StoreReport& report) {
             // Subtract 1 to skip the meta store, which has no stats.
             const std::size_t index = report.store - 1U;
+            take_tenants(report, summary_, before_);
             note_elections(stores_[index], report);
             stores_[index] = std::move(report);
             note_lost_sessions();
@@ -142,7 +146,7 @@ void Monitor::tick() {
     if (asked_us_[part] != 0) continue;
     asked_us_[part] = Clock::monotonic_us();
     send(part < loops_.size() ? node_.loop_actors[part] : node_.stores[part - loops_.size() + 1],
-         ReportWanted{});
+         ReportWanted{history_.empty()});
   }
   has_asked_loops_ = asked_us_.front() != 0;
 }
@@ -163,9 +167,7 @@ void Monitor::watch() {
                                               store_name(kStoreKinds[part - loops_.size()])] =
         now.now.steady_ms - asked_us_[part] / 1000;
   }
-  for (const auto& [name, tenant] : summary_.tenants) {
-    if (tenant.stats.clients > 0) now.clients.emplace_back(name, tenant.stats.clients);
-  }
+  now.clients = {fleets_.begin(), fleets_.end()};
   const problem::Watch::Ready ready = node_.problems->look(std::move(now));
   for (const problem::Change& change : ready.changes) log_change(change);
   journal::Buffer& entries = *node_.journal;
@@ -192,13 +194,19 @@ void Monitor::note_elections(const StoreReport& before, const StoreReport& now) 
 
 void Monitor::complete() {
   node_.answered_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
-  NodeSummary now = summary_of(loops_, stores_);
-  for (const auto& [name, tenant] : now.tenants) {
-    note_drops(name, summary_.tenants[name], tenant);
+  sum_up(loops_, stores_, summary_);
+  for (const auto& [name, change] : before_) {
+    const TenantSummary& now = *change.first;
+    note_drops(std::string(name), change.second, now);
+    now.stats.clients > 0 ? void(fleets_[name] = now.stats.clients) : void(fleets_.erase(name));
+    const session::Counters& traffic = now.stats.traffic;
+    node_.readings.set(name, {now.retained.messages, now.retained.bytes, now.stats.clients,
+                              counts_since_ms_, now.stats.clients_total, traffic.publishes_received,
+                              traffic.deliveries, traffic.bytes_received, traffic.bytes_sent});
   }
-  summary_ = std::move(now);
   note_disks();
   publish_sys();
+  before_.clear();
   publish_stats();
   publish_outlook();
 }
@@ -283,9 +291,6 @@ void Monitor::publish_stats() {
   node_.denied_publishes = stats->denied_publishes - before.denied_publishes;
   node_.denied_subscriptions = stats->denied_subscriptions - before.denied_subscriptions;
   node_.stats.publish(std::make_shared<const std::vector<admin::NodeStats>>(history_));
-  auto retained = std::make_shared<std::map<std::string, retain::StateMachine::Usage>>();
-  for (const auto& [name, tenant] : summary_.tenants) retained->emplace(name, tenant.retained);
-  node_.retained_use.publish(std::move(retained));
 }
 
 /// Returns the id of the tenant's client that probably lost the most messages to a full queue since
@@ -384,18 +389,42 @@ void Monitor::note_disks() {
   }
 }
 
-SysValues Monitor::sys_values(const std::string& tenant, const TenantSummary& summary, Sys& sys,
-                              std::uint64_t passed_ms) const {
-  const std::uint64_t uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
-  if (tenant != node_.options.admin.tenant) {
-    return sys.topics.values(summary, nullptr, uptime_s, passed_ms);
+SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const SysValues& unless) {
+  const std::lock_guard lock(mutex);
+  const auto found = by_tenant.find(tenant);
+  if (found == by_tenant.end()) return {};
+  mqtt::PublicationInfo info;
+  info.stamp_ms = stamp_ms;
+  info.retain = true;
+  SysUpdate::Values all;
+  const SysValues values = found->second.values();
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (i >= unless.size() || unless[i] != values[i])
+      all.push_back(mqtt::Publication::make(info, tenant, values[i].first, {}, values[i].second));
   }
-  const ProcessStats process = process_stats();
-  const SysNode node{.sockets = summary_.connections,
-                     .sockets_total = summary_.connections_total,
-                     .memory_bytes = process.resident_bytes,
-                     .memory_bytes_max = process.resident_bytes_max};
-  return sys.topics.values(whole_of(summary_), &node, uptime_s, passed_ms);
+  return all;
+}
+
+void Monitor::take_sys(std::string_view tenant, const TenantSummary& summary,
+                       std::uint64_t passed_ms, SysUpdate::Values& news) {
+  const std::uint64_t uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
+  const bool is_read = sys_readers_.contains(tenant);
+  std::unique_lock lock(sys_->mutex);
+  const auto [at, is_new] = sys_->by_tenant.try_emplace(std::string(tenant));
+  const SysValues before = is_read && !is_new ? at->second.values() : SysValues();
+  sys_->stamp_ms = node_.clock.now_ms();
+  if (tenant == node_.options.admin.tenant) {
+    const ProcessStats process = process_stats();
+    const SysNode node{.sockets = summary_.connections,
+                       .sockets_total = summary_.connections_total,
+                       .memory_bytes = process.resident_bytes,
+                       .memory_bytes_max = process.resident_bytes_max};
+    at->second.take(whole_of(summary_), &node, uptime_s, passed_ms);
+  } else {
+    at->second.take(summary, nullptr, uptime_s, passed_ms);
+  }
+  lock.unlock();
+  if (is_read) std::ranges::move(sys_->values_of(tenant, before), std::back_inserter(news));
 }
 
 /// Sends the changed $SYS values to all loops once per sys_interval_s. The values of a new tenant
@@ -410,26 +439,24 @@ void Monitor::publish_sys() {
       sys_told_us_ == 0 || now_us - sys_told_us_ + kUsPerSecond / 2 >= interval_s * kUsPerSecond;
   const std::uint64_t passed_ms = sys_told_us_ == 0 ? 0 : (now_us - sys_told_us_) / 1000;
   auto update = std::make_shared<SysUpdate::Values>();
-  for (const auto& [name, tenant] : summary_.tenants) {
-    const bool is_new = !sys_.contains(name);
-    if (!due && !is_new) continue;
-    Sys& sys = sys_[name];
-    // A new tenant gets its values at once, even in the middle of an interval. Its load averages
-    // then stay at zero until the interval ends.
-    const SysValues values = sys_values(name, tenant, sys, due ? passed_ms : 0);
-    mqtt::PublicationInfo info;
-    info.stamp_ms = node_.clock.now_ms();
-    info.retain = true;
-    for (const auto& [topic, value] : values) {
-      std::string& told = sys.told[topic];
-      if (told == value) continue;
-      told = value;
-      update->push_back(mqtt::Publication::make(info, name, topic, {}, value));
+  if (due) {
+    sys_told_us_ = now_us;
+    for (const auto& [name, tenant] : summary_.tenants) take_sys(name, tenant, passed_ms, *update);
+  }
+  // The load averages of a new tenant stay at zero until the interval ends.
+  for (const auto& [name, change] : before_) {
+    if (!sys_->by_tenant.contains(name)) take_sys(name, *change.first, 0, *update);
+  }
+  for (LoopReport& loop : loops_) {  // they may have missed a change
+    for (std::string& name : std::exchange(loop.sys_tenants, {})) {
+      std::ranges::move(sys_->values_of(name), std::back_inserter(*update));
+      sys_readers_.insert(std::move(name));
     }
   }
-  if (due) sys_told_us_ = now_us;
-  if (update->empty()) return;
-  for (const caf::actor& loop_actor : node_.loop_actors) send(loop_actor, SysUpdate{update});
+  if (update->empty() && !due) return;
+  const SysUpdate news{update,
+                       [sys = sys_](std::string_view tenant) { return sys->values_of(tenant); }};
+  for (const caf::actor& loop_actor : node_.loop_actors) send(loop_actor, news);
 }
 
 std::string Monitor::not_ready() const {
@@ -487,6 +514,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.scrubbed_s = Clock::wall_time().of(node_.disk.get().verified_ms) / 1000;
   facts.disk_full = node_.state().disk_full;
   const tenant::BudgetUse memory = node_.budgets.nodes().front().memory;
+  facts.queue_memory = memory.unlisted;
   for (const auto& [tenant, held] : memory.held) facts.queue_memory += held;
   facts.queue_memory_max = memory.size;
   facts.outlook = node_.outlook.newest();

@@ -9,7 +9,9 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,9 +51,14 @@ class Monitor final : public Pinned {
   void on_exit() override { close(); }
 
  private:
+  /// The figures of $SYS. They become messages only for the tenants that read them.
   struct Sys {
-    SysTopics topics;
-    std::map<std::string, std::string> told;  // values that subscribers already have, by topic
+    /// Loops call it, too. Only the monitor changes the figures, under the lock.
+    SysUpdate::Values values_of(std::string_view tenant, const SysValues& unless = {});
+
+    std::mutex mutex;
+    std::map<std::string, SysTopics, std::less<>> by_tenant;
+    std::uint64_t stamp_ms = 0;
   };
 
   struct OpenQuestion {
@@ -74,8 +81,8 @@ class Monitor final : public Pinned {
   void note_disks();
   void note_lost_sessions();
   void publish_sys();
-  SysValues sys_values(const std::string& tenant, const TenantSummary& summary, Sys& sys,
-                       std::uint64_t passed_ms) const;
+  void take_sys(std::string_view tenant, const TenantSummary& summary, std::uint64_t passed_ms,
+                SysUpdate::Values& news);
   void publish_stats();
   void publish_outlook();
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
@@ -118,14 +125,18 @@ class Monitor final : public Pinned {
   std::vector<StoreReport> stores_;
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
   NodeSummary summary_;
+  TenantsBefore before_;                              // of this round
+  std::map<std::string_view, std::uint64_t> fleets_;  // the clients of each tenant that has any
+  const std::uint64_t counts_since_ms_ = Clock::wall_ms();
   tenant::Outlook outlook_;
   std::vector<admin::NodeStats> history_;       // the last hour's readings, then the current one
   std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_
   std::uint64_t metrics_round_ = 0;
   bool metrics_ready_ = false;
   EventLog events_;
-  std::map<std::string, Sys, std::less<>> sys_;  // by tenant
-  std::uint64_t sys_told_us_ = 0;                // when $SYS values were last published; 0: never
+  const std::shared_ptr<Sys> sys_ = std::make_shared<Sys>();
+  std::set<std::string, std::less<>> sys_readers_;  // tenants
+  std::uint64_t sys_told_us_ = 0;  // when $SYS values were last published; 0: never
 };
 
 }  // namespace skald::actors

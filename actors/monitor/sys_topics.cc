@@ -21,8 +21,8 @@ std::string two_decimals(double value) {
 
 }  // namespace
 
-SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
-                            std::uint64_t uptime_s, std::uint64_t passed_ms) {
+void SysTopics::take(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
+                     std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
   const std::uint64_t connected = tenant.stats.clients;
   // After a node fails, its sessions still count as online until the cluster declares it dead (ends
@@ -30,15 +30,12 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
   const std::uint64_t offline =
       tenant.led.sessions - std::min(tenant.led.sessions, tenant.led.online);
   most_clients_ = std::max(most_clients_, connected + offline);
-  SysValues out;
-  const auto text = [&out](const char* name, std::string value) {
-    out.emplace_back(std::string(kSysRoot) + "/broker/" + name, std::move(value));
+  uptime_s_ = uptime_s;
+  is_of_node_ = node != nullptr;
+  numbers_.clear();
+  const auto number = [this](const char* name, std::uint64_t value) {
+    numbers_.emplace_back(name, value);
   };
-  const auto number = [&text](const char* name, std::uint64_t value) {
-    text(name, std::to_string(value));
-  };
-  text("version", std::string("skald ") + kRelease.version);
-  text("uptime", std::to_string(uptime_s) + " seconds");
   number("clients/total", connected + offline);
   number("clients/connected", connected);
   number("clients/disconnected", offline);
@@ -67,17 +64,12 @@ SysValues SysTopics::values(const TenantSummary& tenant, const SysNode* node,
     number("heap/current", node->memory_bytes);
     number("heap/maximum", node->memory_bytes_max);
   }
-
-  add_loads(tenant, node, passed_ms, out);
-  return out;
+  if (passed_ms != 0) add_loads(tenant, node, passed_ms);
 }
 
-void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms,
-                          SysValues& out) {
+void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node,
+                          std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
-  static constexpr const char* kNames[kLoads] = {
-      "messages/received", "messages/sent", "publish/received", "publish/sent", "publish/dropped",
-      "bytes/received",    "bytes/sent",    "connections",      "sockets"};
   const std::uint64_t counts[kLoads] = {traffic.packets_received,
                                         traffic.packets_sent,
                                         traffic.publishes_received,
@@ -87,22 +79,33 @@ void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node, std:
                                         traffic.bytes_sent,
                                         tenant.stats.clients_total,
                                         node == nullptr ? 0 : node->sockets_total};
+  double kept[std::size(kSpans)];
+  std::ranges::transform(kSpanMs, kept,
+                         [&](double ms) { return std::exp(-static_cast<double>(passed_ms) / ms); });
   for (std::size_t i = 0; i < kLoads; ++i) {
-    if (i == kSockets && node == nullptr) continue;
     Load& load = loads_[i];
-    const std::uint64_t grown = counts[i] - std::min(counts[i], load.count);
-    if (passed_ms != 0) load.count = counts[i];
-    for (std::size_t span = 0; span < std::size(kSpans); ++span) {
-      if (passed_ms != 0) {
-        const double now = static_cast<double>(grown) * 60e3 / static_cast<double>(passed_ms);
-        const double kept = std::exp(-static_cast<double>(passed_ms) / kSpanMs[span]);
-        load.minutes[span] = now + kept * (load.minutes[span] - now);
-      }
-      std::string topic(kSysRoot);
-      topic.append("/broker/load/").append(kNames[i]).append("/").append(kSpans[span]);
-      out.emplace_back(std::move(topic), two_decimals(load.minutes[span]));
-    }
+    const std::uint64_t grown =
+        counts[i] - std::min(counts[i], std::exchange(load.count, counts[i]));
+    const double now = static_cast<double>(grown) * 60e3 / static_cast<double>(passed_ms);
+    for (std::size_t span = 0; span < std::size(kSpans); ++span)
+      load.minutes[span] = now + kept[span] * (load.minutes[span] - now);
   }
+}
+
+SysValues SysTopics::values() const {
+  static constexpr const char* kNames[kLoads] = {
+      "messages/received", "messages/sent", "publish/received", "publish/sent", "publish/dropped",
+      "bytes/received",    "bytes/sent",    "connections",      "sockets"};
+  const std::string root = std::string(kSysRoot) + "/broker/";
+  SysValues out{{root + "version", std::string("skald ") + kRelease.version},
+                {root + "uptime", std::to_string(uptime_s_) + " seconds"}};
+  for (const auto& [name, value] : numbers_) out.emplace_back(root + name, std::to_string(value));
+  for (std::size_t i = 0; i < (is_of_node_ ? kLoads : kSockets); ++i) {
+    for (std::size_t span = 0; span < std::size(kSpans); ++span)
+      out.emplace_back(root + "load/" + kNames[i] + "/" + kSpans[span],
+                       two_decimals(loads_[i].minutes[span]));
+  }
+  return out;
 }
 
 }  // namespace skald::actors

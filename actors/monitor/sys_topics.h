@@ -31,11 +31,12 @@ struct SysNode {
 
 class SysTopics {
  public:
-  /// Returns the current $SYS values. At the end of a reporting interval, pass its length as
+  /// Takes new figures. At the end of a reporting interval, pass its length as
   /// `passed_ms` to update the load averages; otherwise pass 0. `node` is null for the values of a
   /// single tenant.
-  SysValues values(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
-                   std::uint64_t passed_ms);
+  void take(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
+            std::uint64_t passed_ms);
+  SysValues values() const;
 
  private:
   struct Load {
@@ -55,9 +56,11 @@ class SysTopics {
     kLoads
   };
 
-  void add_loads(const TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms,
-                 SysValues& out);
+  void add_loads(const TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms);
 
+  std::vector<std::pair<const char*, std::uint64_t>> numbers_;
+  std::uint64_t uptime_s_ = 0;
+  bool is_of_node_ = false;
   Load loads_[kLoads];
   std::uint64_t most_clients_ = 0;
 };

@@ -47,6 +47,7 @@ class PageOfNames {
   Whole take() {
     std::vector<Row> rows;
     for (auto& [name, row] : rows_) rows.push_back(std::move(row));
+    more_ |= end_page(rows, kRowsMax);
     return {std::move(rows), more_};
   }
 

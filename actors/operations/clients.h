@@ -79,10 +79,8 @@ inline bool join_clients(std::vector<ClientInfo>& to, std::vector<ClientInfo>& f
     }
   }
   if (by_queue) sort_rows(whole, [](const ClientInfo& one) { return ~one.queued; });
-  const bool more = whole.size() > limit;
-  if (more) whole.resize(limit);
   to = std::move(whole);
-  return more;
+  return end_page(to, limit);
 }
 
 inline std::string full_name(const ClientName& name) {

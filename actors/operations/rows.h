@@ -5,7 +5,8 @@
 // asked node knows.
 //
 // **Pages.** An answer has at most `limit` rows (kRowsMax if `limit` is 0 or above kRowsMax),
-// sorted by key. If `more` is set, ask again with `after` set to the last key.
+// sorted by key, and fewer if they are very long.
+// If `more` is set, ask again with `after` set to the last key.
 #pragma once
 
 #include <algorithm>
@@ -22,6 +23,9 @@ namespace skald::admin {
 
 inline constexpr std::uint64_t kRowsUsual = 100;
 inline constexpr std::uint64_t kRowsMax = 1000;
+inline constexpr std::uint64_t kNoLimit = UINT64_MAX;
+/// A page ends with the row at which its long texts reach this size.
+inline constexpr std::size_t kPageBytes = 256 << 10;
 /// Answers truncate payloads to this many bytes.
 inline constexpr std::size_t kPayloadShown = 256;
 
@@ -92,15 +96,35 @@ void sort_rows(std::vector<Row>& rows, Key key) {
   rows.swap(sorted);
 }
 
+/// The bytes of the texts that are longer than a payload in an answer.
+inline std::size_t long_bytes(const FieldRef& value) {
+  if (value.kind == FieldRef::Kind::text)
+    return value.text().size() > kPayloadShown ? value.text().size() : 0;
+  std::size_t bytes = 0;
+  for (const FieldRef& item : value.items()) bytes += long_bytes(item);
+  return bytes;
+}
+
+/// Drops the rows beyond the end of the page, and returns true if there were any. A page that is
+/// full stays so, and therefore no row of a later part can follow a dropped one.
+template <class Row>
+bool end_page(std::vector<Row>& rows, std::uint64_t limit) {
+  if (limit == kNoLimit) return false;
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < rows.size() && count < limit && bytes < kPageBytes;)
+    bytes += long_bytes(rows[count++]);
+  const bool has_more = rows.size() > count;
+  while (rows.size() > count) rows.pop_back();
+  return has_more;
+}
+
 /// Moves the rows of `from` into `to`, sorted by key. Drops rows beyond the limit, and returns true
 /// if it dropped any.
 template <class Row, class Key>
-bool join(std::vector<Row>& to, std::vector<Row>& from, Key key, std::uint64_t limit = ~0ULL) {
+bool join(std::vector<Row>& to, std::vector<Row>& from, Key key, std::uint64_t limit = kNoLimit) {
   for (Row& row : from) to.push_back(std::move(row));
   sort_rows(to, key);
-  const bool has_more = to.size() > limit;
-  while (to.size() > limit) to.pop_back();
-  return has_more;
+  return end_page(to, limit);
 }
 
 }  // namespace skald::admin

@@ -6,20 +6,22 @@ namespace skald::actors {
 
 namespace {
 
-/// Adds each field of `more` to the same field of `to`. All fields of T must be std::uint64_t.
-template <class T>
-void add_all(T& to, const T& more) {
-  static_assert(std::is_trivially_copyable_v<T> && sizeof(T) % sizeof(std::uint64_t) == 0);
-  auto* sums = reinterpret_cast<std::uint64_t*>(&to);
-  const auto* terms = reinterpret_cast<const std::uint64_t*>(&more);
-  for (std::size_t i = 0; i < sizeof(T) / sizeof(std::uint64_t); ++i) sums[i] += terms[i];
+using broker::add_fields;
+
+void change_tenant(std::string_view name, NodeSummary& summary, TenantsBefore& before,
+                   auto change) {
+  auto& [known, tenant] = *summary.tenants.try_emplace(std::string(name)).first;
+  before.try_emplace(known, &tenant, tenant);
+  add_fields(summary.all_tenants, tenant, -1);
+  change(tenant);
+  add_fields(summary.all_tenants, tenant);
 }
 
 }  // namespace
 
-void add(session::Counters& to, const session::Counters& more) { add_all(to, more); }
-void add(inbox::Usage& to, const inbox::Usage& more) { add_all(to, more); }
-void add(queue::Usage& to, const queue::Usage& more) { add_all(to, more); }
+void add(session::Counters& to, const session::Counters& more) { add_fields(to, more); }
+void add(inbox::Usage& to, const inbox::Usage& more) { add_fields(to, more); }
+void add(queue::Usage& to, const queue::Usage& more) { add_fields(to, more); }
 
 admin::QueueCounts counts_of(const queue::Counters& counters) {
   return {.appended = counters.appended,
@@ -51,28 +53,33 @@ std::uint64_t TenantSummary::dropped() const {
 }
 
 TenantSummary whole_of(const NodeSummary& summary) {
-  TenantSummary whole;
-  for (const auto& [name, tenant] : summary.tenants) {
-    add_all(whole.stats, tenant.stats);
-    add_all(whole.inboxes, tenant.inboxes);
-    add_all(whole.led, tenant.led);
-    add_all(whole.queues, tenant.queues);
-    add_all(whole.retained, tenant.retained);
-  }
-  add_all(whole.stats.traffic, summary.unnamed);
+  TenantSummary whole = summary.all_tenants;
+  add_fields(whole.stats.traffic, summary.unnamed);
   return whole;
 }
 
-NodeSummary summary_of(const std::vector<LoopReport>& loops,
-                       const std::vector<StoreReport>& stores) {
-  NodeSummary sum;
+void take_tenants(LoopReport& report, NodeSummary& to, TenantsBefore& before) {
+  for (const auto& one : std::exchange(report.tenants, {}))
+    change_tenant(one.first, to, before,
+                  [&](TenantSummary& own) { add_fields(own.stats, one.second); });
+}
+
+void take_tenants(StoreReport& report, NodeSummary& to, TenantsBefore& before) {
+  for (const auto& one : std::exchange(report.inboxes, {}))
+    change_tenant(one.first, to, before, [&](InboxStats& own) { own = one.second; });
+  for (const auto& one : std::exchange(report.retained, {}))
+    change_tenant(one.first, to, before, [&](TenantSummary& own) { own.retained = one.second; });
+}
+
+void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,
+            NodeSummary& sum) {
+  NodeSummary old = std::exchange(sum, {});
+  sum.tenants.swap(old.tenants);
+  sum.all_tenants = old.all_tenants;
   for (const LoopReport& loop : loops) {
-    for (const auto& [name, stats] : loop.tenants) {
-      add_all(sum.tenants[std::string(name)].stats, stats);
-    }
-    add_all(sum.unnamed, loop.unnamed);
-    add_all(sum.dispatch, loop.dispatch);
-    add_all(sum.load, loop.load);
+    add_fields(sum.unnamed, loop.unnamed);
+    add_fields(sum.dispatch, loop.dispatch);
+    add_fields(sum.load, loop.load);
     for (std::size_t i = 0; i < kEventKinds; ++i) sum.events[i] += loop.events[i];
     sum.connections += loop.connections;
     sum.connections_total += loop.connections_total;
@@ -82,16 +89,7 @@ NodeSummary summary_of(const std::vector<LoopReport>& loops,
   }
   for (const StoreReport& store : stores) {
     if (store.store == static_cast<std::uint16_t>(StoreKind::inbox)) sum.queues = store.queues;
-    for (const auto& [name, usage] : store.queues.tenants) sum.tenants[name].queues = usage;
-    for (const auto& [name, usage] : store.inboxes) {
-      add_all(sum.tenants[name].inboxes, usage);
-    }
-    for (const auto& [name, usage] : store.led) add_all(sum.tenants[name].led, usage);
-    for (const auto& [name, usage] : store.retained) {
-      add_all(sum.tenants[name].retained, usage);
-    }
   }
-  return sum;
 }
 
 }  // namespace skald::actors

@@ -1,12 +1,12 @@
 // Stats that loops and stores report to the monitor once a second, and their totals per tenant and
 // for the node.
 //
-// Counters only grow; gauges are current values. Once a loop has counted anything for a tenant,
-// that tenant stays in all of the loop's later reports.
+// Counters only grow; gauges are current values. Reports name only the tenants that have changed.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,7 +28,9 @@ using broker::LoopReport;
 using broker::TenantStats;
 
 /// Monitor -> loop actor, store: asks for stats.
-struct ReportWanted {};
+struct ReportWanted {
+  bool is_first = false;  ///< the monitor knows no tenant yet
+};
 /// The load and the counters of a store.
 struct StoreLoad {
   std::uint64_t ranges = 0;
@@ -60,36 +62,38 @@ struct QueuesReport {
   std::vector<admin::QueueInfo> listed;
   std::uint64_t not_listed = 0;
   std::uint64_t led_messages = 0;  ///< in all queues of the ranges that this node leads
-  // Usage by tenant, summed over all replicas of this store.
-  std::map<std::string, queue::Usage, std::less<>> tenants;
   // Number of publishers and former members that queues remember in order to recognize repeated
   // requests (queue::RecentNumbers).
   std::uint64_t remembered = 0;
   std::uint64_t forgotten = 0;
-  /// Up to kListedMax streams, each with the partitions that this node leads.
-  std::vector<admin::StreamInfo> streams;
+  /// Up to kListedMax streams, each with the partitions that this node leads. If there are very
+  /// many partitions, reports share one list for some seconds.
+  std::shared_ptr<const std::vector<admin::StreamInfo>> streams =
+      std::make_shared<std::vector<admin::StreamInfo>>();
+};
+/// What one tenant has in all inbox replicas of this node.
+struct InboxStats {
+  inbox::Usage inboxes;
+  /// The same in only those ranges that this node leads. Summing it over all nodes therefore counts
+  /// each session once.
+  inbox::Usage led;
+  queue::Usage queues;
 };
 /// Store -> monitor: the store's stats, in reply to ReportWanted.
 struct StoreReport {
   std::uint16_t store = 0;  // the reporting store's StoreKind, as a number
   bool failing = false;     // the store's disk or the log's disk is failing
   StoreLoad load;
-  std::map<std::string, inbox::Usage, std::less<>> inboxes;
+  std::vector<std::pair<std::string, InboxStats>> inboxes;
   std::vector<inbox::LostSession> lost_sessions;  // since the last report
-  std::map<std::string, retain::StateMachine::Usage, std::less<>> retained;
-  /// Inbox usage in only those ranges that this node leads. Summing it over all nodes therefore
-  /// counts each session once.
-  std::map<std::string, inbox::Usage, std::less<>> led;
+  std::vector<std::pair<std::string, retain::StateMachine::Usage>> retained;
   QueuesReport queues;
   std::vector<problem::Symptom> symptoms;  // since the last report
 };
 
 /// Stats of one tenant on this node, from all reports.
-struct TenantSummary {
+struct TenantSummary : InboxStats {
   TenantStats stats;
-  inbox::Usage inboxes;
-  inbox::Usage led;  ///< see StoreReport::led
-  queue::Usage queues;
   retain::StateMachine::Usage retained;
 
   std::uint64_t dropped() const;
@@ -99,6 +103,7 @@ struct TenantSummary {
 
 struct NodeSummary {
   std::map<std::string, TenantSummary, std::less<>> tenants;
+  TenantSummary all_tenants;  ///< their sum
   session::Counters unnamed;
   dispatch::Dispatch::Counters dispatch;
   LoopLoad load;
@@ -120,9 +125,13 @@ admin::QueueDrops drops_of(const queue::Counters& counters);
 /// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
 /// tenant.
 TenantSummary whole_of(const NodeSummary& summary);
-/// Sums the reports for each tenant and for the node. Requires: one report from each loop and
-/// store.
-NodeSummary summary_of(const std::vector<LoopReport>& loops,
-                       const std::vector<StoreReport>& stores);
+/// For each tenant that has changed: where its readings are, and what they were.
+using TenantsBefore = std::map<std::string_view, std::pair<const TenantSummary*, TenantSummary>>;
+/// Moves the tenants of a report into the summary.
+void take_tenants(LoopReport& report, NodeSummary& to, TenantsBefore& before);
+void take_tenants(StoreReport& report, NodeSummary& to, TenantsBefore& before);
+/// Sums all else anew. Requires: one report from each loop and store.
+void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,
+            NodeSummary& sum);
 
 }  // namespace skald::actors

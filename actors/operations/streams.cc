@@ -79,8 +79,7 @@ bool unite(std::vector<StreamInfo>& rows, std::uint64_t limit) {
       united.back().parts.insert(united.back().parts.end(), one.parts.begin(), one.parts.end());
     }
   }
-  const bool has_more = united.size() > limit;
-  if (has_more) united.resize(limit);
+  const bool has_more = end_page(united, limit);
   for (StreamInfo& one : united) sum_up(one);
   rows = std::move(united);
   return has_more;

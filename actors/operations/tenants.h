@@ -143,8 +143,81 @@ struct SetLimit {
   }
 };
 
+/// The traffic of one tenant on one node.
+struct MeterReading {
+  NodeId node;
+  std::uint64_t since_ms = 0;  ///< when the counters began at 0
+  std::uint64_t clients = 0;   ///< connected now
+  std::uint64_t connects = 0;
+  std::uint64_t received = 0;  ///< messages
+  std::uint64_t sent = 0;
+  std::uint64_t received_bytes = 0;  ///< of all MQTT packets
+  std::uint64_t sent_bytes = 0;
+  SKALD_RECORD(node, since_ms, clients, connects, received, sent, received_bytes, sent_bytes)
+};
+
+struct TenantMeters {
+  std::string tenant;
+  std::vector<MeterReading> nodes;
+  SKALD_RECORD(tenant, nodes)
+};
+
+struct Meters {
+  Scope scope;
+  std::vector<TenantMeters> tenants;
+  bool more = false;
+  SKALD_RECORD(scope, tenants, more)
+};
+
+struct ListMeters {
+  using Answer = Meters;
+  static constexpr OperationInfo kInfo{
+      .name = "meters",
+      .help = "the messages, bytes and connections of each tenant, for billing",
+      .details =
+          "Each node counts from its `since_ms`. Add up the growth for each `node` and `since_ms`.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::parts, Handler::own, Handler::all}};
+
+  std::string tenant{};
+  std::string after{};
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "--tenant", "only this tenant"},
+            {"after", &after, "--after", "last tenant of the previous page"},
+            limit_parameter(limit)};
+  }
+  void merge(Meters& whole, Meters& part) const {
+    std::erase_if(part.tenants, [&whole](const TenantMeters& one) {
+      const auto at =
+          std::ranges::lower_bound(whole.tenants, one.tenant, {}, &TenantMeters::tenant);
+      if (at == whole.tenants.end() || at->tenant != one.tenant) return false;
+      at->nodes.insert(at->nodes.end(), one.nodes.begin(), one.nodes.end());
+      return true;
+    });
+    whole.more |= join(whole.tenants, part.tenants, &TenantMeters::tenant, rows_of(limit));
+  }
+  static std::string view(const Meters& answer, const ClusterStatus& status) {
+    using M = MeterReading;
+    Rows rows = {
+        {"TENANT", "CLIENTS", "CONNECTS", "RECEIVED", "SENT", "BYTES RECEIVED", "BYTES SENT"}};
+    for (const TenantMeters& one : answer.tenants) {
+      rows.push_back({one.tenant});
+      for (const auto figure : {&M::clients, &M::connects, &M::received, &M::sent,
+                                &M::received_bytes, &M::sent_bytes}) {
+        std::uint64_t sum = 0;
+        for (const MeterReading& node : one.nodes) sum += node.*figure;
+        rows.back().push_back(std::to_string(sum));
+      }
+    }
+    return table(rows) + below(answer.scope, status, answer.more);
+  }
+};
+
 inline constexpr Task<ListTenants, AddTenant, DisableTenant, EnableTenant, PurgeTenant,
-                      DeleteTenant, ListLimits, SetLimit>
+                      DeleteTenant, ListLimits, SetLimit, ListMeters>
     kTenantsTask{"Tenants"};
 
 }  // namespace skald::admin

@@ -1,6 +1,6 @@
 #include "actors/state/known_tenants.h"
 
-#include <set>
+#include <algorithm>
 
 #include "config/keys.h"
 #include "mqtt/auth/account_editor.h"
@@ -15,12 +15,8 @@ Status check_tenant_exists(const std::string& tenant, const NodeState& node) {
     return Error{"the tenant " + config::quoted(tenant) +
                  " is deleted; `tenant add` makes it again"};
   }
-  std::set<std::string> all{std::string(auth::kDefaultTenant)};
-  if (const auto seen = node.retained_use.newest()) {
-    for (const auto& [name, use] : *seen) all.insert(name);
-  }
-  for (const config::TenantOptions& one : rules->options->tenants) all.insert(one.name);
-  if (tenant.empty() || all.contains(tenant) ||
+  if (tenant.empty() || tenant == auth::kDefaultTenant || node.readings.find(tenant) ||
+      std::ranges::count(rules->options->tenants, tenant, &config::TenantOptions::name) > 0 ||
       rules->users->with(node.records.newest())->has_tenant(tenant))
     return {};
   return Error{"there is no tenant \"" + config::escaped(tenant) + "\"; `tenants` lists them"};

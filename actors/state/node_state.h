@@ -39,6 +39,7 @@
 #include "actors/state/shared_receivers.h"
 #include "actors/state/shared_retained.h"
 #include "actors/state/sink_status.h"
+#include "actors/state/tenant_readings.h"
 #include "actors/state/tenant_usage.h"
 #include "balancers/cluster/ready.h"
 #include "config/base/ids.h"
@@ -169,8 +170,7 @@ struct NodeState {
   // The users, bans and other records that operators have stored. Published by the dist store;
   // never null.
   Published<records::Table> records;
-  /// Each known tenant's usage of retained messages. The monitor publishes it once a second.
-  Published<std::map<std::string, retain::StateMachine::Usage>> retained_use;
+  SharedTenantReadings readings;
   InternedNames tenants;
   SharedReceivers receivers;
   /// For each node, the latest liveness epoch (period of service) that has ended, according to this

@@ -42,6 +42,14 @@ class SharedBudgets final : public tenant::StorageBudgets {
     const std::lock_guard lock(mutex_);
     return StorageBudgets::nodes();
   }
+  std::pair<tenant::Amount, tenant::Amount> free_and_held(std::string_view tenant) const override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::free_and_held(tenant);
+  }
+  std::uint64_t disk_held(std::uint64_t most) const override {
+    const std::lock_guard lock(mutex_);
+    return StorageBudgets::disk_held(most);
+  }
 
  private:
   mutable std::mutex mutex_;

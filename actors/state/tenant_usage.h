@@ -94,7 +94,7 @@ class TenantUsage final : public tenant::Totals {
     const std::lock_guard lock(mutex_);
     usage_.set_has_all(has_all);
   }
-  std::optional<tenant::NodeUse> news(std::uint64_t now_ms) {
+  std::optional<tenant::UseNews> news(std::uint64_t now_ms) {
     const std::lock_guard lock(mutex_);
     return usage_.news(now_ms);
   }
@@ -106,9 +106,14 @@ class TenantUsage final : public tenant::Totals {
     const std::lock_guard lock(mutex_);
     usage_.heard(node, std::move(use));
   }
-  std::vector<tenant::Usage::Limited> limited(std::size_t tenants_max) {
+  void heard_changes(NodeId node, const tenant::NodeUse& changes) {
     const std::lock_guard lock(mutex_);
-    return usage_.limited(tenants_max);
+    usage_.heard_changes(node, changes);
+  }
+  std::vector<tenant::Usage::Limited> limited(std::size_t tenants_max,
+                                              std::string_view first = {}) {
+    const std::lock_guard lock(mutex_);
+    return usage_.limited(tenants_max, first);
   }
 
  private:

@@ -156,6 +156,7 @@ std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& lis
     row.topic = topic::destination_of(message->topic());
     row.expires_ms = 0;  // its expiry interval begins when it is published
   }
+  admin::end_page(rows, most);
   return rows;
 }
 
@@ -283,14 +284,12 @@ QueuesReport report_queues(host::Store& store) {
   for (const auto& [id, replica] : store.replicas()) {
     if (!replica->has_machine()) continue;
     const queue::Machine& machine = stores::inbox_of(replica->range()).queues();
-    for (const auto& [tenant, usage] : machine.usages()) add(report.tenants[tenant], usage);
     report.remembered += machine.recent().size();
     report.forgotten += machine.recent().forgotten();
     const queue::RecentNumbers& of_streams = stores::inbox_of(replica->range()).streams().recent();
     report.remembered += of_streams.size();
     report.forgotten += of_streams.forgotten();
   }
-  report.streams = report_streams(store, QueuesReport::kListedMax);
   std::vector<LedQueue> led;
   each_queue(
       store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);

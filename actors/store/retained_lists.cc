@@ -37,6 +37,7 @@ void RetainedLists::search(List& list, const admin::ListRetained& question) {
   const std::size_t most = admin::rows_of(question.limit) + 1;
   for (std::size_t steps = kStepsAtOnce; const retain::Entry* entry = list.walk.next(steps);) {
     const std::string_view topic = (*entry)->topic();
+    steps -= std::min(steps, topic.size() / admin::kPayloadShown);  // comparing it takes longer
     const mqtt::TimeMs expiry_ms = (*entry)->info().expiry_ms;
     if (topic <= question.after || (expiry_ms != 0 && expiry_ms <= now_ms)) continue;
     if (list.page.size() == most && topic > list.page.rbegin()->first) continue;
@@ -62,6 +63,8 @@ admin::Retained RetainedLists::take_rows(List& list) {
     row.tenant = (*entry)->tenant();
     row.qos = static_cast<std::uint64_t>((*entry)->info().qos);
     row.bytes = entry->payload_bytes();
+    if (list.long_bytes >= admin::kPageBytes) list.page.clear();
+    list.long_bytes += admin::long_bytes(row);
   }
   return found;
 }

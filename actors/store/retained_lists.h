@@ -30,6 +30,7 @@ class RetainedLists {
     std::uint64_t since_ms = 0;
     std::map<std::string_view, const retain::Entry*> page{};  // with one more, if there is one
     std::size_t read_bytes = 0;
+    std::size_t long_bytes = 0;  // see admin::end_page()
   };
 
   void search(List& list, const admin::ListRetained& question);

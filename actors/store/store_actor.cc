@@ -11,7 +11,6 @@
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
 #include "actors/store/replica_actor.h"
-#include "actors/store/store_admin.h"
 #include "balancers/balancer.h"
 #include "config/base/assert.h"
 #include "config/base/fail_point.h"
@@ -83,7 +82,7 @@ caf::behavior StoreActor::make_behavior() {
             service_.serve(serves.epoch);
           },
           // A Tick only wakes the event loop, so that the store continues to apply log entries.
-          [](Tick) {}, [this](ReportWanted) { return report(); },
+          [](Tick) {}, [this](ReportWanted wanted) { return report(wanted); },
           [this](StatusWanted wanted) { return look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },
@@ -188,8 +187,8 @@ void StoreActor::query(PartWanted wanted) {
                                           : query_store(store_, node_.options.node.name, wanted)});
 }
 
-StoreReport StoreActor::report() {
-  StoreReport report = report_of(service_);
+StoreReport StoreActor::report(ReportWanted wanted) {
+  StoreReport report = report_of(service_, wanted, streams_);
   report.failing = report.failing || setup_->log.failing();
   report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options, node_.usage);
   report.load.copies = backups_.size();

@@ -24,6 +24,7 @@
 #include "actors/state/node_state.h"
 #include "actors/store/flush_barrier.h"
 #include "actors/store/retained_lists.h"
+#include "actors/store/store_admin.h"
 #include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"
 #include "mqtt/stores/store_symptoms.h"
@@ -50,7 +51,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void command(const OperatorCommand& wanted);
   void write_records(RecordsWanted& wanted);
   void query(PartWanted wanted);
-  StoreReport report();
+  StoreReport report(ReportWanted wanted);
   void on_round() noexcept override;
   void deliver(host::Mail mail);
 
@@ -74,6 +75,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   const Port port_;
   FlushBarrier flush_barrier_;
   StoreBackups backups_;
+  StreamList streams_;
   RetainedLists retained_lists_{node_, store_};
   std::optional<Ticker> ticker_;
   std::optional<Alarm> alarm_;

@@ -30,7 +30,14 @@ admin::Part query_store(host::Store& store, const std::string& node_name, const 
 /// Finds the offline session whose subscription the command changes. Looks only in ranges that this
 /// node leads.
 std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command);
+/// The streams for the metrics. Listing them visits each partition, so the list is used for a
+/// millisecond for each, up to kPartitionsMax.
+struct StreamList {
+  static constexpr std::uint64_t kPartitionsMax = 15'000;
+  std::shared_ptr<const std::vector<admin::StreamInfo>> rows;
+  std::uint64_t until_ms = 0;
+};
 /// Builds the store's report for the monitor. The store actor adds its own stats afterwards.
-StoreReport report_of(stores::Service& service);
+StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList& streams);
 
 }  // namespace skald::actors

@@ -214,23 +214,51 @@ std::uint64_t follower_lag(host::Store& store) {
   return lag;
 }
 
+/// Adds the tenants that have changed, or all.
+void report_tenants(stores::Service& service, bool wants_all, StoreReport& to) {
+  auto names = std::exchange(service.changed_tenants(), {});
+  if (service.kind() == StoreKind::dist) return;
+  const bool is_inbox = service.kind() == StoreKind::inbox;
+  const auto name_all = [&names](const auto&... usages) {
+    (std::ranges::for_each(usages, [&names](const auto& one) { names.insert(one.first); }), ...);
+  };
+  std::vector<range::Range*> ranges;
+  for (const auto& [id, replica] : service.store().replicas()) {
+    if (!replica->has_machine()) continue;
+    range::Range& range = *ranges.emplace_back(&replica->range());
+    if (!wants_all) continue;
+    is_inbox ? name_all(stores::inbox_of(range).usages(), stores::inbox_of(range).queues().usages())
+             : name_all(stores::retained_of(range).usages());
+  }
+  for (const std::string& name : names) {
+    const auto add_own = [&name]<class T>(T& sum, const auto& usages) {
+      if (const auto found = usages.find(name); found != usages.end())
+        broker::add_fields<T>(sum, found->second);
+    };
+    if (!is_inbox) {
+      auto& sum = to.retained.emplace_back(name, retain::StateMachine::Usage{}).second;
+      for (range::Range* range : ranges) add_own(sum, stores::retained_of(*range).usages());
+      continue;
+    }
+    InboxStats& sum = to.inboxes.emplace_back(name, InboxStats{}).second;
+    for (range::Range* range : ranges) {
+      add_own(range->leads_up_to_date() ? sum.led : sum.inboxes, stores::inbox_of(*range).usages());
+      add_own(sum.queues, stores::inbox_of(*range).queues().usages());
+    }
+    broker::add_fields(sum.inboxes, sum.led);
+  }
+}
+
 void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
   if (kind == StoreKind::dist) {
     to.load.routes += stores::routes_of(range).size();
-  } else if (kind == StoreKind::retain) {
-    for (const auto& [tenant, usage] : stores::retained_of(range).usages()) {
-      to.retained[tenant].messages += usage.messages;
-      to.retained[tenant].bytes += usage.bytes;
-    }
-  } else {
+  } else if (kind == StoreKind::inbox) {
     inbox::StateMachine& machine = stores::inbox_of(range);
-    for (const auto& [tenant, usage] : machine.usages()) add(to.inboxes[tenant], usage);
     to.load.intents += machine.outbox_size() + machine.evictions().size();
     std::vector<inbox::LostSession> lost = machine.take_lost();
-    // Only the leader adds to `to.led` and `to.lost_sessions`, so that the cluster counts each
+    // Only the leader adds to `to.lost_sessions`, so that the cluster counts each
     // session once.
     if (!range.leads_up_to_date()) return;
-    for (const auto& [tenant, usage] : machine.usages()) add(to.led[tenant], usage);
     std::ranges::move(lost, std::back_inserter(to.lost_sessions));
   }
 }
@@ -259,7 +287,7 @@ std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Qu
                              session->inbox->subscriptions.find(change->second.filter)};
 }
 
-StoreReport report_of(stores::Service& service) {
+StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList& streams) {
   host::Store& store = service.store();
   StoreReport report;
   report.store = static_cast<std::uint16_t>(service.kind());
@@ -290,7 +318,19 @@ StoreReport report_of(stores::Service& service) {
     report.load.ranges += replica->range().initialised() ? 1 : 0;
     if (replica->has_machine()) add_stats(service.kind(), replica->range(), report);
   }
-  if (service.kind() == StoreKind::inbox) report.queues = report_queues(store);
+  report_tenants(service, wanted.is_first, report);
+  if (service.kind() != StoreKind::inbox) return report;
+  report.queues = report_queues(store);
+  if (store.now_ms() >= streams.until_ms) {
+    std::uint64_t partitions = 0;
+    for (const auto& [id, replica] : store.replicas())
+      partitions +=
+          replica->has_machine() ? stores::inbox_of(replica->range()).streams().size() : 0;
+    streams = {std::make_shared<std::vector<admin::StreamInfo>>(
+                   report_streams(store, QueuesReport::kListedMax)),
+               store.now_ms() + std::min(partitions, StreamList::kPartitionsMax)};
+  }
+  report.queues.streams = streams.rows;
   return report;
 }
 

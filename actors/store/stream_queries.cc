@@ -17,10 +17,7 @@ std::string each_partition(
                   });
 }
 
-/// Returns the stream with only this partition.
-admin::StreamInfo describe_partition(host::Store& store, const std::string& tenant,
-                                     const stream::Partition& one) {
-  const stream::Settings& settings = one.declaration().settings;
+admin::PartitionInfo info_of(host::Store& store, const stream::Partition& one) {
   const std::uint64_t now_ms = store.wall_ms();
   const std::uint64_t oldest_ms =
       one.messages() == 0
@@ -29,17 +26,25 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
   const stream::Header& header = one.header();
   const std::uint64_t leap = one.log().end() > header.gap_to ? header.gap_to - header.gap_from : 0;
   return {
-      tenant,
-      one.stream(),
-      settings.filter,
-      settings.limits.max_bytes,
-      settings.limits.max_age_s,
-      settings.limits.replay_rate,
-      settings.partitions,
-      settings.key_levels,
-      {{one.index(), store.node(), one.first(), one.log().end(), one.bytes(),
-        (now_ms - std::min(now_ms, oldest_ms)) / 1000, one.header().refused, one.header().dropped,
-        one.log().end() - one.first() - one.messages(), one.log().end() - leap}}};
+      one.index(),           store.node(),         one.first(),
+      one.log().end(),       one.bytes(),          (now_ms - std::min(now_ms, oldest_ms)) / 1000,
+      one.header().refused,  one.header().dropped, one.log().end() - one.first() - one.messages(),
+      one.log().end() - leap};
+}
+
+/// Returns the stream with only this partition.
+admin::StreamInfo describe_partition(host::Store& store, const std::string& tenant,
+                                     const stream::Partition& one) {
+  const stream::Settings& settings = one.declaration().settings;
+  return {tenant,
+          one.stream(),
+          settings.filter,
+          settings.limits.max_bytes,
+          settings.limits.max_age_s,
+          settings.limits.replay_rate,
+          settings.partitions,
+          settings.key_levels,
+          {info_of(store, one)}};
 }
 
 }  // namespace
@@ -72,11 +77,18 @@ admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question
 }
 
 std::vector<admin::StreamInfo> report_streams(host::Store& store, std::size_t most) {
-  std::vector<admin::StreamInfo> all;
+  std::map<std::pair<std::string_view, std::string_view>, admin::StreamInfo> first;
   each_partition(store, {}, SIZE_MAX, [&](const auto& tenant, const auto& one) {
-    all.push_back(describe_partition(store, tenant, one));
+    const std::pair<std::string_view, std::string_view> name(tenant, one.stream());
+    if (first.size() == most && name > first.rbegin()->first) return;
+    std::vector<admin::PartitionInfo>& parts = first[name].parts;
+    parts.empty() ? void(first[name] = describe_partition(store, tenant, one))
+                  : parts.push_back(info_of(store, one));
+    if (first.size() > most) first.erase(std::prev(first.end()));
   });
-  admin::unite(all, most);
+  std::vector<admin::StreamInfo> all;
+  for (auto& [name, one] : first) all.emplace_back(std::move(one)).filter = {};
+  admin::unite(all, admin::kNoLimit);
   return all;
 }
 

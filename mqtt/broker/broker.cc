@@ -614,7 +614,7 @@ void Broker::release_publishers() {
 
 // -- stats and shutdown
 
-LoopReport Broker::report() {
+LoopReport Broker::report(bool as_changes) {
   LoopReport report;
   report.loop = loop_.index;
   report.unnamed = loop_.workspace.counters;
@@ -627,7 +627,8 @@ LoopReport Broker::report() {
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
   note_awaited_receivers();
   report.symptoms = loop_.workspace.symptoms.take();
-  loop_.stats.report(report);
+  loop_.stats.report(report, as_changes);
+  report.sys_tenants = sys_.take_new_tenants();
   return report;
 }
 

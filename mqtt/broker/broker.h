@@ -182,8 +182,9 @@ class Broker final : public ConnectionHost {
     return loop_.read_trace(subject, after);
   }
 
-  /// Returns this loop's statistics. The caller fills in `events`.
-  LoopReport report();
+  /// Returns this loop's statistics. The caller fills in `events`. `as_changes`: tenants have their
+  /// differences since the last such call, and are left out if they have none.
+  LoopReport report(bool as_changes = false);
 
  private:
   // ConnectionHost

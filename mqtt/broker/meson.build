@@ -24,6 +24,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc',
   'queues/restored_queues.cc', 'publishing/fleet_inserts.cc', 'publishing/fleet_slices.cc',
   'publishing/client_publishes.cc', 'publishing/ingress.cc', 'publishing/wills.cc',
+  'queues/append_lines.cc',
   'refusal.cc', 'access/storage_accounts.cc', 'publishing/publish_admission.cc',
   'presence/messages.cc', 'presence/presence_events.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -230,11 +231,14 @@ struct RightsResponse {
 
 // -- with the monitor -----------------------------------------------------------------------------
 
-/// Monitor -> brokers: values of $SYS that have changed. They go straight to the connections of
+/// Monitor -> brokers: values of $SYS that have changed, for the tenants that read them.
+/// They go straight to the connections of
 /// their tenants, bypassing routes and the Raft log.
 struct SysUpdate {
   using Values = std::vector<mqtt::PublicationRef>;
   std::shared_ptr<const Values> values;
+  /// All present values of any tenant. Thread-safe.
+  std::function<Values(std::string_view tenant)> values_of;
 };
 
 }  // namespace skald::broker

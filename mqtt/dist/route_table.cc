@@ -145,7 +145,7 @@ void RouteTable::index(const Route& route, std::optional<LivenessEpoch> before,
 
 void RouteTable::count(const Route& route) {
   ++size_;
-  ledger_.add(route.tenant, cost_of(route));
+  *ledger_.of(route.tenant) += cost_of(route);
 }
 
 void RouteTable::put(const Route& route) {
@@ -185,7 +185,7 @@ void RouteTable::put(const Route& route) {
 
 void RouteTable::remove(const Route& route) {
   --size_;
-  ledger_.remove(route.tenant, cost_of(route));
+  *ledger_.of(route.tenant) -= cost_of(route);
   if (is_home(route)) {
     index(route, std::get<NodeReceiver>(route.receiver).epoch, std::nullopt);
     return;

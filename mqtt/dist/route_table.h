@@ -72,7 +72,7 @@ class RouteTable {
   std::vector<Route> routes() const;
 
   std::size_t size() const { return size_; }
-  const tenant::Ledger& ledger() const { return ledger_; }
+  tenant::Ledger& ledger() { return ledger_; }
   std::uint64_t last_version() const { return tries_.last_version(); }
 
   /// Removes all routes, but does not reset the versions.

@@ -69,12 +69,11 @@ void StateMachine::run(Work& work, const Attach& attach) {
   }
   if (!resumes) {
     found.session = &table_.add(found.hash, found.key, attach.user);
-    Usage& usage = usage_of(attach.name.tenant);
-    ++usage.sessions;
+    const UsageRef usage = usage_of(attach.name.tenant);
+    ++usage->sessions;
     if (attach.expiry_s > 0) {
       found.session->inbox = std::make_unique<Inbox>(usage);
-      ++usage.persistent;
-      touch(*found.session);
+      ++usage->persistent;
     }
   }
   take(work, *found.session, attach, resumes, previous);
@@ -121,7 +120,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   if (session.will && !is_canceled) publish_will(work, session);
   session.will = {};
   if (was_online) {
-    --usage_of(session).online;
+    --usage_of(session)->online;
     if (session.inbox != nullptr) session.inbox->routed_after = 0;
     session.has_fenced = work.context.level >= kCleanupLevel;
     session.reason = resumes ? EndReason::takenover : EndReason::discarded;
@@ -131,7 +130,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   table_.set_deadlines(session, 0, 0);
   if (!is_client && !attach.take_from_others && session.inbox != nullptr) {
     const std::size_t messages = session.inbox->traffic().messages.size();
-    session.inbox->usage.dropped_replaced += messages;
+    session.inbox->usage->dropped_replaced += messages;
     if (lost_.size() < kToldLost)
       lost_.push_back(
           {attach.name, session.expiry_s, messages, std::string(session.user()), attach.user});
@@ -157,7 +156,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
     session.inbox->routed_after = session.incarnation;
   table_.set_owner(session, attach.owner);
   if (resumes) hide_expired(work, session);
-  ++usage_of(attach.name.tenant).online;
+  ++usage_of(attach.name.tenant)->online;
   tell_connected(work, session, attach);
   put_session(work, session, /*is_new=*/!resumes);
   if (previous) {

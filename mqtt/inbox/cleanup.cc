@@ -155,17 +155,12 @@ bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) 
 /// Returns true at the end of the range.
 bool StateMachine::clean_receipts(Work& work, const Clean& clean, Cleaned& done) {
   if (done.after.hash == 1) done.after = {.hash = 2};
-  // usage_of() would make a mistyped tenant known. The walk must not depend on usages_, because
-  // a replica that has restarted lacks the entries of tenants that hold nothing.
-  const Usage none;
-  const auto usage = usages_.find(clean.selection.tenant);
-  return receipts_.erase_of(work.applied.writes, usage != usages_.end() ? usage->second : none,
+  return receipts_.erase_of(work.applied.writes, clean.selection.tenant,
                             clean.born_before_us / 1000, done.after.key, kCleanVisits);
 }
 
 bool StateMachine::has_intents(const std::string& tenant) const {
-  const auto usage = usages_.find(tenant);
-  if (usage != usages_.end() && usage->second.presence_bytes > 0) return true;
+  if (usages_.get(tenant).presence_bytes > 0) return true;
   std::string first = inbox_prefix({tenant, {}});
   for (unsigned byte = 0; byte <= 255; ++byte) {
     first[0] = static_cast<char>(byte);

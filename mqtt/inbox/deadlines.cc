@@ -22,7 +22,7 @@ constexpr std::uint64_t kSecondUs = 1'000'000;
 void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) {
   Inbox* inbox = session.inbox.get();
   table_.set_owner(session, std::nullopt);
-  --usage_of(session).online;
+  --usage_of(session)->online;
   session.drained = leaving.why == Detach::Why::drain;
   if (leaving.why == Detach::Why::clean) session.will = {};
   if (inbox == nullptr) session.expiry_s = 0;
@@ -61,7 +61,7 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
     const std::uint64_t end_us = session.inbox->end_due_us;
     if (end_us != 0 && end_us <= now_us) {
       if (session.expiry_s > 0) {
-        ++session.inbox->usage.expired;
+        ++session.inbox->usage->expired;
         if (lost_.size() < kToldLost) {
           lost_.push_back(
               {name_of(session.key()), session.expiry_s, session.inbox->traffic().messages.size()});
@@ -114,7 +114,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
     add_intent(work, prefix, id,
                RemoveRoutes{id, name_of(prefix), std::move(routes), may_be_added});
   }
-  inbox.usage.dropped_with_end += inbox.traffic().messages.size();
+  inbox.usage->dropped_with_end += inbox.traffic().messages.size();
   uncount_inbox(session);
   table_.set_deadlines(session, session.will_due_us, 0);
   if (inbox.traffic().expiring) table_.set_sweep(session, 0);

@@ -43,7 +43,7 @@ void StateMachine::publish_will(Work& work, Session& session) {
   info.sequence = id;
   info.stamp_ms = work.context.stamp_us / 1000;
   if (info.expiry_ms != 0) info.expiry_ms += info.stamp_ms;
-  ++usage_of(name.tenant).wills;
+  ++usage_of(name.tenant)->wills;
   add_intent(
       work, session.key(), id,
       PublishWill{.intent = id,

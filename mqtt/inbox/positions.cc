@@ -33,9 +33,9 @@ void StateMachine::keep_position(Inbox& inbox, std::string_view filter, stream::
   const auto [at, is_new] = all->by_filter.try_emplace(std::string(filter));
   if (is_new && !inbox.subscriptions.find(filter)) {
     ++all->unsubscribed;
-    ++inbox.usage.subscriptions;
+    ++inbox.usage->subscriptions;
   }
-  inbox.usage.record_bytes +=
+  inbox.usage->record_bytes +=
       bytes_of(filter, position) - (is_new ? 0 : bytes_of(filter, at->second));
   at->second = std::move(position);
 }
@@ -43,9 +43,9 @@ void StateMachine::keep_position(Inbox& inbox, std::string_view filter, stream::
 void StateMachine::uncount_positions(const Inbox& inbox) {
   const std::unique_ptr<Positions>& all = inbox.traffic().positions;
   if (!all) return;
-  inbox.usage.subscriptions -= all->unsubscribed;
+  inbox.usage->subscriptions -= all->unsubscribed;
   for (const auto& [filter, position] : all->by_filter)
-    inbox.usage.record_bytes -= bytes_of(filter, position);
+    inbox.usage->record_bytes -= bytes_of(filter, position);
 }
 
 }  // namespace skald::inbox

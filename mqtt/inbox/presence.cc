@@ -12,9 +12,9 @@ namespace skald::inbox {
 /// client's retained presence state is then cleared, because it would be stale.
 void StateMachine::tell_connected(Work& work, Session& session, const Attach& attach) {
   if (!attach.presence) return clear_state(work, session);
-  Usage& usage = usage_of(attach.name.tenant);
-  if (usage.presence_bytes >= kMaxPresenceBytes) {
-    ++usage.presence_dropped;
+  const UsageRef usage = usage_of(attach.name.tenant);
+  if (usage->presence_bytes >= kMaxPresenceBytes) {
+    ++usage->presence_dropped;
     return clear_state(work, session);
   }
   if (!attach.presence->keeps_state) clear_state(work, session);
@@ -54,11 +54,11 @@ void StateMachine::add_event(Work& work, const Session& session, PresenceEvent e
   event.name = name_of(session.key());
   event.connected_us = session.incarnation >> kIncarnationBits;
   event.user = session.user();
-  Usage& usage = usage_of(event.name.tenant);
+  const UsageRef usage = usage_of(event.name.tenant);
   std::string value = intent_value(
       work.applied.effects.emplace_back(range::EffectScope::outbox, std::move(event)).second,
       work.context.level);
-  keep_event(number, {std::string(session.key()), value, &usage});
+  keep_event(number, {std::string(session.key()), value, usage});
   work.put(event_key(session.key(), number), std::move(value));
 }
 

@@ -21,8 +21,7 @@ void StateMachine::rebuild_start() {
   queues_.clear();
   streams_.clear();
   receipts_ = {};
-  usages_.clear();
-  touched_.clear();
+  usages_ = {};
   ended_.clear();
   outbox_.clear();
   events_.clear();
@@ -87,7 +86,7 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     if (const auto* event = effect ? std::get_if<PresenceEvent>(&*effect) : nullptr) {
       if (record.key != event_key(key->prefix, id)) return damaged();
       keep_event(
-          id, {std::string(key->prefix), std::string(record.value), &usage_of(event->name.tenant)});
+          id, {std::string(key->prefix), std::string(record.value), usage_of(event->name.tenant)});
       return {};
     }
     is_good = reader.done() && effect;
@@ -108,16 +107,15 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   static_cast<SessionBase&>(session) = std::move(static_cast<SessionBase&>(*record));
   if (!record->owner) session.left_ms = record->left_ms;
   if (record->origin) session.origin = std::make_unique<std::string>(*record->origin);
-  Usage& usage = usage_of(name_of(key.prefix).tenant);
-  ++usage.sessions;
-  if (record->owner) ++usage.online;
+  const UsageRef usage = usage_of(name_of(key.prefix).tenant);
+  ++usage->sessions;
+  if (record->owner) ++usage->online;
   if (record->quota) {
     session.inbox = std::make_unique<Inbox>(usage);
     session.inbox->quota = &*quotas_.insert(*record->quota).first;
     session.inbox->routed_after = record->routed_after;
     rebuilt_ = &session;
-    ++usage.persistent;
-    touch(session);
+    ++usage->persistent;
   }
   count_record(session);
   table_.set_owner(session, record->owner);
@@ -138,10 +136,10 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
     case Tag::subscription: {
       const auto subscription = read_subscription(value);
       if (!subscription) return false;
-      ++inbox.usage.subscriptions;
-      inbox.usage.record_bytes += rest.size();
-      inbox.usage.key_bytes += tenant::key_bytes(rebuilt_->key());
-      if (topic::is_shared(rest)) ++inbox.usage.shared;
+      ++inbox.usage->subscriptions;
+      inbox.usage->record_bytes += rest.size();
+      inbox.usage->key_bytes += tenant::key_bytes(rebuilt_->key());
+      if (topic::is_shared(rest)) ++inbox.usage->shared;
       inbox.subscriptions.put(rest, *subscription);
       return true;
     }
@@ -194,14 +192,13 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
 
 void StateMachine::uncount_inbox(const Session& session) {
   Inbox& inbox = *session.inbox;
-  touch(session);
-  --inbox.usage.persistent;
+  --inbox.usage->persistent;
   uncount_positions(inbox);
-  inbox.usage.key_bytes -= inbox.subscriptions.size() * tenant::key_bytes(session.key());
+  inbox.usage->key_bytes -= inbox.subscriptions.size() * tenant::key_bytes(session.key());
   inbox.subscriptions.for_each([&inbox](std::string_view filter, const Subscription&) {
-    --inbox.usage.subscriptions;
-    inbox.usage.record_bytes -= filter.size();
-    if (topic::is_shared(filter)) --inbox.usage.shared;
+    --inbox.usage->subscriptions;
+    inbox.usage->record_bytes -= filter.size();
+    if (topic::is_shared(filter)) --inbox.usage->shared;
   });
   for (const auto& [seq, queued] : inbox.traffic().messages) uncount_message(session, queued);
 }
@@ -209,7 +206,7 @@ void StateMachine::uncount_inbox(const Session& session) {
 void StateMachine::free_split_off() {
   table_.free_aside(1000, [this](const Session& session) {
     uncount_session(session);
-    if (session.online()) --usage_of(session).online;
+    if (session.online()) --usage_of(session)->online;
     if (session.inbox != nullptr) uncount_inbox(session);
   });
 }

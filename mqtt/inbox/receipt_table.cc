@@ -52,11 +52,11 @@ void ReceiptTable::unlist(Clients::iterator client, std::uint64_t number) {
   by_age_.erase({receipt.changed_ms, client->first, number});
 }
 
-void ReceiptTable::keep(std::string_view prefix, Usage& usage, Receipt receipt) {
-  const auto client = clients_.try_emplace(std::string(prefix), Client{&usage, {}, {}}).first;
+void ReceiptTable::keep(std::string_view prefix, UsageRef usage, Receipt receipt) {
+  const auto client = clients_.try_emplace(std::string(prefix), Client{usage, {}, {}}).first;
   const std::uint64_t number = receipt_number(receipt.id);
   if (client->second.by_number.contains(number)) unlist(client, number);
-  usage.record_bytes += bytes_of(prefix, receipt);
+  usage->record_bytes += bytes_of(prefix, receipt);
   if (receipt.seq != 0) {
     client->second.queued[receipt.seq] = number;
   } else {
@@ -87,11 +87,11 @@ void ReceiptTable::erase_due(Writes& writes, mqtt::TimeMs now_ms, std::size_t li
   }
 }
 
-bool ReceiptTable::erase_of(Writes& writes, const Usage& tenant, mqtt::TimeMs before_ms,
+bool ReceiptTable::erase_of(Writes& writes, std::string_view tenant, mqtt::TimeMs before_ms,
                             std::string& after, std::size_t limit) {
   for (auto client = clients_.upper_bound(after); client != clients_.end();) {
     auto& all = client->second.by_number;
-    for (auto next = all.begin(); client->second.usage == &tenant && next != all.end();) {
+    for (auto next = all.begin(); client->second.usage.tenant() == tenant && next != all.end();) {
       const auto& [number, receipt] = *next++;
       if (receipt.created_ms >= before_ms) continue;
       if (limit == 0) return false;

@@ -38,20 +38,20 @@ class ReceiptTable {
   std::vector<Receipt> newest(std::string_view prefix, std::size_t count) const;
 
   /// Adds or replaces one in memory. `usage` must outlive it.
-  void keep(std::string_view prefix, Usage& usage, Receipt receipt);
+  void keep(std::string_view prefix, UsageRef usage, Receipt receipt);
   /// The time at which erase_due() has work. Whole minutes, so that one Tick serves many.
   std::optional<mqtt::TimeMs> next_due_ms() const;
   void erase_due(Writes& writes, mqtt::TimeMs now_ms, std::size_t limit);
   /// Erases a tenant's receipts from before `before_ms`, in steps of `limit` clients or receipts.
   /// `after` is the last client that is done. Returns true at the end.
-  bool erase_of(Writes& writes, const Usage& tenant, mqtt::TimeMs before_ms, std::string& after,
+  bool erase_of(Writes& writes, std::string_view tenant, mqtt::TimeMs before_ms, std::string& after,
                 std::size_t limit);
   /// Forgets those outside the boundary.
   void boundary_changed(const range::Boundary& boundary);
 
  private:
   struct Client {
-    Usage* usage = nullptr;
+    UsageRef usage;
     std::map<std::uint64_t, Receipt> by_number;
     absl::btree_map<Seq, std::uint64_t> queued;  // their numbers
   };

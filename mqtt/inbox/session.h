@@ -17,6 +17,7 @@
 
 #include "mqtt/inbox/subscription_set.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/tenant/tallies.h"
 
 namespace skald::inbox {
 
@@ -47,9 +48,8 @@ struct Usage {
   // Connections that got no presence events, because kMaxPresenceBytes was reached.
   std::uint64_t presence_dropped = 0;
   std::uint64_t expired = 0;  // sessions whose expiry interval had passed
-
-  bool touched = false;  // changed since StateMachine::take_touched()
 };
+using UsageRef = tenant::Tallies<Usage>::Ref;
 
 /// Describes for the log a persistent session that has expired, or that another user has replaced.
 struct LostSession {
@@ -131,7 +131,7 @@ struct Traffic {
 /// messages, so Traffic is allocated on first use.
 class Inbox {
  public:
-  explicit Inbox(Usage& tenant_usage) : usage(tenant_usage) {}
+  explicit Inbox(UsageRef tenant_usage) : usage(tenant_usage) {}
 
   const Traffic& traffic() const { return traffic_ ? *traffic_ : kNoTraffic; }
   Traffic& edit_traffic() {
@@ -140,7 +140,7 @@ class Inbox {
   /// Frees the traffic if it is empty.
   void shrink();
 
-  Usage& usage;                  // the tenant's usage
+  const UsageRef usage;          // the tenant's usage
   const Quota* quota = nullptr;  // owned by the state machine
   SubscriptionSet subscriptions;
   Seq last = 0;

@@ -87,11 +87,11 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   const mqtt::PublicationInfo& info = publication.info();
   const mqtt::Publisher publisher = info.publisher;
   if (insert.once && was_seen(inbox, publisher, info.sequence)) {
-    ++inbox.usage.repeated;
+    ++inbox.usage->repeated;
     return Result::done;
   }
   if (is_expired(info.expiry_ms, work.context)) {
-    ++inbox.usage.dropped_expired;
+    ++inbox.usage->dropped_expired;
     return Result::done;
   }
   const mqtt::PublicationRef& shared = work.command.publications[insert.publication];
@@ -103,7 +103,7 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   const bool kept_out = !insert.has_room || (!is_within(insert.share, inbox) &&
                                              !passes_through(session, work.context.level));
   if (counts && (kept_out || !make_room(work, session, bytes))) {
-    ++inbox.usage.dropped_full;
+    ++inbox.usage->dropped_full;
     return Result::full;
   }
   const Seq seq = enqueue(work, session, target, content, counts);
@@ -138,7 +138,7 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
   Inbox& inbox = *session->inbox;
   const mqtt::Publisher consumer{hand_over.consumer.epoch, hand_over.consumer.number};
   if (was_seen(inbox, consumer, hand_over.claim) && SKALD_GUARD(queue::Guard::kHandOverOnce)) {
-    ++inbox.usage.repeated;
+    ++inbox.usage->repeated;
     return;
   }
   const auto present = inbox.subscriptions.find(hand_over.filter);
@@ -146,7 +146,7 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
     return refuse(work, Result::absent);
   }
   if (is_hidden(*session, inbox.last + 1, publication.info().expiry_ms)) {
-    ++inbox.usage.dropped_expired;
+    ++inbox.usage->dropped_expired;
     return remember(work, *session, consumer, hand_over.claim, hand_over.done_below);
   }
   const Subscription& subscription = *present;
@@ -183,26 +183,26 @@ std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content
 
 /// Adds a message to its tenant's usage, and to the references of its payload.
 void StateMachine::count_message(const Session& session, const Queued& queued) {
-  Usage& usage = session.inbox->usage;
-  ++usage.messages;
-  usage.key_bytes += tenant::key_bytes(session.key());
-  usage.bytes += queued.bytes;
+  const UsageRef usage = session.inbox->usage;
+  ++usage->messages;
+  usage->key_bytes += tenant::key_bytes(session.key());
+  usage->bytes += queued.bytes;
   if (queued.payload != 0) {
     const auto [payload, is_new] = payloads_.try_emplace(
-        PayloadId{hash_byte(session.hash), queued.payload}, Payload{0, queued.bytes, &usage});
+        PayloadId{hash_byte(session.hash), queued.payload}, Payload{0, queued.bytes, usage});
     ++payload->second.references;
     if (!is_new) return;
   }
-  usage.content_bytes += queued.bytes;
+  usage->content_bytes += queued.bytes;
 }
 
 /// The content of a shared payload leaves the usage with the payload's entry.
 void StateMachine::uncount_message(const Session& session, const Queued& queued) {
-  Usage& usage = session.inbox->usage;
-  --usage.messages;
-  usage.key_bytes -= tenant::key_bytes(session.key());
-  usage.bytes -= queued.bytes;
-  if (queued.payload == 0) usage.content_bytes -= queued.bytes;
+  const UsageRef usage = session.inbox->usage;
+  --usage->messages;
+  usage->key_bytes -= tenant::key_bytes(session.key());
+  usage->bytes -= queued.bytes;
+  if (queued.payload == 0) usage->content_bytes -= queued.bytes;
 }
 
 /// Erases the message from the store, but not from the queue in memory.
@@ -238,9 +238,8 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
     ++traffic.counted_messages;
     traffic.counted_bytes += bytes;
   }
-  ++inbox.usage.inserted;
+  ++inbox.usage->inserted;
   count_message(session, queued);
-  touch(session);
   work.put(message_key(session.key(), seq),
            message_value(target, queued, content.encoded, work.context.level),
            /*is_new=*/true);
@@ -313,7 +312,6 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq, Receipt::
     inbox.edit_traffic().counted_bytes -= queued.bytes;
   }
   uncount_message(session, queued);
-  touch(session);
   erase_message(work, session, seq, queued);
   if (seq == inbox.last) {
     work.put(queue_key(session.key()),
@@ -346,7 +344,7 @@ void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher&
     });
     work.erase(publisher_key(session.key(),
                              {.epoch = oldest->first.epoch, .session = oldest->first.session}));
-    if (!oldest->second.sequences.empty()) ++inbox.usage.forgotten_repeats;
+    if (!oldest->second.sequences.empty()) ++inbox.usage->forgotten_repeats;
     inbox.edit_traffic().publishers.erase(oldest);
   }
   Seen& seen = inbox.edit_traffic().publishers[id];
@@ -357,7 +355,7 @@ void StateMachine::remember(Work& work, Session& session, const mqtt::Publisher&
   all.erase(all.begin(), std::lower_bound(all.begin(), all.end(), seen.done_below));
   if (all.size() > kMaxSeenSequences) {
     all.erase(all.begin());
-    ++inbox.usage.forgotten_repeats;
+    ++inbox.usage->forgotten_repeats;
   }
   work.put(publisher_key(session.key(), publisher), publisher_value(seen, work.context.level));
 }

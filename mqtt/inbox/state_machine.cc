@@ -118,36 +118,21 @@ void StateMachine::refuse(Work& work, Result result, std::uint32_t target) {
   work.list(result, target);
 }
 
-Usage& StateMachine::usage_of(std::string_view tenant) {
-  const auto found = usages_.find(tenant);
-  return found != usages_.end() ? found->second : usages_[std::string(tenant)];
-}
-
-Usage& StateMachine::usage_of(const Session& session) {
+UsageRef StateMachine::usage_of(const Session& session) {
   return session.inbox != nullptr ? session.inbox->usage : usage_of(name_of(session.key()).tenant);
-}
-
-void StateMachine::touch(const Session& session) {
-  if (std::exchange(session.inbox->usage.touched, true)) return;
-  touched_.push_back(name_of(session.key()).tenant);
-}
-
-std::vector<std::string> StateMachine::take_touched() {
-  for (const std::string& tenant : touched_) usages_.find(tenant)->second.touched = false;
-  return std::exchange(touched_, {});
 }
 
 void StateMachine::count_record(Session& session) {
   const std::size_t bytes =
       session.key_size + session.user_size + (session.will ? session.will->size_bytes() : 0);
   if (bytes == session.record_bytes) return;
-  usage_of(session).record_bytes += bytes - std::exchange(session.record_bytes, bytes);
+  usage_of(session)->record_bytes += bytes - std::exchange(session.record_bytes, bytes);
 }
 
 void StateMachine::uncount_session(const Session& session) {
-  Usage& usage = usage_of(session);
-  --usage.sessions;
-  usage.record_bytes -= session.record_bytes;
+  const UsageRef usage = usage_of(session);
+  --usage->sessions;
+  usage->record_bytes -= session.record_bytes;
 }
 
 void StateMachine::put_session(Work& work, Session& session, bool is_new) {

@@ -123,15 +123,12 @@ class StateMachine {
   std::set<std::string> take_grown() { return streams_.take_grown(); }
 
   /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
-  const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
-  /// The tenants whose usage (persistent sessions, subscriptions, queued bytes) has changed since
-  /// the last call, without duplicates.
-  std::vector<std::string> take_touched();
-  /// The same for queues and streams.
-  std::set<std::string> take_queue_tenants() {
-    std::set<std::string> tenants = queues_.take_changed();
-    tenants.merge(streams_.take_changed());
-    return tenants;
+  const auto& usages() const { return usages_.all(); }
+  /// See Tallies::take_changed(). It includes the changes of queues and streams.
+  void take_changed(const auto& known, auto visit) {
+    usages_.take_changed(known, visit);
+    queues_.tallies().take_changed(known, visit);
+    streams_.tallies().take_changed(known, visit);
   }
   /// Sessions that have expired or were replaced since the last call, kToldLost at most.
   std::vector<LostSession> take_lost() { return std::exchange(lost_, {}); }
@@ -216,7 +213,7 @@ class StateMachine {
   struct OpenEvent {
     std::string prefix;
     std::string value;
-    Usage* usage = nullptr;  // the tenant's usage
+    UsageRef usage;  // the tenant's usage
 
     std::size_t bytes() const { return 128 + prefix.size() + value.size(); }
   };
@@ -262,11 +259,8 @@ class StateMachine {
   Found find_filter(const Name& name, Incarnation incarnation, const std::string& filter) const;
   void refuse(Work& work, Result result, std::uint32_t target = 0);
   static void refuse_foreign(Work& work, const Session& session);
-  Usage& usage_of(std::string_view tenant);
-  Usage& usage_of(const Session& session);
-  /// Marks the usage of the session's tenant as changed, for take_touched(). Requires: the session
-  /// is persistent.
-  void touch(const Session& session);
+  UsageRef usage_of(std::string_view tenant) { return usages_.of(tenant); }
+  UsageRef usage_of(const Session& session);
   void put_session(Work& work, Session& session, bool is_new = false);
   /// Brings the session's names and will up to date in Usage::record_bytes.
   void count_record(Session& session);
@@ -388,14 +382,13 @@ class StateMachine {
   struct Payload {
     std::uint32_t references = 0;
     std::uint32_t bytes = 0;
-    Usage* usage = nullptr;
+    UsageRef usage;
   };
   absl::btree_map<PayloadId, Payload> payloads_;  // the shared ones
-  std::set<Quota> quotas_;      // each distinct quota once; inboxes point to the elements
-  Session* rebuilt_ = nullptr;  // the persistent session whose records a rebuild is reading
-  std::map<std::string, Usage, std::less<>> usages_;  // inboxes point into it
-  std::vector<std::string> touched_;                  // tenants with Usage::touched
-  std::vector<LostSession> lost_;                     // see take_lost
+  std::set<Quota> quotas_;         // each distinct quota once; inboxes point to the elements
+  Session* rebuilt_ = nullptr;     // the persistent session whose records a rebuild is reading
+  tenant::Tallies<Usage> usages_;  // inboxes point into it
+  std::vector<LostSession> lost_;  // see take_lost
   Swept swept_;
   std::vector<std::string> forgotten_;  // see take_forgotten
   // Ended liveness epochs whose sessions must still be detached. The key is the epoch and the hash

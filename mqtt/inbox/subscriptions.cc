@@ -48,11 +48,10 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   if (!found.session->online() && std::exchange(inbox.routed_after, 0) != 0)
     put_session(work, *found.session);
   if (is_new) {
-    needs_place ? ++inbox.usage.subscriptions : --positions->unsubscribed;
-    inbox.usage.record_bytes += subscribe.filter.size();
-    inbox.usage.key_bytes += tenant::key_bytes(found.key);
-    if (topic::is_shared(subscribe.filter)) ++inbox.usage.shared;
-    touch(*found.session);
+    needs_place ? ++inbox.usage->subscriptions : --positions->unsubscribed;
+    inbox.usage->record_bytes += subscribe.filter.size();
+    inbox.usage->key_bytes += tenant::key_bytes(found.key);
+    if (topic::is_shared(subscribe.filter)) ++inbox.usage->shared;
   }
   work.applied.reply.results.push_back({.operation = work.operation,
                                         .result = Result::done,
@@ -77,11 +76,10 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
   }
   inbox.subscriptions.erase(unsubscribe.filter);
   has_position(inbox, unsubscribe.filter) ? ++inbox.traffic().positions->unsubscribed
-                                          : --inbox.usage.subscriptions;
-  inbox.usage.record_bytes -= unsubscribe.filter.size();
-  inbox.usage.key_bytes -= tenant::key_bytes(found.key);
-  if (topic::is_shared(unsubscribe.filter)) --inbox.usage.shared;
-  touch(*found.session);
+                                          : --inbox.usage->subscriptions;
+  inbox.usage->record_bytes -= unsubscribe.filter.size();
+  inbox.usage->key_bytes -= tenant::key_bytes(found.key);
+  if (topic::is_shared(unsubscribe.filter)) --inbox.usage->shared;
   work.erase(subscription_key(found.key, unsubscribe.filter));
 }
 

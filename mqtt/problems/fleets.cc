@@ -15,8 +15,9 @@ constexpr std::size_t kSteadyLooks = (timing::kHeardUs + timing::kDeadUs) / 1'00
 }  // namespace
 
 std::string Fleets::report_of(ClientCounts counts) {
-  std::ranges::stable_sort(counts, std::greater(), &ClientCounts::value_type::second);
-  counts.resize(std::min(counts.size(), kTenantsMax));
+  const auto rest = counts.begin() + std::min<std::ptrdiff_t>(std::ssize(counts), kTenantsMax);
+  std::ranges::partial_sort(counts, rest, std::greater(), &ClientCounts::value_type::second);
+  counts.erase(rest, counts.end());
   return kClientsFormat.encode(kNoLevel, counts);
 }
 

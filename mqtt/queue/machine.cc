@@ -98,8 +98,7 @@ void Machine::index(Entry& entry) {
                    queue.header().counters,
                    segments.present() * tenant::key_bytes(queue.prefix()),
                    queue.backlog().histories()};
-  Usage& usage = usages_[entry.tenant];
-  changed_.insert(entry.tenant);
+  Usage& usage = *usages_.of(entry.tenant);
   usage.queues += entry.counted.queues;
   usage.messages += entry.counted.messages;
   usage.bytes += entry.counted.bytes;
@@ -119,9 +118,8 @@ void Machine::unindex(Entry& entry) {
   const Counters& counters = entry.queue.header().counters;
   const auto has_counted = [&](Counter counter) { return counters.*counter > 0; };
   // A command for a queue that does not exist must not make its tenant known.
-  if (std::ranges::none_of(kCounters, has_counted) && !usages_.contains(entry.tenant)) return;
-  Usage& usage = usages_[entry.tenant];
-  changed_.insert(entry.tenant);
+  if (std::ranges::none_of(kCounters, has_counted) && !usages().contains(entry.tenant)) return;
+  Usage& usage = *usages_.of(entry.tenant);
   usage.queues -= entry.counted.queues;
   usage.messages -= entry.counted.messages;
   usage.bytes -= entry.counted.bytes;
@@ -139,12 +137,7 @@ std::optional<std::uint64_t> Machine::next_due_ms() const {
   return std::min(due_.begin()->first, recent_ms.value_or(UINT64_MAX));
 }
 
-void Machine::clear() {
-  std::set<std::string> changed = take_changed();
-  for (const auto& [tenant, usage] : usages_) changed.insert(tenant);
-  *this = {};
-  changed_ = std::move(changed);
-}
+void Machine::clear() { *this = {}; }
 
 bool Machine::load(const Address& address, const range::Record& record) {
   const std::string_view rest = record.key.substr(address.prefix.size());

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "mqtt/queue/queue.h"
+#include "mqtt/tenant/tallies.h"
 
 namespace skald::queue {
 
@@ -82,9 +83,8 @@ class Machine {
   /// inbox or a dead-letter queue (see Transfer).
   const std::set<std::string_view>& transferring() const { return transferring_; }
   /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
-  const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
-  /// Tenants whose usage may have changed since the last call.
-  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  const auto& usages() const { return usages_.all(); }
+  tenant::Tallies<Usage>& tallies() { return usages_; }
   /// Those since the last call, of up to 256 queues.
   LossesByQueue take_losses() { return std::exchange(losses_, {}); }
   const RecentNumbers& recent() const { return recent_; }
@@ -111,8 +111,7 @@ class Machine {
   std::map<std::string_view, std::unique_ptr<Entry>> queues_;
   std::set<std::pair<std::uint64_t, std::string_view>> due_;
   std::set<std::string_view> transferring_;
-  std::map<std::string, Usage, std::less<>> usages_;
-  std::set<std::string> changed_;
+  tenant::Tallies<Usage> usages_;
   LossesByQueue losses_;
   std::vector<Entry*> touched_;
   bool ticked_ = false;

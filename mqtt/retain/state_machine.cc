@@ -214,7 +214,7 @@ bool StateMachine::has_room(const Entry& old, const mqtt::Publication& publicati
 void StateMachine::count(const Entry& entry) {
   add_to(usage_, entry);
   if (mqtt::is_presence(entry->info().publisher)) add_to(presence_, entry);
-  ledger_.add(entry->tenant(), cost_of(entry));
+  *ledger_.of(entry->tenant()) += cost_of(entry);
   if (entry->info().expiry_ms != 0)
     expiries_.emplace(entry->info().expiry_ms, entry->tenant(), entry->topic());
 }
@@ -222,7 +222,7 @@ void StateMachine::count(const Entry& entry) {
 void StateMachine::uncount(const Entry& entry) {
   remove_from(usage_, entry);
   if (mqtt::is_presence(entry->info().publisher)) remove_from(presence_, entry);
-  ledger_.remove(entry->tenant(), cost_of(entry));
+  *ledger_.of(entry->tenant()) -= cost_of(entry);
   if (entry->info().expiry_ms == 0) return;
   expiries_.erase(
       {entry->info().expiry_ms, std::string(entry->tenant()), std::string(entry->topic())});

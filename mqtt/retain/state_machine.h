@@ -73,7 +73,7 @@ class StateMachine {
   Usage usage(std::string_view tenant) const;
   /// Returns the usage of each tenant that has retained messages, keyed by tenant name.
   const std::map<std::string, Usage, std::less<>>& usages() const { return usage_; }
-  const tenant::Ledger& ledger() const { return ledger_; }
+  tenant::Ledger& ledger() { return ledger_; }
 
  private:
   using Name = std::pair<std::string, std::string>;  // tenant, topic

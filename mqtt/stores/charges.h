@@ -1,35 +1,36 @@
 // What one replica has charged to its node's budgets.
 #pragma once
 
+#include <map>
 #include <string>
 #include <utility>
 
-#include "mqtt/tenant/storage_budgets.h"
+#include "mqtt/stores/service.h"
 
 namespace skald::stores {
 
 class Charges {
  public:
-  explicit Charges(tenant::StorageBudgets& budgets) : budgets_(budgets) {}
+  explicit Charges(Service& service) : service_(service) {}
 
-  /// Replaces all charges. Pass an empty ledger when the replica is removed.
-  void set(const tenant::Ledger& ledger) {
-    const tenant::Ledger::Entries& now = ledger.entries();
-    for (const auto& [tenant, amount] : now) {
-      const tenant::Amount before = std::exchange(charged_[tenant], amount);
-      if (before != amount) budgets_.charge(tenant, before, amount);
-    }
-    if (charged_.size() == now.size()) return;
-    std::erase_if(charged_, [&](const auto& one) {
-      if (now.contains(one.first)) return false;
-      budgets_.charge(one.first, one.second, {});
-      return true;
-    });
+  void follow(tenant::Ledger& ledger) {
+    ledger.take_changed(charged_,
+                        [&](const std::string& tenant) { set(tenant, ledger.get(tenant)); });
+  }
+  /// Call it when the replica is removed.
+  void take_back() {
+    for (const auto& [tenant, amount] : charged_) set(tenant, {});
   }
 
  private:
-  tenant::StorageBudgets& budgets_;
-  tenant::Ledger::Entries charged_;
+  void set(const std::string& tenant, tenant::Amount now) {
+    const tenant::Amount before = std::exchange(charged_[tenant], now);
+    if (before != now) service_.node().budgets().charge(tenant, before, now);
+    service_.changed_tenants().insert(tenant);
+  }
+
+  Service& service_;
+  std::map<std::string, tenant::Amount> charged_;
 };
 
 }  // namespace skald::stores

@@ -25,9 +25,9 @@ class DistService::DistReplica final : public host::Replica {
       : Replica(std::move(range)), service_(service), node_(service.node()) {}
 
  private:
-  void gone() override { charges_.set({}); }
+  void gone() override { charges_.take_back(); }
   void applied() override {
-    charges_.set(routes_of(range()).ledger());
+    charges_.follow(routes_of(range()).ledger());
     if (auto table = static_cast<DistMachine&>(range().machine()).records().take_news())
       node_.publish_records(std::move(table));
     if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
@@ -39,7 +39,7 @@ class DistService::DistReplica final : public host::Replica {
 
   DistService& service_;
   Node& node_;
-  Charges charges_{node_.budgets()};
+  Charges charges_{service_};
   std::map<NodeId, EpochNumber> ended_;  // as last passed to publish_ended()
 };
 

@@ -103,7 +103,7 @@ void InboxReplica::add_trim(inbox::Command& command) {
 
 void InboxReplica::tick() {
   if (!is_replaying()) applied();  // the leader may have changed without a command
-  usage_.tell_all(inbox_of(range()));
+  usage_.tell_tenants(inbox_of(range()), range().leads_up_to_date());
   if (const std::uint64_t operations = inbox_of(range()).take_operations()) {
     load_.on_applied(operations, service_.node().now_us());
     out_.operations += operations;

@@ -63,7 +63,7 @@ class InboxReplica final : public host::Replica {
   };
 
   InboxReplica(std::shared_ptr<range::Range> range, Service& service, Out& out)
-      : Replica(std::move(range)), service_(service), out_(out), usage_(service.node()) {}
+      : Replica(std::move(range)), service_(service), out_(out), usage_(service) {}
 
   /// Reports intents that have been carried out, so that the range can remove them from its outbox.
   void intents_done(const std::vector<std::uint64_t>& intents);

@@ -66,8 +66,8 @@ void InboxService::add_to(host::Announcement& announcement) {
     const tenant::Amount cost = replica->cost();
     says.weight = {{rounded(cost.disk), rounded(cost.memory)}, rounded(load.operations_per_s)};
   }
-  const tenant::StorageBudgets::NodeBudgets own = node().budgets().nodes().front();
-  announcement.says.free = {rounded(own.disk.value_or(own.memory).free), rounded(own.memory.free)};
+  const tenant::Amount free = node().budgets().free_and_held({}).first;
+  announcement.says.free = {rounded(free.disk), rounded(free.memory)};
   node().set_has_all(store().placement().holds_all());
 }
 

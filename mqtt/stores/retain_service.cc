@@ -18,9 +18,9 @@ class RetainReplica final : public host::Replica {
  private:
   void applied() override {
     service_.node().publish_retained(retained_of(range()).messages());
-    charges_.set(retained_of(range()).ledger());
+    charges_.follow(retained_of(range()).ledger());
   }
-  void gone() override { charges_.set({}); }
+  void gone() override { charges_.take_back(); }
   std::optional<std::uint64_t> next_due_ms() override {
     return retained_of(range()).next_expiry_ms();
   }
@@ -35,7 +35,7 @@ class RetainReplica final : public host::Replica {
   void proposed(const range::Reply&) override { is_expiring_ = false; }
 
   Service& service_;
-  Charges charges_{service_.node().budgets()};
+  Charges charges_{service_};
   bool is_expiring_ = false;
 };
 

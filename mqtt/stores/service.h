@@ -6,6 +6,8 @@
 // (range_levels.h).
 #pragma once
 
+#include <absl/container/flat_hash_set.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -68,6 +70,8 @@ class Service : protected host::Application {
   RangeLevels& levels() { return levels_; }
   Ready& ready() { return ready_; }
   Node& node() { return node_; }
+  /// The tenants whose figures in some replica have changed. Whoever reports them empties it.
+  absl::flat_hash_set<std::string>& changed_tenants() { return changed_tenants_; }
   /// This node's liveness epoch; its number is 0 until the node serves.
   LivenessEpoch epoch() const { return epoch_; }
 
@@ -87,6 +91,7 @@ class Service : protected host::Application {
   LivenessEpoch epoch_;
   bool has_served_ = false;
   bool is_behind_ = false;  // as told to the budgets
+  absl::flat_hash_set<std::string> changed_tenants_;
   EpochEnds ends_;
   Ready ready_;
   host::Store store_;

@@ -77,24 +77,34 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
 }
 
 void StoreSymptoms::add_sizes(tenant::Totals& totals) {
-  for (const auto& [tenant, streams] : std::exchange(sizes_, {})) {
-    std::uint64_t sum = 0;
-    for (const auto& [bytes, name] : streams) sum += bytes;
+  struct Excess {
+    std::string why;
+    std::pair<std::uint64_t, std::string_view> largest{};
+  };
+  std::map<std::string_view, Excess> all;
+  for (const auto& [tenant, sum] : std::exchange(sizes_, {})) {
     const std::string why =
         stream::excess_over_total(sum, totals.limit(tenant, config::TenantKey::total_queue_bytes));
-    if (!why.empty())
-      symptoms_.add(problem::Kind::stream_too_large, tenant, std::ranges::max(streams).second, why);
+    if (!why.empty()) all[tenant] = {why};
   }
+  const auto weigh = [&all](const std::string& tenant, const stream::Partition& one) {
+    if (const auto at = all.find(tenant); at != all.end() && one.index() == 0)
+      at->second.largest =
+          std::max(at->second.largest, {one.declaration().settings.limits.max_bytes, one.stream()});
+    return true;
+  };
+  for (const auto& [id, replica] : service_.store().replicas()) {
+    if (!all.empty() && replica->has_machine())
+      inbox_of(replica->range()).streams().visit({}, weigh);
+  }
+  for (const auto& [tenant, one] : all)
+    symptoms_.add(problem::Kind::stream_too_large, tenant, one.largest.second, one.why);
 }
 
 void StoreSymptoms::look_at(InboxReplica& replica, const config::Options& options) {
   inbox::StateMachine& machine = inbox_of(replica.range());
   const queue::LossesByQueue losses = machine.take_queue_losses();
-  machine.streams().visit({}, [this](const std::string& tenant, const stream::Partition& one) {
-    if (one.index() == 0)
-      sizes_[tenant].emplace_back(one.declaration().settings.limits.max_bytes, one.stream());
-    return true;
-  });
+  for (const auto& [tenant, usage] : machine.streams().usages()) sizes_[tenant] += usage.max_bytes;
   if (!replica.range().leads_up_to_date()) return;
   add_losses(losses);
   machine.queues().visit({}, [&](const std::string& tenant, const queue::Queue& queue) {
@@ -104,16 +114,16 @@ void StoreSymptoms::look_at(InboxReplica& replica, const config::Options& option
     return true;
   });
   const std::uint64_t now_ms = service_.store().wall_ms();
-  machine.streams().visit({}, [&](const std::string& tenant, const stream::Partition& one) {
+  for (const auto& [prefix, tenant] : machine.streams().flooded()) {
+    const stream::Partition& one = *machine.streams().find(prefix);
     const std::string_view topic = one.flood().topic(now_ms);
-    if (topic.empty() || one.messages() == 0) return true;
+    if (topic.empty() || one.messages() == 0) continue;
     const std::uint64_t kept_ms = now_ms - std::min(now_ms, one.front().stamp_ms);
     symptoms_.add(problem::Kind::stream_flooded, tenant, one.stream(),
                   "the topic " + problem::shown(topic) + " fills partition " +
                       std::to_string(one.index()) + ", whose " + size_text(one.max_bytes()) +
                       " now reach back only " + duration_text(kept_ms / 1000));
-    return true;
-  });
+  }
 }
 
 void StoreSymptoms::add_losses(const queue::LossesByQueue& all) {

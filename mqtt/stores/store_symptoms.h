@@ -40,8 +40,8 @@ class StoreSymptoms {
   Service& service_;
   problem::Symptoms symptoms_;
   std::map<std::string, Sample> samples_;  // by the queue's prefix
-  // The max_bytes of the streams that begin here, by tenant and name; only during a look.
-  std::map<std::string_view, std::vector<std::pair<std::uint64_t, std::string_view>>> sizes_;
+  // The max_bytes of the streams that begin here, by tenant; only during a look.
+  std::map<std::string_view, std::uint64_t> sizes_;
   bool has_sampled_ = false;  // in this look
 };
 

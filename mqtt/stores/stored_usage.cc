@@ -62,7 +62,8 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     const stream::Usage& usage = found->second;
     held.queues += usage.streams;
     held.queue_bytes += usage.bytes;
-    held.cost += kQueue * usage.partitions + kDiskByte * usage.bytes + kResidentByte * usage.memory;
+    held.cost +=
+        kPartition * usage.partitions + kDiskByte * usage.bytes + kResidentByte * usage.memory;
   }
   if (SKALD_GUARD(budget::Guard::kNamesCharged)) held.cost += kDiskByte * keys;
   return held;
@@ -71,14 +72,8 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
 void StoredUsage::tell_tenants(inbox::StateMachine& machine, bool leads) {
   if (!std::exchange(is_counted_, true)) node_.budgets().count_inbox_replicas(1);
   set_leads(leads);
-  for (const std::string& tenant : machine.take_touched()) tell(tenant, held_by(tenant, machine));
-  for (const std::string& tenant : machine.take_queue_tenants())
-    tell(tenant, held_by(tenant, machine));
-}
-
-void StoredUsage::tell_all(const inbox::StateMachine& machine) {
-  for (const auto& [tenant, usage] : machine.usages()) tenants_.try_emplace(tenant);
-  for (const auto& [tenant, held] : tenants_) tell(tenant, held_by(tenant, machine));
+  machine.take_changed(tenants_,
+                       [&](const std::string& tenant) { tell(tenant, held_by(tenant, machine)); });
 }
 
 void StoredUsage::tell(const std::string& tenant, const Held& now) {
@@ -88,23 +83,20 @@ void StoredUsage::tell(const std::string& tenant, const Held& now) {
     if (leads_) node_.led(tenant, total, difference);
   });
   if (before.cost != now.cost) node_.budgets().charge(tenant, before.cost, now.cost);
+  cost_ = cost_ + now.cost - before.cost;
   before = now;
+  service_.changed_tenants().insert(tenant);
 }
 
 void StoredUsage::set_leads(bool leads) {
   if (std::exchange(leads_, leads) == leads) return;
   for (const auto& one : tenants_) {
+    service_.changed_tenants().insert(one.first);
     each_difference(leads ? Held{} : one.second, leads ? one.second : Held{},
                     [&](config::TenantKey total, std::int64_t difference) {
                       node_.led(one.first, total, difference);
                     });
   }
-}
-
-tenant::Amount StoredUsage::cost() const {
-  tenant::Amount sum;
-  for (const auto& [tenant, held] : tenants_) sum += held.cost;
-  return sum;
 }
 
 void StoredUsage::take_back() {

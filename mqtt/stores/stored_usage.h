@@ -10,24 +10,21 @@
 #include <string>
 
 #include "mqtt/inbox/state_machine.h"
-#include "mqtt/stores/node.h"
+#include "mqtt/stores/service.h"
 
 namespace skald::stores {
 
 class StoredUsage {
  public:
-  explicit StoredUsage(Node& node) : node_(node) {}
+  explicit StoredUsage(Service& service) : service_(service) {}
 
   /// Reports the changes in each tenant's stored amounts to the node. The node passes them on to
   /// other nodes only if `leads` is true, so that no range is counted twice.
   void tell_tenants(inbox::StateMachine& machine, bool leads);
-  /// Reports every tenant. Call it on each tick: the machine does not mark small changes, or the
-  /// tenants that a snapshot has removed.
-  void tell_all(const inbox::StateMachine& machine);
   /// Withdraws all reported amounts. Call it when the replica is removed.
   void take_back();
   /// The disk and memory that this replica has charged to all tenants together.
-  tenant::Amount cost() const;
+  tenant::Amount cost() const { return cost_; }
 
  private:
   struct Held {
@@ -46,9 +43,11 @@ class StoredUsage {
   void tell(const std::string& tenant, const Held& now);
   void set_leads(bool leads);
 
-  // The node, and the state that was last reported to it.
-  Node& node_;
+  Service& service_;
+  Node& node_ = service_.node();
+  // What was last reported:
   std::map<std::string, Held, std::less<>> tenants_;
+  tenant::Amount cost_;
   bool is_counted_ = false;  // among the node's inbox replicas
   bool leads_ = false;
 };

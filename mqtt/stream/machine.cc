@@ -63,13 +63,19 @@ void Machine::count(Entry& entry, bool stays) {
   if (!stays && entry.counted.partitions == 0) return;
   const Partition& partition = entry.partition;
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
-  const Usage now =
-      stays ? Usage{is_stream, 1, partition.bytes(), partition.log().memory()} : Usage{};
+  const Settings& settings = partition.declaration().settings;
+  const Usage now = stays ? Usage{is_stream, 1, partition.bytes(),
+                                  partition.log().memory() + settings.filter.size(),
+                                  is_stream ? settings.limits.max_bytes : 0}
+                          : Usage{};
   if (!entry.is_journal) {
-    Usage& usage = usages_[entry.tenant];
-    for (const auto part : {&Usage::streams, &Usage::partitions, &Usage::bytes, &Usage::memory})
+    Usage& usage = *usages_.of(entry.tenant);
+    for (const auto part :
+         {&Usage::streams, &Usage::partitions, &Usage::bytes, &Usage::memory, &Usage::max_bytes})
       usage.*part += now.*part - entry.counted.*part;
-    changed_.insert(entry.tenant);
+    stays && !partition.flood().topic(0).empty()
+        ? void(flooded_.try_emplace(partition.prefix(), entry.tenant))
+        : void(flooded_.erase(partition.prefix()));
   }
   entry.counted = now;
   const auto plan = [&](Schedule& all, std::optional<std::uint64_t>& planned_ms,

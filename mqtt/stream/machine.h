@@ -13,6 +13,7 @@
 #include "mqtt/queue/machine.h"
 #include "mqtt/stream/journal.h"
 #include "mqtt/stream/partition.h"
+#include "mqtt/tenant/tallies.h"
 
 namespace skald::stream {
 
@@ -21,7 +22,8 @@ struct Usage {
   std::uint64_t streams = 0;  ///< counted by their partition 0
   std::uint64_t partitions = 0;
   std::uint64_t bytes = 0;
-  std::uint64_t memory = 0;  ///< Log::memory()
+  std::uint64_t memory = 0;     ///< Log::memory(), and the filters
+  std::uint64_t max_bytes = 0;  ///< of those `streams`
 };
 
 class Machine {
@@ -59,9 +61,12 @@ class Machine {
     }
   }
   /// By tenant. Entries are never removed.
-  const std::map<std::string, Usage, std::less<>>& usages() const { return usages_; }
-  /// Tenants whose usage may have changed since the last call.
-  std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
+  const auto& usages() const { return usages_.all(); }
+  /// The prefixes of the partitions whose FloodWatch had a topic at their last change, with their
+  /// tenants.
+  const std::map<std::string, std::string>& flooded() const { return flooded_; }
+  std::size_t size() const { return entries_.size(); }
+  tenant::Tallies<Usage>& tallies() { return usages_; }
   /// The prefixes of the partitions that have got messages since the last call.
   std::set<std::string> take_grown() { return std::exchange(grown_, {}); }
   const queue::RecentNumbers& recent() const { return recent_; }
@@ -88,8 +93,8 @@ class Machine {
   std::map<std::string_view, std::unique_ptr<Entry>> entries_;
   Schedule due_;
   Schedule trims_;
-  std::map<std::string, Usage, std::less<>> usages_;
-  std::set<std::string> changed_;
+  tenant::Tallies<Usage> usages_;
+  std::map<std::string, std::string> flooded_;
   std::set<std::string> grown_;
 };
 

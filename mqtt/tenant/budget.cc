@@ -37,9 +37,12 @@ Budget::Account& Budget::of(std::string_view tenant) {
 
 BudgetUse Budget::use() const {
   BudgetUse use{.size = size_, .free = free()};
+  if (held_ == 0) return use;
+  BudgetUse::Holdings all;
   for (const auto& [tenant, account] : accounts_) {
-    if (account.held() > 0) use.held.emplace(tenant, account.held());
+    if (account.held() > 0) all.emplace_back(account.held(), &tenant);
   }
+  use.list(std::move(all));
   return use;
 }
 

@@ -6,10 +6,9 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
-#include <map>
-#include <string>
 #include <string_view>
+
+#include "mqtt/tenant/tallies.h"
 
 namespace skald::tenant {
 
@@ -39,6 +38,8 @@ inline constexpr Amount kSession{100, 300};
 inline constexpr Amount kSubscription{40, 30};
 inline constexpr Amount kSessionMessage{64, 32};
 inline constexpr Amount kQueue{200, 1500};
+/// Each partition of a stream also holds the filter.
+inline constexpr Amount kPartition{200, 2000};
 inline constexpr Amount kQueueMessage{3, 3};
 /// More for one that has been sent, and has returned to its queue.
 inline constexpr Amount kReturnedMessage{40, 150};
@@ -68,25 +69,7 @@ inline Amount cost_of_retained(std::string_view topic, std::uint64_t bytes,
          Amount{bytes, bytes - (payload_bytes < kRetainedOnDiskBytes ? 0 : payload_bytes)};
 }
 
-/// What each tenant holds in one state machine. A tenant that holds nothing has no entry.
-class Ledger {
- public:
-  using Entries = std::map<std::string, Amount, std::less<>>;
-
-  void add(std::string_view tenant, Amount amount) {
-    auto found = entries_.find(tenant);
-    if (found == entries_.end()) found = entries_.emplace(tenant, Amount{}).first;
-    found->second += amount;
-  }
-  /// Requires: it was added.
-  void remove(std::string_view tenant, Amount amount) {
-    const auto found = entries_.find(tenant);
-    if ((found->second -= amount) == Amount{}) entries_.erase(found);
-  }
-  const Entries& entries() const { return entries_; }
-
- private:
-  Entries entries_;
-};
+/// What each tenant holds in one state machine.
+using Ledger = Tallies<Amount>;
 
 }  // namespace skald::tenant

@@ -16,10 +16,7 @@ inline std::uint64_t free_disk(const host::DiskRoom& room, const StorageBudgets&
   const std::uint64_t size = room.free + room.used - std::min(room.free + room.used, room.reserve);
   const std::uint64_t most =
       SKALD_GUARD(budget::Guard::kExcessApart) ? room_of(0, size) : UINT64_MAX;
-  const BudgetUse disk = budgets.nodes().front().disk.value_or(BudgetUse{});
-  std::uint64_t within_shares = 0;
-  for (const auto& [tenant, held] : disk.held) within_shares += std::min(held, most);
-  return std::min(room.for_tenants(within_shares), StorageBudgets::kUnlimited);
+  return std::min(room.for_tenants(budgets.disk_held(most)), StorageBudgets::kUnlimited);
 }
 
 }  // namespace skald::tenant

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "config/base/fields.h"
-#include "config/limits.h"
 
 namespace skald::tenant {
 
@@ -38,7 +37,7 @@ void total_fields(auto& f, TotalUse& one) {
 
 void report_fields(auto& f, Report& report) {
   f.list_to_end(report, [&](auto& tenant) {
-    f.check(report.size() <= config::kMaxTenants);
+    f.check(report.size() <= kReportedMax);
     f(tenant.first);
     f.list(tenant.second, [&f](TotalUse& one) { total_fields(f, one); });
   });

@@ -1,7 +1,7 @@
 // Tenants' usage on one node, as the node reports it to the other nodes of its cluster.
 //
 // The report includes a resource (a "total") only if it has a limit and is in use. A report with
-// more than config::kMaxTenants tenants is refused.
+// more than kReportedMax tenants is refused.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,15 @@ struct TotalUse {
 
 /// The usage of each tenant, by its name.
 using NodeUse = std::map<std::string, std::vector<TotalUse>, std::less<>>;
+
+/// A report with all tenants, or only with those that have changed since the last whole one. There,
+/// a tenant that uses nothing any more has no totals.
+struct UseNews : NodeUse {
+  bool is_whole = true;
+};
+
+/// The tenants of a file, and one for each of the operators' limits, with room to spare.
+inline constexpr std::size_t kReportedMax = 20'000;
 
 /// Upper bound of any usage on one node, so that sums stay within 64 bits.
 inline constexpr std::uint64_t kMostUsed = std::uint64_t{1} << 50;

@@ -24,7 +24,7 @@ std::vector<TenantOutlook> shares_in(const BudgetUse& use, BudgetReading::Rule r
   std::uint64_t free = use.free, counted_max = UINT64_MAX;
   if (rule == BudgetReading::Rule::live) {
     counted_max = share_of(0, use.size);
-    free = use.size;
+    free = use.size - std::min(use.size, use.unlisted);
     for (const auto& [tenant, held] : use.held) free -= std::min({free, held, counted_max});
   }
   std::vector<TenantOutlook> all;

@@ -78,10 +78,10 @@ struct BudgetOutlook {
   std::uint64_t size = 0;
   std::uint64_t free = 0;
   std::optional<std::uint64_t> full_in_s{};  ///< until the first tenant is full, or nothing is free
-  std::vector<TenantOutlook> tenants{};      ///< those that hold something, the largest first
+  std::vector<TenantOutlook> tenants{};      ///< see BudgetUse::list(); the largest first
 };
 
-/// Follows the budgets of one node. Keeps a Trend for each tenant while that holds something.
+/// Follows the budgets of one node. Keeps a Trend for each tenant that is listed.
 class Outlook {
  public:
   /// Call it about once a second for each budget. Requires: the reading has a part.

@@ -6,10 +6,12 @@
 // is evicted. Amounts are in the budget's unit, and are measured on the same node.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace skald::tenant {
 
@@ -32,6 +34,19 @@ struct BudgetUse {
   std::uint64_t size = 0;  ///< 0 if the node has no such budget
   std::uint64_t free = 0;
   std::map<std::string, std::uint64_t, std::less<>> held{};  ///< by tenant; none holds 0
+  std::uint64_t unlisted = 0;                                ///< what further tenants hold
+
+  static constexpr std::size_t kListedMax = 100;
+  using Holdings = std::vector<std::pair<std::uint64_t, const std::string*>>;
+
+  /// Lists the largest tenants, and each that holds more than `free`. No other is near its share.
+  void list(Holdings all) {
+    const auto rest = all.begin() + static_cast<std::ptrdiff_t>(std::min(all.size(), kListedMax));
+    std::nth_element(all.begin(), rest, all.end(),
+                     [](auto a, auto b) { return a.first > b.first; });
+    for (auto at = all.begin(); at != all.end(); ++at)
+      (at < rest || at->first > free ? held[*at->second] : unlisted) += at->first;
+  }
 
   bool operator==(const BudgetUse&) const = default;
 };

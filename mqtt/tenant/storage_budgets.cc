@@ -34,14 +34,13 @@ void node_fields(auto& f, StorageBudgets::NodeBudgets& node) {
   if ((f.reads() || node.is_behind) && f.since(3)) f(node.is_behind);
 }
 
-/// Rounds down in steps of about a hundredth of what is free.
-void round_down(BudgetUse& use) {
-  const std::uint64_t step = std::bit_floor(std::max<std::uint64_t>(use.free / 64, 4096));
-  use.size -= use.size % step;
-  use.free -= use.free % step;
-  for (auto& [tenant, held] : use.held) held -= held % step;
-  std::erase_if(use.held, [](const auto& one) { return one.second == 0; });
+/// Reports are rounded down in steps of about a hundredth of what is free.
+std::uint64_t step_of(const BudgetUse& use) {
+  return std::bit_floor(std::max<std::uint64_t>(use.free / 64, 4096));
 }
+
+/// All below the least step share a class, so that small changes move nobody.
+std::size_t size_class(std::uint64_t bytes) { return std::bit_width(bytes / 4096); }
 
 /// The memory that a tenant holds beyond the largest share of a node's `memory`.
 std::uint64_t excess_of(Amount held, std::uint64_t memory) {
@@ -67,12 +66,48 @@ struct StorageBudgets::Standing {
 
 void StorageBudgets::charge(std::string_view tenant, Amount before, Amount now) {
   auto found = holders_.find(tenant);
-  if (found == holders_.end()) found = holders_.emplace(tenant, Holder{}).first;
+  if (found == holders_.end()) {
+    found = holders_.emplace(tenant, Holder{}).first;
+    sizes_[0][found->first] = &*found;
+  }
   Amount& held = found->second.held;
   excess_memory_ -= excess_of(held, node_.memory);
+  auto& from = sizes_[size_class(held.disk + held.memory)];
   held = held + now - before;
+  if (auto& to = sizes_[size_class(held.disk + held.memory)]; &to != &from)
+    to.insert(from.extract(tenant));
   excess_memory_ += excess_of(held, node_.memory);
   total_ = total_ + now - before;
+  watch(*found);
+}
+
+void StorageBudgets::watch(Holders::value_type& one) {
+  if (!std::exchange(one.second.is_watched, true)) watched_.push_back(&one);
+}
+
+/// Visits at least those that hold so much of any budget.
+void StorageBudgets::each_large(std::uint64_t least, auto visit) const {
+  for (std::size_t size = size_class(least); size < sizes_.size(); ++size) {
+    for (const auto& [tenant, one] : sizes_[size]) visit(*one);
+  }
+}
+
+StorageBudgets::Holder StorageBudgets::holder_of(std::string_view tenant) const {
+  const auto found = holders_.find(tenant);
+  return found == holders_.end() ? Holder{} : found->second;
+}
+
+std::pair<Amount, Amount> StorageBudgets::free_and_held(std::string_view tenant) const {
+  const Holder holder = holder_of(tenant);
+  const Standing disk = own_standing(holder, &Amount::disk),
+                 memory = own_standing(holder, &Amount::memory);
+  return {{disk.free, memory.free}, {disk.held, memory.held}};
+}
+
+std::uint64_t StorageBudgets::disk_held(std::uint64_t most) const {
+  std::uint64_t sum = total_.disk;
+  each_large(most, [&](const auto& one) { sum -= above(one.second.held.disk, most); });
+  return sum;
 }
 
 StorageBudgets::Standing StorageBudgets::own_standing(const Holder& holder,
@@ -93,8 +128,7 @@ Room StorageBudgets::room(std::string_view tenant, Place place) {
 
 void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget,
                                Room& room) {
-  const auto found = holders_.find(tenant);
-  const Holder holder = found == holders_.end() ? Holder{} : found->second;
+  const Holder holder = holder_of(tenant);
   const std::uint64_t least = node_.free_disk ? kLeastAllowance.*budget : kLeastAllowance.memory;
   std::optional<Standing> fullest;
   std::uint64_t certain = kUnlimited, most_held = 0;
@@ -144,14 +178,22 @@ std::vector<Notice> StorageBudgets::measure(const Measurement& now) {
   node_ = now;
   node_.works |= !SKALD_GUARD(budget::Guard::kDrainedLeftOut);
   excess_memory_ = 0;
-  for (const auto& [tenant, holder] : holders_)
-    excess_memory_ += excess_of(holder.held, node_.memory);
+  each_large(room_of(0, node_.memory), [this](const auto& one) {
+    excess_memory_ += excess_of(one.second.held, node_.memory);
+  });
+  const Amount free = StorageBudgets::free_and_held({}).first;
+  each_large(std::min(free.disk, free.memory), [this](auto& one) { watch(one); });
   std::vector<Notice> notices;
-  for (auto& [tenant, holder] : holders_) {
+  for (Holders::value_type* const one : std::exchange(watched_, {})) {
+    Holder& holder = one->second;
     holder.measured = {holder.held, holder.measured[0], holder.measured[1]};
-    tell_if_full(tenant, holder, notices);
+    tell_if_full(one->first, holder, notices);
+    holder.is_watched = false;
+    if (holder.held == Amount{}) holder = {};
+    if (holder.is_told_full ||
+        std::ranges::count(holder.measured, holder.held) < std::ssize(holder.measured))
+      watch(*one);
   }
-  std::erase_if(holders_, [](const auto& one) { return one.second.held == Amount{}; });
   for (const auto& full_at : std::array(full_at_)) {  // forget those that have a share again
     for (const auto& [tenant, held] : full_at) StorageBudgets::room(tenant, Place::everywhere);
   }
@@ -177,13 +219,10 @@ void StorageBudgets::tell_if_full(const std::string& tenant, Holder& holder,
     notices.push_back({Notice::Level::warning, "the tenant " + tenant + " has room again"});
 }
 
+/// Without tenants.
 StorageBudgets::NodeBudgets StorageBudgets::own() const {
   const auto use_of = [this](std::uint64_t Amount::*budget, std::uint64_t size) {
-    BudgetUse use{size, own_standing({}, budget).free};
-    for (const auto& [tenant, holder] : holders_) {
-      if (const std::uint64_t held = own_standing(holder, budget).held) use.held[tenant] = held;
-    }
-    return use;
+    return BudgetUse{size, own_standing({}, budget).free};
   };
   NodeBudgets node{node_.name, inbox_replicas_ > 0, {}, use_of(&Amount::memory, node_.memory)};
   node.is_in_reserve = node_.is_in_reserve;
@@ -195,8 +234,17 @@ StorageBudgets::NodeBudgets StorageBudgets::own() const {
 std::string StorageBudgets::report() const {
   if (!node_.works || !SKALD_GUARD(budget::Guard::kFullestNode)) return {};
   NodeBudgets node = own();
-  if (node.disk) round_down(*node.disk);
-  round_down(node.memory);
+  const auto list_rounded = [this](BudgetUse& use, std::uint64_t Amount::*budget) {
+    const std::uint64_t step = step_of(use);
+    use.size -= use.size % step;
+    use.free -= use.free % step;
+    each_large(step, [&](const auto& one) {
+      if (const std::uint64_t held = own_standing(one.second, budget).held; held >= step)
+        use.held[one.first] = held - held % step;
+    });
+  };
+  if (node.disk) list_rounded(*node.disk, &Amount::disk);
+  list_rounded(node.memory, &Amount::memory);
   return kBudgetsReport.encode(node_.level, [&](auto& f) { node_fields(f, node); });
 }
 
@@ -213,6 +261,14 @@ void StorageBudgets::hear(const std::map<NodeId, std::string_view>& reports) {
 
 std::vector<StorageBudgets::NodeBudgets> StorageBudgets::nodes() const {
   std::vector<NodeBudgets> all{own()};
+  BudgetUse::Holdings disk, memory;
+  for (const auto& [tenant, holder] : holders_) {
+    if (holder.held.disk > 0) disk.emplace_back(holder.held.disk, &tenant);
+    if (const std::uint64_t held = own_standing(holder, &Amount::memory).held)
+      memory.emplace_back(held, &tenant);
+  }
+  if (all.front().disk) all.front().disk->list(std::move(disk));
+  all.front().memory.list(std::move(memory));
   for (const auto& [id, other] : others_) {
     if (other.budgets) all.push_back(*other.budgets);
   }

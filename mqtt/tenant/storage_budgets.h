@@ -6,7 +6,7 @@
 // the node on which it has least.
 //
 // One for each node. It has no lock; a shell with threads overrides the virtual functions. It keeps
-// an entry for each tenant that holds something, and the last report of each node that is heard.
+// an entry for each tenant that was charged, and the last report of each node that is heard.
 #pragma once
 
 #include <array>
@@ -87,13 +87,21 @@ class StorageBudgets {
   virtual void hear(const std::map<NodeId, std::string_view>& reports);
   /// This node, and then the other working nodes as they have reported.
   virtual std::vector<NodeBudgets> nodes() const;
+  /// What is free on this node, and what a tenant holds there. Without a disk, both are memory.
+  virtual std::pair<Amount, Amount> free_and_held(std::string_view tenant) const;
+  /// The disk that all tenants hold, with at most `most` for each.
+  virtual std::uint64_t disk_held(std::uint64_t most) const;
 
  private:
   struct Holder {
     Amount held;
     std::array<Amount, 3> measured{};  // `held` at the last measurements, newest first
     bool is_told_full = false;
+    bool is_watched = false;
   };
+  using Holders = std::map<std::string, Holder, std::less<>>;
+  /// The tenants by the bit width of what they hold, so that the few large ones are found at once.
+  using Sizes = std::array<std::map<std::string_view, Holders::value_type*>, 65>;
   struct Other {
     std::string bytes;
     std::optional<NodeBudgets> budgets;
@@ -101,6 +109,9 @@ class StorageBudgets {
   /// One tenant's view of one budget of one node.
   struct Standing;
 
+  Holder holder_of(std::string_view tenant) const;
+  void watch(Holders::value_type& one);
+  void each_large(std::uint64_t least, auto visit) const;
   NodeBudgets own() const;
   Standing own_standing(const Holder& holder, std::uint64_t Amount::*budget) const;
   void find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget, Room& room);
@@ -113,7 +124,9 @@ class StorageBudgets {
   /// The bytes by which tenants exceed 80 % of the memory budget. A tenant can grow so far while
   /// this node is away. Other tenants see these bytes as free, as in free_disk.h.
   std::uint64_t excess_memory_ = 0;
-  std::map<std::string, Holder, std::less<>> holders_;
+  Holders holders_;
+  Sizes sizes_;
+  std::vector<Holders::value_type*> watched_;  // those that have changed lately, or are full
   std::map<NodeId, Other> others_;
   /// For each tenant without a share of disk [0] or memory [1]: the least that it has held since.
   /// Its allowance counts from there.

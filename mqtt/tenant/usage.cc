@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/limits.h"
 
 namespace skald::tenant {
 
@@ -45,14 +46,23 @@ std::size_t Usage::index(Total total) {
 }
 
 Usage::Meter& Usage::meter(std::string_view tenant, Total total) {
-  auto found = tenants_.find(tenant);
-  if (found == tenants_.end()) found = tenants_.emplace(std::string(tenant), Meters{}).first;
-  return found->second[index(total)];
+  auto found = by_name_.find(tenant);
+  if (found == by_name_.end()) {
+    auto& [name, meters] = tenants_.emplace_back(tenant, Meters{});
+    found = by_name_.emplace(name, &meters).first;
+  }
+  return (*found->second)[index(total)];
+}
+
+void Usage::changed(std::string_view tenant, const Meter& one) {
+  if (one.limit == 0) return;
+  is_news_ = true;
+  if (changes_left_ > 0) changed_.insert(*by_name_.find(tenant));
 }
 
 const Usage::Meter* Usage::find(std::string_view tenant, Total total) const {
-  const auto found = tenants_.find(tenant);
-  return found == tenants_.end() ? nullptr : &found->second[index(total)];
+  const auto found = by_name_.find(tenant);
+  return found == by_name_.end() ? nullptr : &(*found->second)[index(total)];
 }
 
 void Usage::set_limits(std::string_view tenant, const config::TenantSettings& settings) {
@@ -63,8 +73,8 @@ void Usage::set_limits(std::string_view tenant, const config::TenantSettings& se
     has_any |= settings.is_set(total);
   }
   if (!has_any) return;
-  const auto found = tenants_.find(tenant);
-  limited_[found->first] = &found->second;
+  limited_.insert(*by_name_.find(tenant));
+  changes_left_ = 0;
   count_others(tenant);
   is_news_ = true;
 }
@@ -74,6 +84,7 @@ void Usage::clear_limits() {
     for (Meter& one : *meters) one.limit = 0;
   }
   limited_.clear();
+  changes_left_ = 0;
   is_news_ = true;
 }
 
@@ -91,7 +102,7 @@ bool Usage::take(std::string_view tenant, Total total, std::uint64_t amount) {
   }
   one.used += amount;
   if (total == Total::total_connections) connections_.of(tenant).add(amount);
-  changed(one);
+  changed(tenant, one);
   return true;
 }
 
@@ -106,7 +117,7 @@ void Usage::add(std::string_view tenant, Total total) {
   Meter& one = meter(tenant, total);
   ++one.used;
   if (total == Total::total_connections) connections_.of(tenant).add(1);
-  changed(one);
+  changed(tenant, one);
 }
 
 void Usage::give_back(std::string_view tenant, Total total, std::uint64_t amount) {
@@ -114,7 +125,7 @@ void Usage::give_back(std::string_view tenant, Total total, std::uint64_t amount
   SKALD_ASSERT(one.used >= amount);
   one.used -= amount;
   if (total == Total::total_connections) connections_.of(tenant).remove(amount);
-  changed(one);
+  changed(tenant, one);
 }
 
 bool Usage::reserve(std::string_view tenant, Total total, std::uint64_t amount,
@@ -153,15 +164,15 @@ void Usage::led(std::string_view tenant, Total total, std::int64_t difference) {
   Meter& one = meter(tenant, total);
   one.led += static_cast<std::uint64_t>(difference);
   SKALD_ASSERT(static_cast<std::int64_t>(one.led) >= 0);
-  changed(one);
+  changed(tenant, one);
 }
 
 bool Usage::spend(std::string_view tenant, Total rate, std::uint64_t amount, std::uint64_t now_ms) {
   Meter& one = meter(tenant, rate);
   if (one.limit == 0 || one.limit >= kMaxRate) return true;
   amount = std::min(amount, kMaxRate);
+  if (one.asked == 0) asking_.insert(*by_name_.find(tenant));
   one.asked = std::min(one.asked + amount, kMostUsed);
-  rates_asked_ = true;
   const auto a_second = static_cast<std::int64_t>(one.part * 1000);
   // Limit how far the token bucket can go negative. Otherwise one huge amount could block the
   // tenant for hours.
@@ -184,39 +195,49 @@ bool Usage::spend(std::string_view tenant, Total rate, std::uint64_t amount, std
 
 /// Once a second, computes the demand for each rate since the last measurement.
 void Usage::measure_rates(std::uint64_t now_ms) {
-  if (!rates_asked_) measured_ms_ = now_ms;
+  if (asking_.empty()) measured_ms_ = now_ms;
   const std::uint64_t passed_ms = now_ms - std::min(now_ms, measured_ms_);
   if (passed_ms < kMeasureMs) return;
   measured_ms_ = now_ms;
-  rates_asked_ = false;
-  for (auto& [name, meters] : limited_) {
+  for (const auto& [name, meters] : std::exchange(asking_, {})) {
     for (std::size_t i = kFirstRate; i < kEndOfRates; ++i) {
       Meter& one = (*meters)[i];
-      if (one.limit == 0) continue;
       const std::uint64_t step = std::max<std::uint64_t>(1, one.limit / kRateSteps);
       const std::uint64_t a_second = std::exchange(one.asked, 0) * 1000 / passed_ms;
       const std::uint64_t now = (a_second + step / 2) / step * step;
-      is_news_ |= std::exchange(one.used, now) != now;
-      rates_asked_ |= now != 0;
+      if (std::exchange(one.used, now) != now) changed(name, one);
+      if (now != 0) asking_.emplace(name, meters);
     }
   }
 }
 
-std::optional<NodeUse> Usage::news(std::uint64_t now_ms) {
+std::vector<TotalUse> Usage::totals_of(const Meters& meters) {
+  std::vector<TotalUse> totals;
+  for (std::size_t i = 0; i < meters.size(); ++i) {
+    const Meter& one = meters[i];
+    if (one.limit == 0 || (one.used == 0 && one.led == 0)) continue;
+    totals.push_back({static_cast<Total>(i + config::kTenantSettings), one.used, one.led});
+  }
+  return totals;
+}
+
+std::optional<UseNews> Usage::news(std::uint64_t now_ms) {
   measure_rates(now_ms);
   if (!std::exchange(is_news_, false)) return std::nullopt;
-  NodeUse all;
-  if (leaves_) return all;
-  for (const auto& [name, meters] : limited_) {
-    std::vector<TotalUse> totals;
-    for (std::size_t i = 0; i < meters->size(); ++i) {
-      const Meter& one = (*meters)[i];
-      if (one.limit == 0 || (one.used == 0 && one.led == 0)) continue;
-      totals.push_back({static_cast<Total>(i + config::kTenantSettings), one.used, one.led});
-    }
-    if (!totals.empty()) all.emplace(name, std::move(totals));
+  UseNews news;
+  if (leaves_) return news;
+  news.is_whole = changed_.size() >= changes_left_;
+  for (const auto& [name, meters] : news.is_whole ? limited_ : changed_) {
+    std::vector<TotalUse> totals = totals_of(*meters);
+    if (!totals.empty() || !news.is_whole) news.emplace_hint(news.end(), name, std::move(totals));
   }
-  return all;
+  if (news.is_whole) {
+    changed_.clear();
+    // Skald 1.1 knows only whole reports, and keeps the limits of no more tenants than that.
+    changes_left_ = limited_.size() > config::kMaxTenants ? limited_.size() : 0;
+  }
+  changes_left_ -= changed_.size();
+  return news;
 }
 
 void Usage::leave() { leaves_ = is_news_ = true; }
@@ -232,6 +253,12 @@ void Usage::heard(NodeId node, NodeUse use) {
     if (was == before.end() || was->second != totals) count_others(tenant);
   }
   if (now.empty()) others_.erase(node);
+}
+
+void Usage::heard_changes(NodeId node, const NodeUse& changes) {
+  for (const auto& [tenant, totals] : changes) {
+    if (std::exchange(others_[node][tenant], totals) != totals) count_others(tenant);
+  }
 }
 
 void Usage::count_others(std::string_view tenant) {
@@ -257,10 +284,10 @@ void Usage::count_others(std::string_view tenant) {
 
 // -- stats
 
-std::vector<Usage::Limited> Usage::limited(std::size_t tenants_max) const {
+std::vector<Usage::Limited> Usage::limited(std::size_t tenants_max, std::string_view first) const {
   std::vector<Limited> all;
-  for (const auto& [name, meters] : limited_) {
-    if (tenants_max-- == 0) break;
+  for (auto at = limited_.lower_bound(first); at != limited_.end() && tenants_max-- > 0; ++at) {
+    const auto& [name, meters] = *at;
     for (std::size_t i = 0; i < meters->size(); ++i) {
       const Meter& one = (*meters)[i];
       if (one.limit == 0) continue;

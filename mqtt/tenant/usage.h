@@ -18,8 +18,11 @@
 // and is never removed. Of every other node, only the latest report is kept.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -79,9 +82,11 @@ class Usage {
 
   /// This node's usage, to be sent to the other nodes; absent if it is unchanged since the last
   /// call. Call it a few times a second.
-  std::optional<NodeUse> news(std::uint64_t now_ms);
+  std::optional<UseNews> news(std::uint64_t now_ms);
   /// Records the usage that `node` has reported. `use` is empty if the node is unreachable.
   void heard(NodeId node, NodeUse use);
+  /// The same for news that are not whole.
+  void heard_changes(NodeId node, const NodeUse& changes);
   /// Makes news() report zero usage from now on. This frees room under the limits for this node's
   /// clients, which are about to move to other nodes.
   void leave();
@@ -101,8 +106,8 @@ class Usage {
     std::uint64_t used_by_all = 0;
     std::uint64_t refused = 0;
   };
-  /// Lists each tenant's limited resources, for at most `tenants_max` tenants.
-  std::vector<Limited> limited(std::size_t tenants_max) const;
+  /// Lists each tenant's limited resources, for at most `tenants_max` tenants from `first` on.
+  std::vector<Limited> limited(std::size_t tenants_max, std::string_view first = {}) const;
 
   std::uint64_t in_use(std::string_view tenant, Total total) const;
   std::uint64_t refused(std::string_view tenant, Total total) const;
@@ -132,18 +137,23 @@ class Usage {
   bool fits(const Meter& one, std::uint64_t more, std::uint64_t beyond = 0) const {
     return one.limit == 0 || used_by_all(one) + more <= one.limit + beyond;
   }
-  void changed(const Meter& one) { is_news_ |= one.limit != 0; }
+  void changed(std::string_view tenant, const Meter& one);
+  static std::vector<TotalUse> totals_of(const Meters& meters);
   void measure_rates(std::uint64_t now_ms);
   void count_others(std::string_view tenant);
 
-  std::map<std::string, Meters, std::less<>> tenants_;
-  std::map<std::string_view, Meters*> limited_;  // the tenants that have a limit
+  absl::flat_hash_map<std::string_view, Meters*> by_name_;
+  std::deque<std::pair<const std::string, Meters>> tenants_;
+  using Some = std::map<std::string_view, Meters*>;
+  Some limited_;                  // the tenants that have a limit
+  Some changed_;                  // since the last whole report
+  Some asking_;                   // those with a recent demand for some rate
+  std::size_t changes_left_ = 0;  // how many more may be told until a whole report is cheaper
   Budget connections_;
   std::map<NodeId, NodeUse> others_;
   bool has_all_ = true;
   bool is_news_ = true;
   bool leaves_ = false;
-  bool rates_asked_ = false;  // some rate has had recent demand, so rates must be measured
   std::uint64_t measured_ms_ = 0;
 };
 

@@ -217,18 +217,18 @@ SCENES = {"stream": large_stream, "small": small, "queue": queue, "cluster": clu
           "retained": retained}
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench large", description=__doc__,
+def main(name="large", text=__doc__, scenes=SCENES):
+    parser = argparse.ArgumentParser(prog=f"./dev bench {name}", description=text,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("scenes", nargs="*", metavar="SCENE", help="all, if none is named")
     parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
     parser.add_argument("--against", metavar="OLD_BINARY", help="for the ratios")
     parser.add_argument("--scale", type=float, default=1, help="of the work; gates stay")
     options = parser.parse_args()
-    if unknown := set(options.scenes) - set(SCENES):
+    if unknown := set(options.scenes) - set(scenes):
         parser.error(f"no such scene: {', '.join(unknown)}")
     Node.program = options.skald = os.path.abspath(options.skald)
-    return run_scenes(SCENES, options)
+    return run_scenes(scenes, options)
 
 
 if __name__ == "__main__":

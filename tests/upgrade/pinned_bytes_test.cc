@@ -213,7 +213,6 @@ std::string encode_session(const inbox::SessionRecord& record) {
     inbox::Session session;
     char user[8];
   } memory{};
-  inbox::Usage usage;
   inbox::Session& session = memory.session;
   session.user_size = static_cast<std::uint16_t>(record.user.copy(memory.user, sizeof memory.user));
   session.incarnation = record.incarnation;
@@ -228,7 +227,7 @@ std::string encode_session(const inbox::SessionRecord& record) {
   session.left_ms = record.left_ms;
   if (record.origin) session.origin = std::make_unique<std::string>(*record.origin);
   if (record.quota) {
-    session.inbox = std::make_unique<inbox::Inbox>(usage);
+    session.inbox = std::make_unique<inbox::Inbox>(inbox::UsageRef());
     session.inbox->quota = &*record.quota;
     session.inbox->end_due_us = record.end_due_us;
   }

@@ -14,7 +14,7 @@ wire_tests = {
            'auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
            'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test', 'stored_users_test'],
   'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test',
-              'additions_test', 'live_budgets_test', 'shares_test'],
+              'additions_test', 'live_budgets_test', 'shares_test', 'many_test'],
   'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
               'transport_attack_test', 'identity_attack_test'],
   'storage': ['disk_test', 'damaged_data_test', 'reopen_test', 'large_commands_test',

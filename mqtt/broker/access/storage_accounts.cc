@@ -158,6 +158,15 @@ void StorageAccounts::stop() {
   return account.rooms[at];
 }
 
+std::shared_ptr<Reservation> StorageAccounts::reserve_for_command(std::string_view tenant,
+                                                                  tenant::Amount cost) {
+  if (!(cost + under_way(tenant)).fits(node_.budgets.room(tenant, tenant::Place::everywhere).share))
+    return nullptr;
+  const auto room = std::make_shared<Reservation>();
+  reserve_anyway(tenant, cost, *room);
+  return room;
+}
+
 void StorageAccounts::charge(std::string_view tenant, Amount before, Amount now) {
   node_.budgets.charge(tenant, before, now);
   of(tenant).asked_ms = {};

@@ -10,6 +10,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -78,6 +79,8 @@ class StorageAccounts {
   bool paces_request(std::string_view tenant, std::uint64_t bytes, tenant::Place place);
   /// The result is empty if there is no room. Requests may use the allowance.
   Reservation reserve(std::string_view tenant, tenant::Amount cost, tenant::Place place);
+  /// For a new queue or stream, which may not use the allowance. Null if there is no room.
+  std::shared_ptr<Reservation> reserve_for_command(std::string_view tenant, tenant::Amount cost);
   /// For the rest of a request that was granted.
   void reserve_anyway(std::string_view tenant, tenant::Amount cost, Reservation& to) {
     to.add(of(tenant), {cost});

@@ -1,5 +1,7 @@
 #include "mqtt/broker/monitoring/loop_stats.h"
 
+#include <cstring>
+
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 
@@ -12,7 +14,9 @@ std::string_view LoopStats::intern(std::string_view tenant) {
 
 TenantStats& LoopStats::of(std::string_view tenant) {
   const auto found = tenants_.find(tenant);
-  return found != tenants_.end() ? found->second : tenants_[intern(tenant)];
+  if (found != tenants_.end()) return *found->second;
+  Tenant& added = all_.emplace_back(Tenant{intern(tenant)});
+  return *(tenants_[added.name] = &added.now);
 }
 
 void LoopStats::count_in(session::Session& session, std::string_view tenant) {
@@ -38,8 +42,17 @@ void LoopStats::dropped(std::string_view tenant, std::string_view subject, codec
                 tenant, subject, why);
 }
 
-void LoopStats::report(LoopReport& to) const {
-  to.tenants = {tenants_.begin(), tenants_.end()};
+/// Sessions count without telling anybody. Comparing once a second is cheaper than a mark for each
+/// packet.
+void LoopStats::report(LoopReport& to, bool as_changes) {
+  std::size_t index = 0;
+  for (Tenant& one : all_) {
+    if (as_changes && index++ < told_ && std::memcmp(&one.now, &one.told, sizeof one.now) == 0)
+      continue;
+    TenantStats& stats = to.tenants.emplace_back(one.name, one.now).second;
+    if (as_changes) add_fields(stats, std::exchange(one.told, one.now), -1);
+  }
+  if (as_changes) told_ = all_.size();
   to.connections_total = totals_.connections;
   to.refused_disk_full = totals_.refused_disk_full;
   to.stale_routes = totals_.stale_routes;

@@ -4,8 +4,10 @@
 // Part of LoopState. Sessions update their tenant's stats directly, so those are never freed.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
-#include <map>
+#include <deque>
 #include <string_view>
 
 #include "mqtt/broker/monitoring/stats.h"
@@ -51,16 +53,23 @@ class LoopStats {
   void dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,
                std::string_view why);
   /// Copies these counters into the report.
-  void report(LoopReport& to) const;
+  void report(LoopReport& to, bool as_changes);
 
  private:
+  struct Tenant {
+    std::string_view name;  // interned
+    TenantStats now{};
+    TenantStats told{};
+  };
+
   Shared& shared_;
   ClientLog& client_log_;
   problem::Symptoms& symptoms_;
   const mqtt::TimeMs& now_ms_;
   std::string_view last_tenant_;  // the last result of intern(), as a cache
-  // The stats of each tenant, by its interned name. Sessions hold pointers into the values.
-  std::map<std::string_view, TenantStats> tenants_;
+  std::deque<Tenant> all_;        // sessions hold pointers into it
+  std::size_t told_ = 0;          // how many of them the monitor knows
+  absl::flat_hash_map<std::string_view, TenantStats*> tenants_;
   Totals totals_;
 };
 

@@ -4,6 +4,8 @@
 // which are never removed.
 #pragma once
 
+#include <array>
+#include <bit>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -15,6 +17,17 @@
 #include "mqtt/tenant/share.h"
 
 namespace skald::broker {
+
+/// Adds each field of `more`, so many `times`, to that of `to`. All must be std::uint64_t.
+template <class T>
+void add_fields(T& to, const T& more, int times = 1) {
+  using Fields = std::array<std::uint64_t, sizeof(T) / sizeof(std::uint64_t)>;
+  auto sums = std::bit_cast<Fields>(to);
+  const auto terms = std::bit_cast<Fields>(more);
+  for (std::size_t i = 0; i < sums.size(); ++i)
+    sums[i] += terms[i] * static_cast<std::uint64_t>(times);
+  to = std::bit_cast<T>(sums);
+}
 
 /// The stats of one tenant, on one loop or on a whole node.
 struct TenantStats {
@@ -75,8 +88,10 @@ struct LoopLoad {
 /// Broker -> monitor: all stats of one loop. The loop actor fills in `events`.
 struct LoopReport {
   std::uint16_t loop = 0;
-  std::vector<std::pair<std::string_view, TenantStats>> tenants;  // names are interned
-  session::Counters unnamed;  // traffic of connections before their CONNACK
+  // Names are interned. See Broker::report() for the values.
+  std::vector<std::pair<std::string_view, TenantStats>> tenants;
+  std::vector<std::string> sys_tenants;  // those that have begun to read $SYS
+  session::Counters unnamed;             // traffic of connections before their CONNACK
   dispatch::Dispatch::Counters dispatch;
   LoopLoad load;
   bool shares_connections = false;    // TenantLimits::shares_connections()

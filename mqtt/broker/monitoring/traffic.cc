@@ -51,7 +51,9 @@ void Traffic::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
 }
 
 void Traffic::trim(Tenant& tenant) const {
-  const std::size_t share = std::max(kTenantBytesLeast, kBytesMax / active_);
+  constexpr std::size_t kBytesOfVeryMany = 16 << 20;
+  const std::size_t share =
+      std::clamp(kTenantBytesLeast, kBytesMax / active_, kBytesOfVeryMany / active_);
   tenant.connects.trim(share / kConnectsPart, now_ms_);
   tenant.publishes.trim(share - share / kConnectsPart, now_ms_);
 }

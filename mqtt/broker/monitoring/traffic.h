@@ -3,7 +3,7 @@
 //
 // A part of the loop's broker. Each tenant has samplers of its own (sampler.h), so a busy tenant
 // makes no other's numbers less exact. The tenants share kBytesMax equally, but each gets at least
-// kTenantBytesLeast. A tenant at its limit loses its oldest samples.
+// kTenantBytesLeast, unless there are very many. A tenant at its limit loses its oldest samples.
 #pragma once
 
 #include <absl/functional/function_ref.h>

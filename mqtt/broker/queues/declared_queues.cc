@@ -197,7 +197,11 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
   if (lacks_level(wanted)) return told(Error{std::string(kOfLevel2) + kRaiseLevel});
-  submit(wanted, false, told);
+  if (find(wanted) != nullptr) return submit(wanted, false, told);
+  const auto room = loop_.accounts.reserve_for_command(
+      tenant, tenant::kQueue + tenant::cost_of_path(wanted.filter));
+  if (!room) return told(Error{StorageAccounts::kUsedUp});
+  submit(wanted, false, [room, told](const auto& outcome) { told(outcome); });
 }
 
 void DeclaredQueues::command(const std::string& tenant, const std::string& name,

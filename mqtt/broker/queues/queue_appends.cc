@@ -25,6 +25,11 @@ constexpr mqtt::TimeMs kForgetPipelineMs = 5000;
 constexpr mqtt::TimeMs kForgetDeclaredMs = 600'000;
 /// For this long after an answer, the loop refuses publishes without asking the queue again.
 constexpr mqtt::TimeMs kStaysFullMs = 100;
+constexpr mqtt::TimeMs kSweepPipelinesMs = 1000;
+/// The copies for further queues of one publish go through AppendLines.
+constexpr std::size_t kQueuesAtOnce = 8;
+/// There, a message of this size ends its block, so that equal copies can share their bytes.
+constexpr std::size_t kLargeCopyBytes = 4 << 10;
 constexpr mqtt::TimeMs kLogRefusalsMs = 10'000;
 
 /// Tells from the grant whether the queue may store the message, or only pass it through. With
@@ -117,6 +122,7 @@ Verdict QueueAppends::judge(Pipeline& pipeline, const Publish& publish, bool has
     if (!has_asked && (!is_fresh || pipeline.takes(bytes, 0, grant)))
       return {Verdict::Step::ask_queues};
     ++pipeline.refused;
+    sweep_ms_ = 0;
     if (bytes <= pipeline.fill->max_bytes) warn_of_refusals(pipeline);
     if (pipeline.fill->bytes + pipeline.on_way + bytes > pipeline.fill->max_bytes)
       return Verdict::refuse(refusal_by_limit(pipeline, bytes));
@@ -264,7 +270,9 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   const std::size_t bytes = message.bytes;
   pipeline.memory->add(bytes);
   count_on_way(pipeline, bytes, outgoing.publisher);
-  if (queue::is_full(pipeline.append)) submit(pipeline);
+  pipeline.is_in_line |= earlier >= kQueuesAtOnce;
+  if (queue::is_full(pipeline.append) || (earlier >= kQueuesAtOnce && bytes >= kLargeCopyBytes))
+    submit(pipeline);
 }
 
 void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
@@ -371,16 +379,19 @@ void QueueAppends::submit(Pipeline& pipeline, QueueCalls::Done done) {
       pipeline.is_stream()
           ? stream::partition_id(topic::parse_stream(pipeline.id).name, pipeline.partition)
           : pipeline.id;
-  calls_.call(pipeline.tenant, id, std::exchange(pipeline.append, {}),
-              [this, block = last_block_, done = std::move(done)](const Answer& answer) {
-                answered(blocks_.extract(block).mapped(), answer);
-                if (done) done();
-              });
+  QueueCalls::Answered then = [this, block = last_block_,
+                               done = std::move(done)](const Answer& answer) {
+    answered(blocks_.extract(block).mapped(), answer);
+    if (done) done();
+  };
+  if (pipeline.is_in_line)
+    return lines_.call(pipeline.tenant, id, std::exchange(pipeline.append, {}), std::move(then));
+  calls_.call(pipeline.tenant, id, std::exchange(pipeline.append, {}), std::move(then));
 }
 
 void QueueAppends::answered(const Block& block, const Answer& answer) {
   Pipeline& pipeline = *block.pipeline;
-  --pipeline.calls;
+  if (--pipeline.calls == 0 && pipeline.messages.empty()) pipeline.is_in_line = false;
   pipeline.on_way -= block.bytes;
   pipeline.memory->remove(block.bytes);
   pipeline.room =
@@ -460,6 +471,8 @@ void QueueAppends::tick() {
     }
   }
   send_rest();
+  if (loop_.now_ms < sweep_ms_) return;
+  sweep_ms_ = loop_.now_ms + kSweepPipelinesMs;
   for (const auto& [key, pipeline] : pipelines_) {
     if (pipeline->refused > 0 && pipeline->calls == 0) submit(*pipeline);
   }

@@ -21,7 +21,7 @@
 #include "mqtt/broker/access/stored_limits.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
-#include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/queues/append_lines.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/envelope.h"
 
@@ -58,6 +58,7 @@ class QueueAppends final : public ReceiverKind {
     mqtt::TimeMs warn_ms = 0;   // earliest time of the next warning about refusals
     std::deque<Held> held;
     tenant::Pool::Holder* memory = nullptr;
+    bool is_in_line = false;  // its calls go through AppendLines, until all are answered
     bool is_declared = false;
     std::uint8_t marks = queue::kMarksUnknown;  // of new messages
     queue::Stamps stamps;
@@ -149,7 +150,9 @@ class QueueAppends final : public ReceiverKind {
   QueueCalls& calls_;
   OpenPublishes& open_;
   StoredLimits& limits_;
+  AppendLines lines_{calls_};
   std::uint64_t group_bytes_ = 0;
+  mqtt::TimeMs sweep_ms_ = 0;  // when tick() next looks at all pipelines
   // The state for each queue, by partition, tenant and id. Each key points into its Pipeline.
   std::map<std::tuple<std::uint32_t, std::string_view, std::string_view>, std::unique_ptr<Pipeline>>
       pipelines_;

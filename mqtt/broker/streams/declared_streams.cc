@@ -215,6 +215,13 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   const Name name{std::string(config::tenant_of(wanted)), wanted.name};
   if (!has_level(name, wanted.partitions))
     return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel});
+  if (loop_.dispatch.stream(name.tenant, name.stream) == nullptr) {
+    const tenant::Amount each = tenant::kPartition + tenant::kResidentByte * wanted.filter.size();
+    const auto room = loop_.accounts.reserve_for_command(
+        name.tenant, each * wanted.partitions + tenant::cost_of_path(wanted.filter));
+    if (!room) return told(Error{StorageAccounts::kUsedUp});
+    told = [room, told](const auto& outcome) { told(outcome); };
+  }
   if_it_fits(name, wanted.max_bytes, told, [this, name, wanted, told] {
     const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
     call(

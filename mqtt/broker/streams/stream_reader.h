@@ -49,6 +49,10 @@ class StreamReader {
   /// The oldest message of each partition that the client has not acknowledged.
   stream::Position position() const;
   bool awaits_acks() const;
+  /// True while it needs no tick(): it has long waited at the end of the stream.
+  bool rests() const {
+    return is_waiting_ && is_subscribed && !has_finished_some && taken_bytes_ + earlier_bytes_ == 0;
+  }
   /// See stream::Fetched::Result::beyond.
   bool is_beyond() const { return source_->scan.has_cursor(stream::Cursor::State::beyond); }
 

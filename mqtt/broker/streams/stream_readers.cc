@@ -221,7 +221,9 @@ void StreamReaders::acknowledged(Connection&, const session::Claim& claim, bool)
 /// and the rules may have changed.
 void StreamReaders::serve(std::uint64_t number, bool retries) {
   Client& client = clients_.at(number);
-  if (client.by_filter.empty()) return;
+  if (std::ranges::all_of(client.by_filter, [](const auto& one) { return one.second->rests(); }))
+    return;
+  busy_.insert(number);
   Session& session = client.by_filter.begin()->second->session();
   if (session.state() != Session::State::connected || session.subscribing() ||
       !loop_.node.shared.leases().may_act())
@@ -255,22 +257,31 @@ void StreamReaders::follow_stream(StreamReader& reader) {
 }
 
 void StreamReaders::tick() {
-  const bool reviews = loop_.now_ms >= review_ms_ && loop_.node.shared.leases().may_act();
-  if (reviews) review_ms_ = loop_.now_ms + kCommitMs;
-  for (auto& [session, client] : clients_) {
-    for (auto next = client.by_filter.begin(); next != client.by_filter.end();) {
-      StreamReader& reader = *next++->second;
-      reader.tick();
-      const mqtt::TimeMs after_ms = reader.has_finished_some ? kCommitMs : kCommitIdleMs;
-      if (loop_.now_ms >= reader.committed_ms + after_ms) commit(reader);
-      if (reader.is_subscribed) {
-        if (reviews) follow_stream(reader);
-      } else if (!reader.awaits_acks()) {
-        erase(client, reader);
-      }
-    }
-    serve(session, true);
+  const std::set<std::uint64_t> busy = std::exchange(busy_, {});
+  if (loop_.now_ms >= review_ms_ && loop_.node.shared.leases().may_act()) {
+    review_ms_ = loop_.now_ms + kCommitMs;
+    for (auto& [session, client] : clients_) tick(session, client, true);
+    return;
   }
+  for (const std::uint64_t session : busy) {
+    if (const auto found = clients_.find(session); found != clients_.end())
+      tick(session, found->second, false);
+  }
+}
+
+void StreamReaders::tick(std::uint64_t session, Client& client, bool reviews) {
+  for (auto next = client.by_filter.begin(); next != client.by_filter.end();) {
+    StreamReader& reader = *next++->second;
+    if (!reader.rests()) reader.tick();
+    const mqtt::TimeMs after_ms = reader.has_finished_some ? kCommitMs : kCommitIdleMs;
+    if (loop_.now_ms >= reader.committed_ms + after_ms) commit(reader);
+    if (reader.is_subscribed) {
+      if (reviews) follow_stream(reader);
+    } else if (!reader.awaits_acks()) {
+      erase(client, reader);
+    }
+  }
+  serve(session, true);
 }
 
 }  // namespace skald::broker

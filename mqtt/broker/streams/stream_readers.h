@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "mqtt/broker/connections/message_source.h"
@@ -87,6 +88,7 @@ class StreamReaders final : public MessageSource {
   void follow_stream(StreamReader& reader);
   void erase(Client& client, StreamReader& reader);
   void commit(StreamReader& reader);
+  void tick(std::uint64_t session, Client& client, bool reviews);
   void serve(std::uint64_t session, bool retries);
 
   LoopState& loop_;
@@ -94,6 +96,7 @@ class StreamReaders final : public MessageSource {
   StreamFetches& fetches_;
   Histories& histories_;
   std::map<std::uint64_t, Client> clients_;  // by session
+  std::set<std::uint64_t> busy_;             // those that get each tick, and not only one a second
   absl::flat_hash_map<std::uint64_t, StreamReader*> by_number_;
   std::uint64_t last_number_ = 0;
   mqtt::TimeMs review_ms_ = 0;  // when the readers are next compared with their streams

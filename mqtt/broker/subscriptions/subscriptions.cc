@@ -374,6 +374,7 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   want_retained(parsed, change.subscription, replaced, change.ack.entry, pending);
   const auto [need, is_new_need] =
       loop_.dispatch.subscribe(session, parsed.filter, change.subscription, replaced);
+  if (is_sys(parsed.filter)) parts_.sys.follow(session.tenant());
   // No route is needed for $SYS, or on a node without a cluster.
   if (is_sys(parsed.filter) || loop_.node.is_alone()) return ReasonCode::success;
   const std::string key = key_of(session.tenant(), parsed.filter);

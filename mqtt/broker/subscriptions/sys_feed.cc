@@ -13,6 +13,15 @@ void SysFeed::join(Session& session, std::string_view filter,
   Session::Subscription local{.options = subscription.options, .id = subscription.id};
   local.options.qos = codec::QoS::at_most_once;
   loop_.dispatch.subscribe(session, filter, local, replace);
+  follow(session.tenant());
+}
+
+void SysFeed::follow(std::string_view tenant) {
+  if (values_.contains(tenant)) return;
+  Values& values = values_[new_tenants_.emplace_back(tenant)];
+  if (!values_of_) return;
+  for (const mqtt::PublicationRef& one : values_of_(tenant))
+    values[std::string(one->topic())] = one;
 }
 
 void SysFeed::resume(Connection& connection) {
@@ -29,10 +38,14 @@ void SysFeed::leave(Connection& connection) {
 }
 
 void SysFeed::update(const SysUpdate& update) {
+  values_of_ = update.values_of;
   dispatch::LoopBatch batch;
   for (const mqtt::PublicationRef& value : *update.values) {
-    values_[std::string(value->tenant())][std::string(value->topic())] = value;
-    batch.items.push_back({.publication = value});
+    const auto values = values_.find(value->tenant());
+    if (values == values_.end()) continue;
+    const auto before = std::exchange(values->second[std::string(value->topic())], value);
+    if (!before || before->payload() != value->payload())
+      batch.items.push_back({.publication = value});
   }
   for (const dispatch::LoopItem& item : batch.items) loop_.dispatch.receive(item, loop_.now_ms);
   for (Session* receiver : loop_.dispatch.take_pressed()) {

@@ -31,6 +31,9 @@ class SysFeed {
   /// subscriptions.
   void resume(Connection& connection);
   void leave(Connection& connection);
+  /// Keeps the values of this tenant from now on. Call it for each subscription to them.
+  void follow(std::string_view tenant);
+  std::vector<std::string> take_new_tenants() { return std::exchange(new_tenants_, {}); }
   void update(const SysUpdate& update);
   /// The current values that a new subscription gets.
   std::vector<mqtt::PublicationRef> matching(std::string_view tenant,
@@ -42,6 +45,8 @@ class SysFeed {
 
   LoopState& loop_;
   std::map<std::string, Values, std::less<>> values_;  // by tenant
+  std::vector<std::string> new_tenants_;
+  decltype(SysUpdate::values_of) values_of_;
 };
 
 }  // namespace skald::broker

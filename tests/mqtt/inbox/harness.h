@@ -171,7 +171,7 @@ struct Range {
   }
   Usage usage(std::string_view tenant = "t") const {
     const auto found = machine.usages().find(tenant);
-    return found == machine.usages().end() ? Usage{} : found->second;
+    return found == machine.usages().end() ? Usage{} : Usage(found->second);
   }
 };
 

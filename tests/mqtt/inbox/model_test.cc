@@ -211,7 +211,7 @@ void compare(const Model& model, const StateMachine& machine, const Records& rec
 void compare_gauges(const StateMachine& a, const StateMachine& b) {
   for (const auto& [tenant, usage] : a.usages()) {
     const auto found = b.usages().find(tenant);
-    const Usage other = found == b.usages().end() ? Usage{} : found->second;
+    const Usage other = found == b.usages().end() ? Usage{} : Usage(found->second);
     BOOST_REQUIRE_EQUAL(usage.sessions, other.sessions);
     BOOST_REQUIRE_EQUAL(usage.online, other.online);
     BOOST_REQUIRE_EQUAL(usage.persistent, other.persistent);
@@ -224,15 +224,16 @@ void compare_gauges(const StateMachine& a, const StateMachine& b) {
 
 using Stored = std::array<std::uint64_t, 4>;
 
-/// Checks that take_touched() reports every tenant whose usage has changed. Updates `told` for the
+/// Checks that take_changed() reports every tenant whose usage has changed. Updates `told` for the
 /// reported tenants only, and then verifies it for all tenants.
 void compare_touched(StateMachine& machine, std::map<std::string, Stored>& told) {
   const auto stored = [](const Usage& usage) {
     return Stored{usage.persistent, usage.subscriptions, usage.shared, usage.bytes};
   };
-  for (const std::string& tenant : machine.take_touched()) {
-    told[tenant] = stored(machine.usages().find(tenant)->second);
-  }
+  machine.take_changed(told, [&](const std::string& tenant) {
+    told[tenant] =
+        machine.usages().contains(tenant) ? stored(machine.usages().at(tenant)) : Stored{};
+  });
   for (const auto& [tenant, usage] : machine.usages()) {
     BOOST_REQUIRE(told[tenant] == stored(usage));
   }

@@ -89,7 +89,7 @@ struct Replica {
   }
   Usage usage_of(const std::string& id) const {
     const auto found = machine.usages().find(id);
-    return found == machine.usages().end() ? Usage{} : found->second;
+    return found == machine.usages().end() ? Usage{} : Usage(found->second);
   }
 
   Machine machine;

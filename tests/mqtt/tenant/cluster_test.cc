@@ -92,6 +92,33 @@ BOOST_AUTO_TEST_CASE(a_limit_that_comes_later_counts_what_was_told_before) {
   BOOST_TEST(!cluster[1].take("red", kConnections));
 }
 
+/// Gossip keeps the last whole report and the last changes, and may skip any earlier ones.
+BOOST_AUTO_TEST_CASE(among_many_tenants_only_changes_are_told_and_any_may_be_missed) {
+  constexpr std::size_t kTenants = 3000, kRounds = 1000;
+  TenantSettings settings;
+  settings.set(kConnections, 1);
+  Usage own, other;
+  for (std::size_t i = 0; i < kTenants; ++i) {
+    for (Usage* node : {&own, &other}) node->set_limits(std::to_string(i), settings);
+    own.take(std::to_string(i), kConnections);
+  }
+  Random random(1);
+  std::size_t told = 0;
+  for (std::size_t round = 0; round < kRounds; ++round) {
+    const std::string name = std::to_string(random.below(50));
+    if (!own.take(name, kConnections)) own.give_back(name, kConnections);
+    const UseNews news = *own.news(0);
+    told += news.size();
+    if (!news.is_whole && random.one_in(2)) continue;
+    const NodeUse use = *decode_node_use(encode(news));
+    news.is_whole ? other.heard(NodeId{1}, use) : other.heard_changes(NodeId{1}, use);
+    for (int i = 0; i < 60; ++i)
+      BOOST_REQUIRE(other.exhausted(std::to_string(i), kConnections) ==
+                    own.exhausted(std::to_string(i), kConnections));
+  }
+  BOOST_TEST(told < kRounds * kTenants / 20);
+}
+
 BOOST_AUTO_TEST_CASE(the_order_in_which_nodes_are_heard_does_not_matter) {
   constexpr std::size_t kNodes = 4;
   std::array<std::size_t, kNodes> order{};

@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(later_releases_and_too_many_tenants) {
   const TotalUse memory{TenantKey::total_session_memory_bytes, 5, 6};
   BOOST_TEST((back->at("t") == std::vector{memory}));
   NodeUse use;
-  for (std::size_t i = 0; i <= config::kMaxTenants; ++i) {
+  for (std::size_t i = 0; i <= kReportedMax; ++i) {
     BOOST_TEST(decode_node_use(encode(use)).ok());
     use["t" + std::to_string(i)] = {memory};
   }

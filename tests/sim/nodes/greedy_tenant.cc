@@ -227,7 +227,7 @@ Violation GreedyTenant::clean_up() {
   by_.pass(65 * kSecond);  // all that expires soon has expired
   // Replicas may move during the restart, so compare the sums over all nodes.
   const auto sums = [this] {
-    tenant::Ledger::Entries all;
+    std::map<std::string, tenant::Amount, std::less<>> all;
     for (const auto& node : cluster_.nodes) {
       for (const auto& [tenant, held] : node->charges()) all[tenant] += held;
     }

@@ -378,9 +378,9 @@ void MqttNode::measure_room() {
   }
 }
 
-tenant::Ledger::Entries MqttNode::charges() const {
+std::map<std::string, tenant::Amount, std::less<>> MqttNode::charges() const {
   const tenant::StorageBudgets::NodeBudgets own = budgets_->nodes().front();
-  tenant::Ledger::Entries all;
+  std::map<std::string, tenant::Amount, std::less<>> all;
   for (const auto& [name, bytes] : own.disk->held) all[name].disk = bytes;
   for (const auto& [name, bytes] : own.memory.held) all[name].memory = bytes;
   return all;

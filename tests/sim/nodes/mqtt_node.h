@@ -256,7 +256,7 @@ class MqttNode final : private broker::Shared {
   /// The bytes in the tables and logs of all stores.
   std::uint64_t used_disk() const;
   /// What the node's budgets have charged to each tenant. Requires: the node is up.
-  tenant::Ledger::Entries charges() const;
+  std::map<std::string, tenant::Amount, std::less<>> charges() const;
   /// The sizes of the disk without its reserve, and of the memory for stored state. They may change
   /// at any time. Writes beyond them succeed, so compare them with used_disk().
   tenant::Amount capacity = kBoundless;

@@ -20,7 +20,7 @@ CONFINED = {
     "streams": {}, "history": {"filter": "news/#"}, "stream-add": {"name": "new", "filter": "x"},
     "stream-set": {"name": "jobs", "max_age_s": "3600"}, "stream-purge": {"name": "jobs"},
     "stream-delete": {"name": "jobs"},
-    "busiest": {"last": "1h"}, "topics": {}, "problems": {}, "explain": {},
+    "busiest": {"last": "1h"}, "topics": {}, "problems": {}, "explain": {}, "meters": {},
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
     "send": {"client": "away", "topic": "news/a", "id": "a"}, "receipt": {"client": "away"},
     "cancel": {"client": "away", "id": "a"},
