@@ -381,6 +381,11 @@ void QueueAppends::submit(Pipeline& pipeline, QueueCalls::Done done) {
           : pipeline.id;
   QueueCalls::Answered then = [this, block = last_block_,
                                done = std::move(done)](const Answer& answer) {
+    // A block that has waited for its turn has its whole time once it is the oldest (P14).
+    if (auto at = blocks_.upper_bound(given_up_); at != blocks_.end() && at->first == block &&
+                                                  ++at != blocks_.end() &&
+                                                  at->second.pipeline->is_in_line)
+      at->second.give_up_ms = loop_.now_ms + kTimeoutMs;
     answered(blocks_.extract(block).mapped(), answer);
     if (done) done();
   };

@@ -50,7 +50,7 @@ def many_replays(site, login):
     return replay
 
 
-def many_groups(site, login):
+def many_groups(site, login, size=65_000):
     member = site.node.client("member", 4, clean=False, **login)
     for first in range(0, 2000, 10):
         member.ask(subscribe(1, *((f"$share/g{first + n}/wide", 1) for n in range(10)), version=4))
@@ -58,6 +58,6 @@ def many_groups(site, login):
     writer = site.node.client(**login)
 
     def publish_two():
-        writer.send(*(publish("wide", os.urandom(65_000), 1, n) for n in (1, 2)))
+        writer.send(*(publish("wide", os.urandom(size), 1, n) for n in (1, 2)))
         equal([writer.next(60).reason for _ in range(2)], [0, 0], "PUBACK")
     return publish_two

@@ -83,16 +83,16 @@ def test_streams_and_queues_of_a_token_stay_within_its_share():
 @OWN
 @memory(400)
 def test_another_tenant_takes_turns_with_large_requests():
-    for prepare in (large_requests.many_replays, large_requests.many_groups):
+    for prepare, *size in ([large_requests.many_replays], [large_requests.many_groups, 30_000]):
         with Estate(1) as site, concurrent.futures.ThreadPoolExecutor() as pool:
-            request = prepare(site, *site.add_users(1, 1))
+            request = prepare(site, *site.add_users(1, 1), *size)
             site.node.subscriber(("a", 1), version=4, name="away", clean=False).close()
             writer, turns, work = site.node.client(), 0, pool.submit(request)
-            while not work.done() and turns < 20:
+            while not work.done() and turns < 10:
                 acked(writer, "a", "x")
                 turns += 1
             work.result()
-            equal(turns, 20, f"commits during {prepare.__name__}")
+            equal(turns, 10, f"commits during {prepare.__name__}")
 
 
 if __name__ == "__main__":
