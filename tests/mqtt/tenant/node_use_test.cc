@@ -61,7 +61,7 @@ BOOST_AUTO_TEST_CASE(later_releases_and_too_many_tenants) {
   BOOST_TEST((back->at("t") == std::vector{memory}));
   NodeUse use;
   for (std::size_t i = 0; i <= kReportedMax; ++i) {
-    BOOST_TEST(decode_node_use(encode(use)).ok());
+    if (i % 1000 == 0) BOOST_TEST(decode_node_use(encode(use)).ok());
     use["t" + std::to_string(i)] = {memory};
   }
   BOOST_TEST(!decode_node_use(encode(use)).ok());

@@ -193,7 +193,7 @@ def scene_of_a_lost_end_and_a_salvage():
         site.start(0, "--restore", data + ".backup")
         witness.sees(salvage_unconfirmed="cluster")
         site.ctl("confirm")
-        witness.sees_none()
+        witness.sees_none("data_lost", "salvage_unconfirmed")
 
 
 def scene_of_a_hung_disk():

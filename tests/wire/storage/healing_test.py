@@ -58,7 +58,11 @@ class Shop(Cluster):
 
     def delivers(self, index):
         worker = session(self.nodes[index], "worker", "$queue/jobs")
-        check(sorted(take(worker, len(self.jobs))) == sorted(self.jobs), "the jobs differ")
+        left = set(self.jobs)
+        while left:
+            taken = set(take(worker, len(left)))
+            check(taken <= set(self.jobs), "a job is wrong")
+            left -= taken
 
     def lead_inboxes(self, index):
         for line in ctl(self.data(0), "ranges").splitlines():
@@ -97,6 +101,7 @@ def test_jobs_come_though_their_leader_cannot_read_them():
         shop.lead_inboxes(0)
         flip(shop.table(0))
         shop.delivers(1)
+        ctl(shop.data(1), "scrub", "--no-wait")  # a balancer may have moved the leader first
         shop.heals(0)
 
 
@@ -113,6 +118,7 @@ def test_a_blank_node_gets_its_copies_beside_a_damaged_leader():
         os.rename(shop.data(2), shop.data(2) + ".lost")
         shop.start(2)
         until(lambda: shop.readyz(2)[0] == 200, "the blank node is ready", READY)
+        ctl(shop.data(1), "scrub", "--no-wait")
         shop.heals(0)
         shop.delivers(2)
 

@@ -11,9 +11,10 @@ import statistics
 import sys
 
 from tests.wire.admin.ctl_test import ctl, run
+from tests.wire.admin.problem_scenes import attempt
 from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.storage.backup_test import EXPIRY, session
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, equal
 from tools.testbed.damage import damage_any, files_of, flip, hashes_of, largest
 from tools.testbed.packets import PUBLISH, connect, puback, publish, subscribe
 
@@ -60,12 +61,12 @@ def fill(data, count):
     Node.started.remove(node)
 
 
-def read(node, name, wanted):
+def read(node, name, wanted, patience=20):
     """Counts the messages of a reader. None may be wrong."""
     client, numbers = node.client(name, clean=False, properties=EXPIRY), set()
     if READERS[name]:
         client.send(subscribe(1, (READERS[name], 1)))
-    while len(numbers) < wanted and (client.data or client.readable(1.5)):
+    while len(numbers) < wanted and (client.data or client.readable(patience)):
         if (got := client.next()).type == PUBLISH:
             place, number = got.topic.split("/")[-2:]
             check(got.payload == payload_of(int(number)) and (name, place) != ("two", "own"),
@@ -108,8 +109,9 @@ def campaign(damage):
                 print(f"{seed}: {damage(data, random.Random(seed))}:", end=" ", flush=True)
                 seen["refused starts"] += is_refused(data)
                 report = salvaged(data)
+                patience = 20 if "Nothing is lost" in report else 2
                 with start(data, "--port", "0", "--restore", data + ".backup") as node:
-                    shares.append(sum(read(node, name, count // 5 * (1 + (name == "one")))
+                    shares.append(sum(read(node, name, count // 5 * (1 + (name == "one")), patience)
                                       for name in READERS) / (count // 5 * 6))
                     users = ctl(data, "--json", "users")
                 print(f"{shares[-1]:.2%}")
@@ -171,10 +173,11 @@ def test_an_earlier_user_of_a_client_id_gets_nothing_of_a_later_one():
             equal([session(node, name).connack.present for name in ("device", "other")], [0, 1])
 
 
+@slow
 @OWN
 def test_other_machines_wait_until_the_users_are_confirmed():
     def connack(node):
-        return node.socket().ask(b"PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n", connect()).reason
+        return attempt(node, b"PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n" + connect())
     with folder() as scratch:
         fill(data := scratch + "/data", 1000)
         flip(largest(data, "stores/dist/*.ldb"), 0.1)
@@ -182,11 +185,11 @@ def test_other_machines_wait_until_the_users_are_confirmed():
         with open(scratch + "/node.toml", "w", encoding="ascii") as file:
             file.write('[[listener]]\nport = 0\nproxy = true\nproxy_from = "127.0.0.1"\n')
         with start(data, "--config", file.name, "--restore", data + ".backup") as node:
-            equal(connack(node), 0x88)
+            equal(connack(node), None)
         with start(data, "--config", file.name) as node:
-            equal(connack(node), 0x88, "after a restart")
+            equal(connack(node), None, "after a restart")
             ctl(data, "confirm")
-            until(lambda: connack(node) == 0, "it admits them")
+            equal(connack(node)[3], 0, "the reason code")
 
 
 if __name__ == "__main__":
