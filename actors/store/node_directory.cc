@@ -19,10 +19,12 @@ Status NodeDirectory::inspect() {
   Result<stores::Inspection> found = stores::inspect(**view);
   if (!found) return found.error();
   inspection_ = std::move(*found);
-  if (!inspection_.lets_start(node_.options.cluster.port != 0)) return inspection_.soundness;
-  if (!inspection_.soundness || !(*view)->in_use() || files_.exists(path() + "/CHECKED")) return {};
-  spdlog::info("checking the formats in {}; later starts skip this", path());
-  return stores::check_formats(**view, path());
+  // An old format goes before damage, because a salvage could not read it either.
+  if ((*view)->in_use() && !files_.exists(path() + "/CHECKED")) {
+    spdlog::info("checking the formats in {}; later starts skip this", path());
+    if (Status s = stores::check_formats(**view, path()); !s && !s.error().is_damage) return s;
+  }
+  return inspection_.lets_start(node_.options.cluster.port != 0) ? Status() : inspection_.soundness;
 }
 
 Status NodeDirectory::open() {
