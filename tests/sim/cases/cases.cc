@@ -260,7 +260,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_claim_that_has_expired_leaves_when_it_returns, 349),
     SKALD_CASE(a_restart_after_the_clock_was_set_expires_nothing, 491),
     SKALD_CASE(a_clock_that_was_behind_expires_nothing_when_it_is_right_again, 492),
-    SKALD_CASE(a_leader_that_cannot_read_lets_another_deliver, 411),
+    SKALD_CASE(a_damaged_node_gives_up_its_leaderships, 411),
     SKALD_CASE(a_leader_that_cannot_read_lets_another_deliver, 414),
     SKALD_CASE(a_damaged_node_wins_no_election_against_a_sound_one, 412),
     SKALD_CASE(a_node_without_its_data_keeps_the_quorum, 413),

@@ -291,6 +291,7 @@ Violation a_replaced_connection_gets_nothing_when_its_node_returns();
 Violation the_only_link_between_two_voters_may_not_stop();
 
 // damage_cases.cc
+Violation a_damaged_node_gives_up_its_leaderships();
 Violation a_leader_that_cannot_read_lets_another_deliver();
 Violation a_damaged_node_wins_no_election_against_a_sound_one();
 Violation a_node_without_its_data_keeps_the_quorum();

@@ -74,7 +74,20 @@ void stop_balancing_leaders(MqttNode& asked) {
 
 }  // namespace
 
-/// Guards 411, 414: only a read meets the damage.
+/// Guard 411: no balancer helps.
+Violation a_damaged_node_gives_up_its_leaderships() {
+  broker::World world(broker::kThree);
+  MqttNode& leader = world.cluster.node(world.node.leader_of("r"));
+  for (const auto& node : world.cluster.nodes) {
+    if (node.get() != &leader) Rotting::slow_scrub(*node);
+  }
+  leader.rot(Rot::kUnreadBit);
+  leader.scrub();
+  world.pass(3 * kSecond);
+  return leads_any_range(leader) ? Violation{"P13", "a damaged node leads"} : Violation{};
+}
+
+/// Guard 414: only a read meets the damage.
 Violation a_leader_that_cannot_read_lets_another_deliver() {
   Rotting site;
   stop_balancing_leaders(site.second);
@@ -172,21 +185,24 @@ Violation nothing_is_deleted_if_all_copies_are_damaged() {
   return site.delivers_by(site.leader);
 }
 
-/// Guard 753: each of the two could be spared, but not both.
+/// Guard 753: five voters could spare both, but the first is slow to come back.
 Violation two_damaged_nodes_rebuild_one_after_the_other() {
-  Rotting site;
-  site.store_by(site.leader);
-  site.leader.rot(Rot::kUnreadBit);
-  site.second.rot(Rot::kUnreadBit);
-  // The first to get the permit is slow to use it.
-  for (MqttNode* node : {&site.leader, &site.second}) {
-    node->on_rebuild = [&site, rebuild = node->on_rebuild](MqttNode& blank) {
-      site.scheduler.after(8 * kSecond, [rebuild, &blank] {
-        if (blank.is_retired) rebuild(blank);
-      });
+  Site site(5, 5);
+  std::vector<MqttNode*> blanks;
+  for (MqttNode* node : {&site[1], &site[2]}) {
+    node->rot(Rot::kUnreadBit);
+    node->on_rebuild = [&, rebuild = node->on_rebuild](MqttNode& blank) {
+      rebuild(blank);
+      if (blanks.empty()) site.by.kill(blank);
+      blanks.push_back(&blank);
     };
   }
-  return site.heals();
+  site[3].scrub();
+  site.pass(25 * kSecond);
+  if (blanks.size() != 1) return {"P13", std::to_string(blanks.size()) + " nodes rebuild at once"};
+  site.by.start(*blanks.front());
+  site.by.await_healing();
+  return site.in_balance();
 }
 
 /// Guard 754.

@@ -65,6 +65,7 @@ class Shop(Cluster):
             left -= taken
 
     def lead_inboxes(self, index):
+        ctl(self.data(0), "balancer", "inbox.range_leader", "off")
         for line in ctl(self.data(0), "ranges").splitlines():
             if line.startswith("inbox"):
                 manage(self.data(0), "transfer", line.split()[1], f"node{index + 1}")
@@ -101,7 +102,6 @@ def test_jobs_come_though_their_leader_cannot_read_them():
         shop.lead_inboxes(0)
         flip(shop.table(0))
         shop.delivers(1)
-        ctl(shop.data(1), "scrub", "--no-wait")  # a balancer may have moved the leader first
         shop.heals(0)
 
 
