@@ -37,6 +37,14 @@ std::set<RangeId> too_wide(const View& view, std::size_t ranges_max) {
   return widest;
 }
 
+/// Such a replica may vote without applying. It would then be missing in the quorum of a new range.
+bool has_damaged_replica(const View& view, const range::Descriptor& range) {
+  return std::ranges::any_of(range.replicas, [&view](const range::Replica& one) {
+    const landscape::StoreView* const seen = view.landscape->store(one.store);
+    return seen != nullptr && seen->last.condition != landscape::Condition::sound;
+  });
+}
+
 }  // namespace
 
 RangeId child_of(RangeId range, std::uint64_t boundary_ver) {
@@ -56,7 +64,7 @@ std::vector<Command> range_split(const View& view, const SplitLimits& limits) {
   for (const auto& [id, load] : view.loads) {
     if (view.ranges().size() + commands.size() >= limits.ranges_max) break;
     const auto range = view.ranges().find(id);
-    if (range == view.ranges().end()) continue;
+    if (range == view.ranges().end() || has_damaged_replica(view, range->second)) continue;
     const std::optional<std::string> hint = range::split_hint(load, limits.load);
     if (widest.contains(id)) {
       commands.push_back(split_in_half(range->second));
