@@ -71,7 +71,7 @@ struct QueuesReport {
   std::shared_ptr<const std::vector<admin::StreamInfo>> streams =
       std::make_shared<std::vector<admin::StreamInfo>>();
 };
-/// What one tenant has in all inbox replicas of this node.
+/// The usage of one tenant in all inbox replicas of this node.
 struct InboxStats {
   inbox::Usage inboxes;
   /// The same in only those ranges that this node leads. Summing it over all nodes therefore counts

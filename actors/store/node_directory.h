@@ -33,7 +33,7 @@ class NodeDirectory {
   /// Adds the operator's choices to an error that is damage.
   Error with_choices(Error error) const;
 
-  /// What a stopped node needs for its rebuild.
+  /// The directory that a stopped node may empty, and its identity afterwards.
   struct Permit {
     std::string path;
     NodeId successor;

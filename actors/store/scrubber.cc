@@ -50,7 +50,7 @@ class UncachedFiles final : public store::PosixFileSystem {
   const std::function<bool(std::int64_t)> goes_on_;
   const std::unique_ptr<char, void (*)(void*)> window_{
       static_cast<char*>(std::aligned_alloc(4096, kWindowBytes)), std::free};
-  // What the window holds:
+  // The file, offset and bytes of the last read into `window_`:
   int file_ = -1;
   std::uint64_t first_ = 0;
   std::string_view bytes_;

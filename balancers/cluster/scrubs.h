@@ -11,7 +11,7 @@
 
 namespace skald::cluster {
 
-/// What a node gossips about its files. The first four are those of its host::DiskHealth.
+/// A node's gossiped report on its files. The first four fields copy its host::DiskHealth.
 struct DiskReport {
   std::string damage{};
   host::ScrubOrder order{};

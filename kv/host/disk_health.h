@@ -1,4 +1,4 @@
-// What a node knows about the state of its files, and when they are to be verified.
+// The damage that a node has found in its files, and the schedule of its scrubs.
 //
 // A plain value, one for each node. Its stores, its log and its scrub report here. Times are node
 // time.

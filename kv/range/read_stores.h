@@ -12,7 +12,7 @@ namespace skald::range {
 using AppliedIndexes = std::map<std::pair<RangeId, ReplicaId>, raft::Index>;
 AppliedIndexes applied_indexes(const store::DataStore& data);
 
-/// What stands in for them if the data is lost.
+/// The commit index of each log. It replaces the applied index if a store's data is lost.
 Result<AppliedIndexes> committed_indexes(store::LogStore& log);
 
 /// Reads one store's Raft logs and small records (such as tombstones) from the log database.

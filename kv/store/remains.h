@@ -1,4 +1,4 @@
-// What can still be read of a damaged database: the newest surviving version of each key, and the
+// The readable records of a damaged database: the newest surviving version of each key, and the
 // *holes* in which others were lost. It needs no MANIFEST, and changes nothing.
 //
 // Keeps the write-ahead logs and one block of each table in memory. For one thread.

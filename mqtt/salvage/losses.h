@@ -1,4 +1,4 @@
-// What a salvage could not save, as far as that can be known. Texts are for operators, and not yet
+// The messages and sessions that a salvage knows to be lost. Texts are for operators, and not yet
 // escaped.
 #pragma once
 

@@ -96,7 +96,7 @@ class QueueMender {
   const inbox::Name name_ = inbox::name_of(prefix_);
   const store::Interval index_{prefix_, key_of(prefix_, Tag::recent)};
   const bool is_index_hit_ = !mending_.is_replayed && records_.is_hit(index_);
-  // What is left:
+  // The queue as its surviving records describe it:
   queue::RecentNumbers no_recent_;
   queue::Queue old_{prefix_, queue::id_of_inbox(name_.client_id), no_recent_};
   bool has_header_ = false;
@@ -105,7 +105,7 @@ class QueueMender {
       .route = {}, .settings = {}, .next = queue::kNoOffset, .admission = {}, .counters = {}};
   queue::Segments times_{boundless_, old_.delays()};  // loaded whatever else is missing
   std::map<queue::Offset, queue::Offset> timed_;      // the beginning of each of those, by its end
-  // What replaces it:
+  // The queue's new header and index:
   queue::Header header_;
   queue::Segments segments_{header_, old_.delays()};
   std::uint64_t appended_ms_ = 0;

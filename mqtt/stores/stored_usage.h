@@ -45,7 +45,7 @@ class StoredUsage {
 
   Service& service_;
   Node& node_ = service_.node();
-  // What was last reported:
+  // The amounts that the node was last told:
   std::map<std::string, Held, std::less<>> tenants_;
   tenant::Amount cost_;
   bool is_counted_ = false;  // among the node's inbox replicas
