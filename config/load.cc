@@ -192,7 +192,9 @@ class Loader {
     if (separator == std::string::npos) {
       // A SKALD_ variable without "__" is only a warning, not an error: Kubernetes gives each
       // container SKALD_PORT, SKALD_SERVICE_HOST and more when a Service is called "skald".
-      if (name != "SKALD_CONFIG") ignored_.push_back(name);  // SKALD_CONFIG names the file
+      constexpr std::string_view kOfCommands[] = {"SKALD_CONFIG", "SKALD_URL", "SKALD_TOKEN",
+                                                  "SKALD_CA_FILE"};
+      if (std::ranges::count(kOfCommands, std::string_view(name)) == 0) ignored_.push_back(name);
       return;
     }
     std::string section = path.substr(0, separator);

@@ -10,7 +10,9 @@
 #include "actors/api/arguments.h"
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
+#include "actors/operations/admin_codec.h"
 #include "actors/operations/json.h"
+#include "actors/operations/ranges.h"
 #include "actors/operations/receipts.h"
 #include "actors/operations/socket.h"
 #include "actors/operations/streams.h"
@@ -59,6 +61,8 @@ Result<admin::Question> read(const admin::Descriptor& operation, const Request& 
   if (const Status query = add_query(request.query, arguments); !query) return query.error();
   if (request.content_type.starts_with(kBytes)) {
     arguments.insert_or_assign("payload", request.body);
+  } else if (request.content_type == kCtlType) {
+    if (const Status body = add_query(request.body, arguments); !body) return body.error();
   } else if (!request.body.empty()) {
     if (const Status body = add_json(request.body, arguments); !body) return body.error();
   }
@@ -149,6 +153,33 @@ Response response_of(admin::Answer answer) {
   return json_response(200, std::move(text));
 }
 
+Response ctl_response(std::string bytes) {
+  Response response = json_response(200, std::move(bytes));
+  response.type = kCtlType;
+  return response;
+}
+
+/// The encoding takes more room than JSON. A page of a backup has at least one whole record.
+Response ctl_response_of(admin::Answer answer) {
+  const bool is_backup = answer.is<admin::RangeCopy>();
+  std::string bytes = admin::encode(std::move(answer));
+  if (is_backup || bytes.size() <= 4 * kAnswerMax) return ctl_response(std::move(bytes));
+  return error_response(409, "too_large", "the answer is too large; ask for fewer rows by --limit");
+}
+
+/// `skald ctl` may also copy ranges for a backup. They hold all payloads, password hashes and
+/// stored secrets, so that needs the highest role, and is forbidden to tenants.
+const admin::Descriptor* operation_of(const Request& request) {
+  static const admin::Descriptor kCopy = [] {
+    admin::Descriptor copy = admin::descriptor_of(admin::CopyRange{});
+    copy.role = config::Role::operate;
+    return copy;
+  }();
+  const std::string name = request.path.substr(kRoot.size());
+  return request.content_type == kCtlType && name == kCopy.name ? &kCopy
+                                                                : admin::find_descriptor(name);
+}
+
 }  // namespace
 
 void ApiHandler::set_tokens(const std::vector<std::string>& tokens) {
@@ -231,11 +262,17 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     response.headers += token_headers(token);
     return Reply{std::move(response), {}, nullptr, token};
   };
-  const auto* const operation = admin::find_descriptor(request.path.substr(kRoot.size()));
+  const bool is_ctl = request.content_type == kCtlType && request.method == "POST";
+  if (is_ctl && request.path == kRoot) {
+    const bool has_status =
+        token.tenant.empty() && config::includes(token.role, config::Role::read);
+    return now(ctl_response(std::string(has_status ? "status" : kNoStatus)));
+  }
+  const auto* const operation = operation_of(request);
   if (operation == nullptr || !operation->role) {
     return now(error_response(404, "not_found", "no such operation; see /api/openapi.json"));
   }
-  if (is_get(request) ? operation->method() != "GET" : operation->method() != request.method) {
+  if (!is_ctl && operation->method() != (is_get(request) ? "GET" : request.method)) {
     return now(wrong_method(operation->method()));
   }
   const bool is_confined = !token.tenant.empty();
@@ -280,9 +317,9 @@ std::optional<Response> ApiHandler::refusal_of_metrics(const Request& request) c
   return std::nullopt;
 }
 
-Response response_to(admin::Answer answer, const config::ApiToken& token) {
+Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl) {
   if (!config::includes(token.role, config::Role::watch)) drop_payloads(answer.record());
-  Response response = response_of(std::move(answer));
+  Response response = is_ctl ? ctl_response_of(std::move(answer)) : response_of(std::move(answer));
   response.headers += token_headers(token);
   return response;
 }

@@ -22,6 +22,11 @@ using actors::http::Request;
 using actors::http::Response;
 
 inline constexpr std::string_view kRoot = "/api/";
+/// The content type of `skald ctl --url`. Its requests are POSTs whose body is a query string, so
+/// values may be long and binary. Their answers are encoded as on the admin socket.
+inline constexpr std::string_view kCtlType = "application/vnd.skald.ctl";
+/// The answer to such a request for kRoot itself, if the token may not read the cluster's status.
+inline constexpr std::string_view kNoStatus = "no status";
 
 class ApiHandler {
  public:
@@ -71,7 +76,7 @@ class ApiHandler {
 };
 
 /// Builds the response for this token. It has payloads only if the token's role includes `watch`.
-Response response_to(admin::Answer answer, const config::ApiToken& token);
+Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl = false);
 /// The HTTP headers, including line breaks, that tell the operators' page the role and tenant of
 /// its token.
 std::string token_headers(const config::ApiToken& token);

@@ -66,6 +66,7 @@ class Monitor final : public Pinned {
     api::Turns* turns = nullptr;
     ApiAsked asked;  // moved out when its turn comes
     std::uint64_t since_us = 0;
+    bool is_ctl = false;
   };
 
   void tick();

@@ -88,8 +88,11 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   }
   api::Turns& turns = turns_of(*reply.question);
   const std::uint64_t now_us = Clock::monotonic_us();
-  questions_[number] = {
-      *reply.token, &turns, {number, std::move(*reply.question), by, tenant}, now_us};
+  questions_[number] = {*reply.token,
+                        &turns,
+                        {number, std::move(*reply.question), by, tenant},
+                        now_us,
+                        request.content_type == api::kCtlType};
   turns.add(number, tenant, now_us);
   begin_turns(turns);
   return std::nullopt;
@@ -118,7 +121,8 @@ void Monitor::answered(ApiAnswered& answered) {
   const auto found = questions_.extract(answered.number);
   if (found.empty() || !http_) return;
   const OpenQuestion& question = found.mapped();
-  http_->answer(answered.number, api::response_to(std::move(answered.answer), question.token),
+  http_->answer(answered.number,
+                api::response_to(std::move(answered.answer), question.token, question.is_ctl),
                 [this, turns = question.turns, tenant = question.token.tenant] {
                   turns->finish(tenant);
                   if (http_) begin_turns(*turns);

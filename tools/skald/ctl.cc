@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "actors/operations/maintenance.h"
 #include "actors/operations/socket.h"
 #include "config/base/coding.h"
+#include "config/keys.h"
 #include "tools/skald/backup.h"
 #include "tools/skald/rebalance.h"
 
@@ -43,6 +45,25 @@ std::string receive_all(int fd) {
     if (got <= 0) return all;
     all.append(piece, static_cast<std::size_t>(got));
   }
+}
+
+void add_remote_options(CLI::App& ctl, CtlArguments& arguments) {
+  RemoteNode& remote = arguments.remote;
+  ctl.add_option("--url", remote.url, "[admin] port of a node, as https://HOST:9883; or SKALD_URL")
+      ->excludes("--data");
+  ctl.add_option("--token", remote.token,
+                 "token for --url; or SKALD_TOKEN, which ps does not show");
+  ctl.add_option("--ca-file", remote.ca_file,
+                 "authority of the certificate at --url; or SKALD_CA_FILE");
+  ctl.callback([&ctl, &arguments, &remote] {
+    arguments.word = ctl.get_subcommands().front()->get_name();
+    const auto fill = [](std::string& value, const char* variable) {
+      if (const char* set = std::getenv(variable); set != nullptr && value.empty()) value = set;
+    };
+    if (arguments.data.empty()) fill(remote.url, "SKALD_URL");
+    fill(remote.token, "SKALD_TOKEN");
+    fill(remote.ca_file, "SKALD_CA_FILE");
+  });
 }
 
 }  // namespace
@@ -90,6 +111,7 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   ctl->add_option("--data", arguments.data,
                   "data directory of a node on this machine; by default taken from "
                   "SKALD_NODE__DATA_DIR or SKALD_CONFIG");
+  add_remote_options(*ctl, arguments);
   ctl->add_flag("--json", arguments.command.json, "print JSON");
   ctl->fallthrough();  // --json may follow the command
   add_operator_commands(*ctl, arguments.command);
@@ -122,9 +144,17 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
 
 int run_ctl(const CtlArguments& arguments) {
   if (!arguments.verified.empty()) return verify(arguments.verified, arguments.command.json);
-  const auto ask = [&arguments](admin::Question question) {
+  AskFunction ask = [&arguments](admin::Question question) {
     return ask_by_socket(arguments.data, std::move(question));
   };
+  if (!arguments.remote.url.empty()) {
+    const Result<AskFunction> remote = connect_by_url(arguments.remote, arguments.word);
+    if (!remote) {
+      std::fprintf(stderr, "skald ctl: %s\n", config::escaped(remote.error().message).c_str());
+      return 1;
+    }
+    ask = *remote;
+  }
   if (!arguments.command.run) {  // `backup` is the only other command that does not set `run`
     return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
   }

@@ -8,11 +8,14 @@
 #include "actors/operations/question.h"
 #include "config/base/result.h"
 #include "tools/skald/operator.h"
+#include "tools/skald/remote_node.h"
 
 namespace skald::tools {
 
 struct CtlArguments {
   std::string data;
+  RemoteNode remote;                    ///< used instead of `data` if it has a URL
+  std::string word;                     ///< the name of the command
   std::string verified;                 ///< the file of `verify`, which needs no node
   std::string backup;                   ///< the file that `backup` writes
   std::uint64_t backup_megabytes = 32;  ///< maximum speed of `backup`, in megabytes per second

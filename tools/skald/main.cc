@@ -308,8 +308,10 @@ int main(int argc, char** argv) {
   if (token_command->parsed()) return skald::tools::run_token(token);
   if (import_command->parsed()) return skald::tools::run_import(import);
   if (salvage_command->parsed()) return skald::tools::run_salvage(salvage);
-  if (ctl_command->parsed())
-    return !ctl.verified.empty() || find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
+  if (ctl_command->parsed()) {
+    const bool needs_data = ctl.verified.empty() && ctl.remote.url.empty();
+    return !needs_data || find_data(ctl.data) ? skald::tools::run_ctl(ctl) : 1;
+  }
   if (console_command->parsed()) {
     return find_data(console.data) ? skald::tools::run_console(console) : 1;
   }

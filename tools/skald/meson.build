@@ -3,10 +3,11 @@ commands_sources = bench_cli + files(
   'backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'main.cc', 'operator.cc', 'passwd.cc', 'password_file.cc',
+  'remote_node.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
   'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc')
 commands_dependencies = [spdlog, auth, mosquitto, sink, salvage, config, bench, dependency('CLI11'),
-  dependency('libedit'), dependency('sqlite3'), jansson, crypto]
+  dependency('libedit'), dependency('sqlite3'), dependency('libcurl'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,
     implicit_include_directories: false, dependencies: commands_dependencies,
