@@ -8,6 +8,7 @@
 #include "config/auth_check.h"
 #include "config/backup.h"
 #include "config/base/text.h"
+#include "config/base/units.h"
 #include "config/base/utf8.h"
 #include "config/bifromq_names.h"
 #include "config/bridges.h"
@@ -130,7 +131,8 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
     *target->value = static_cast<unsigned char>(found - key.choices.begin());
     return true;
   }
-  const std::optional<std::int64_t> number = as_integer(value);
+  std::optional<std::int64_t> number = as_integer(value);
+  if (!number) number = quantity_in(as_text(value).value_or(""), key.unit);
   if (!number || *number < key.min || *number > key.max) return false;
   if (auto* const* v = std::get_if<std::uint16_t*>(&field)) {
     **v = static_cast<std::uint16_t>(*number);

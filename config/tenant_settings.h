@@ -114,7 +114,7 @@ struct TenantRow {
 
   /// Formats the value as it is written in a file.
   std::string text_of(std::int64_t value) const;
-  /// The value that `word` names; -1 if it is not in `words`.
+  /// The value of one of `words`, or of a size or duration with its unit; otherwise -1.
   std::int64_t value_of(std::string_view word) const;
   /// Describes the allowed values for errors: "true or false".
   std::string allowed() const;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "actors/operations/message.h"
+#include "config/base/units.h"
 #include "config/keys.h"
 
 namespace skald::api {
@@ -67,6 +68,14 @@ const char* kind_of(const T&) {
 
 std::string quoted(std::string_view name) { return "\"" + config::escaped(name) + "\""; }
 
+/// Sets a number from a size or duration with its unit. False if the text or the field is none.
+bool read_quantity(std::string_view text, const admin::FieldRef& to) {
+  if (to.kind != admin::FieldRef::Kind::number) return false;
+  const std::optional<std::int64_t> number = quantity_in(text, unit_in_name(to.name));
+  if (number) to.number() = static_cast<std::uint64_t>(*number);
+  return number.has_value();
+}
+
 /// Reads a list of records, or a value within one. The error continues the name of the value, as in
 /// `[2].qos must be a number`.
 Status read_json(json_t* from, const admin::FieldRef& to) {
@@ -95,7 +104,7 @@ Status read_json(json_t* from, const admin::FieldRef& to) {
       if (const Status field = read_json(value, *known); !field)
         return Error{"." + std::string(name) + field.error().message};
     }
-  } else {
+  } else if (!json_is_string(from) || !read_quantity(json_string_value(from), to)) {
     if (!json_is_integer(from) || json_integer_value(from) < 0) return Error{" must be a number"};
     to.number() = static_cast<std::uint64_t>(json_integer_value(from));
   }
@@ -190,6 +199,7 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
         wrong = quoted(one.name) + " must not be null";
       continue;
     }
+    if (read_quantity(found->second.text, one.field())) continue;
     const Status taken = std::visit([&](auto* to) { return take(found->second, *to); }, one.value);
     if (!taken) wrong = quoted(one.name) + taken.error().message;
   }

@@ -1,13 +1,27 @@
 #include "config/base/units.h"
 
 #include <array>
+#include <charconv>
 #include <cstdio>
+#include <span>
 
 namespace skald {
 
 namespace {
 
 constexpr std::uint64_t kKib = 1024;
+
+struct UnitFactor {
+  std::string_view name;
+  std::int64_t factor;
+};
+constexpr UnitFactor kTimeUnits[] = {
+    {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
+constexpr UnitFactor kSizeUnits[] = {
+    {"B", 1},          {"kB", 1000},          {"KB", 1000},
+    {"MB", 1'000'000}, {"GB", 1'000'000'000}, {"TB", 1'000'000'000'000},
+    {"KiB", 1 << 10},  {"MiB", 1 << 20},      {"GiB", 1 << 30},
+    {"TiB", 1LL << 40}};
 
 }  // namespace
 
@@ -30,6 +44,29 @@ std::string duration_text(std::uint64_t seconds) {
   if (hours > 0) return std::to_string(hours) + " h " + std::to_string(minutes % 60) + " min";
   if (minutes > 0) return std::to_string(minutes) + " min " + std::to_string(seconds % 60) + " s";
   return std::to_string(seconds) + " s";
+}
+
+std::optional<std::int64_t> quantity_in(std::string_view text, std::string_view unit) {
+  std::span<const UnitFactor> known;
+  if (unit == "bytes") known = kSizeUnits;
+  if (unit == "s" || unit == "ms") known = kTimeUnits;
+  std::int64_t count = 0;
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+  if (error != std::errc() || count < 0) return std::nullopt;
+  text.remove_prefix(static_cast<std::size_t>(rest - text.data()));
+  if (text.starts_with(' ')) text.remove_prefix(1);
+  const std::int64_t divisor = unit == "s" ? 1000 : 1;
+  for (const auto& [name, factor] : known) {
+    if (name == text && count <= INT64_MAX / factor && count * factor % divisor == 0)
+      return count * factor / divisor;
+  }
+  return std::nullopt;
+}
+
+std::string_view unit_in_name(std::string_view name) {
+  if (name.ends_with("_s") || name == "seconds") return "s";
+  if (name.ends_with("_ms")) return "ms";
+  return name.ends_with("bytes") ? "bytes" : "";
 }
 
 }  // namespace skald

@@ -25,7 +25,8 @@ Result<TenantKey> find_limit(std::string_view name) {
 Result<std::int64_t> limit_value(TenantKey limit, std::string_view text) {
   const TenantRow& row = config::tenant_rows()[static_cast<std::size_t>(limit)];
   if (row.boolean && (text == "true" || text == "false")) return std::int64_t{text == "true"};
-  if (row.value_of(text) >= 0) return row.value_of(text);
+  if (const std::int64_t named = row.value_of(text); named >= row.min && named <= row.max)
+    return named;
   std::int64_t value = 0;
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, value);

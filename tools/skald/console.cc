@@ -25,6 +25,7 @@
 #include "config/keys.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/empty_values.h"
+#include "tools/skald/habits.h"
 #include "tools/skald/line_reader.h"
 
 namespace skald::tools {
@@ -180,7 +181,13 @@ void add_line_commands(CLI::App& to, OperatorArguments& arguments) {
 }
 
 /// Runs one input line, and stores its exit code in `result`.
-void run_line(const std::string& line, bool json, const AskFunction& ask, int& result) {
+void run_line(std::string line, bool json, const AskFunction& ask, int& result) {
+  std::vector<std::string> head(2);
+  std::string tail;
+  std::istringstream typed(line);
+  std::getline(typed >> head[0] >> head[1], tail);
+  rewrite_habits(head);
+  if (head.size() == 1) line = head[0] + tail;
   OperatorArguments arguments;
   CLI::App commands("", "");
   add_line_commands(commands, arguments);

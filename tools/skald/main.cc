@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "actors/cluster/balancer_library.h"
 #include "actors/net/node_certificates.h"
@@ -38,6 +39,7 @@
 #include "tools/skald/console.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/empty_values.h"
+#include "tools/skald/habits.h"
 #include "tools/skald/import.h"
 #include "tools/skald/passwd.h"
 #include "tools/skald/salvage.h"
@@ -268,6 +270,15 @@ bool is_unknown_command(const CLI::App& app, std::string_view word) {
   return true;
 }
 
+/// CLI11 takes the words in reverse order.
+std::vector<std::string> words_to_parse(int argc, char** argv) {
+  if (argc < 2) return {};
+  std::vector<std::string> words(argv + 2, argv + argc);
+  if (std::string_view(argv[1]) == "ctl") skald::tools::rewrite_habits(words);
+  words.insert(words.begin(), argv[1]);
+  return {words.rbegin(), words.rend()};
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -299,7 +310,7 @@ int main(int argc, char** argv) {
   skald::tools::reject_empty_values(app);
   if (argc > 1 && *argv[1] != '-' && is_unknown_command(app, argv[1])) return 1;
   try {
-    app.parse(argc, argv);
+    app.parse(words_to_parse(argc, argv));
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 1;  // --help and --version end here too
   }

@@ -16,6 +16,7 @@
 #include "actors/operations/json.h"
 #include "actors/operations/recovery.h"
 #include "actors/operations/views.h"
+#include "config/base/units.h"
 #include "config/keys.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
@@ -106,6 +107,12 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
     }
   };
   CLI::Option* const option = std::visit(add, parameter.value)->required(!is_option && !may_lack);
+  if (std::holds_alternative<std::uint64_t*>(parameter.value)) {
+    option->transform([unit = unit_in_name(parameter.name)](std::string text) {
+      const std::optional<std::int64_t> number = quantity_in(text, unit);
+      return number ? std::to_string(*number) : text;
+    });
+  }
   if (const auto [least, most] = parameter.between; most != 0) {
     option->check(CLI::Range(least, most))->capture_default_str();
   }
@@ -549,7 +556,8 @@ void add_words(Command& command, admin::ReadTrace& trace) {
       ->required()
       ->check(CLI::IsMember({"client", "topic"}));
   command.line.add_option("name", trace.filter, "a client id, or a topic filter")->required();
-  add_parameter(command, {"", &command.seconds, "--seconds", "how long", false, {}, {1, 86'400}});
+  add_parameter(command,
+                {"seconds", &command.seconds, "--seconds", "how long", false, {}, {1, 86'400}});
 }
 
 int perform(const Command& command, admin::ReadTrace& trace, const Invocation& call) {

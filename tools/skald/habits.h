@@ -1,0 +1,23 @@
+// Accepts commands as people type them from habit: `user list` means `users`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "actors/operations/descriptor.h"
+
+namespace skald::tools {
+
+/// Rewrites the words that follow `skald ctl`, or those of a line in the console.
+inline void rewrite_habits(std::vector<std::string>& words) {
+  std::size_t at = 0;
+  while (at < words.size() && words[at].starts_with('-'))
+    at += words[at] == "--json" || words[at].find('=') != std::string::npos ? 1 : 2;
+  if (at + 1 >= words.size() || words[at + 1] != "list") return;
+  const std::string plural = words[at] + "s";
+  if (admin::find_descriptor(plural) == nullptr && plural != "nodes" && plural != "ranges") return;
+  words[at] = plural;
+  words.erase(words.begin() + static_cast<std::ptrdiff_t>(at + 1));
+}
+
+}  // namespace skald::tools
