@@ -160,7 +160,7 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
 // -- operators ------------------------------------------------------------------------------------
 
 ClusterInfo ClusterActor::look(StatusWanted wanted) {
-  cluster_.controls().follow();
+  cluster_.follow_removals();
   ClusterInfo info{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
   for (const cluster::Controls::Number& one : cluster_.controls().numbers()) {
     info.balancer_settings.push_back(
@@ -207,14 +207,14 @@ void ClusterActor::command(const OperatorCommand& wanted) {
       return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
     return caf::send_as(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
   }
-  cluster_.controls().follow();
+  cluster_.follow_removals();
   const Result<std::string> result = run(wanted.command);
   if (const auto change = cluster_.controls().take_change()) {
-    return send(
-        node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-        RecordsWanted{{{records::key_of(records::Kind::setting, change->first), change->second}},
-                      current_sender()->address(),
-                      {wanted.requester, admin::Done{*result}}});
+    return send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+                RecordsWanted{{{records::key_of(records::Kind::setting, change->name),
+                                change->value, change->expected}},
+                              current_sender()->address(),
+                              {wanted.requester, admin::Done{*result}}});
   }
   carry_out([result, requester = wanted.requester,
              who = current_sender()->address()](const Status& stored) {

@@ -135,7 +135,7 @@ bool Cluster::is_starting() const {
 /// Applies the operators' settings. Only after that may a starting node decide to serve, because
 /// they may say that it is drained.
 void Cluster::follow_settings() {
-  controls_.follow();
+  follow_removals();
   follow_drain();
   if (is_starting()) status_.ranges_have_voters = ranges_have_voters();
 }
@@ -643,37 +643,6 @@ void Cluster::follow_drain() {
 }
 
 // -- removals -------------------------------------------------------------------------------------
-
-Result<std::string> Cluster::remove(NodeId node) {
-  if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
-  const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
-  learn_removals({peers_.find(node)});
-  return "the clients and ranges of " + name + " move to the other nodes" +
-         (node == self_.node || peers_.is_heard(node)
-              ? "; keep it running until no range names it. "
-              : ". ") +
-         balancers::describe_rest(states_.as_heard(states_.stores(StoreKind::dist)),
-                                  controls_.count(StoreKind::inbox));
-}
-
-std::string Cluster::why_not_removed(NodeId node) const {
-  if (node == self_.node) return "a node cannot remove itself; ask another node";
-  if (removals_.has(node)) return "it is being removed already";
-  if (removals_.all().size() >= landscape::kRemovedMax) return "too many nodes were removed";
-  bool is_known = peers_.all().contains(node) ||
-                  std::ranges::count(peers_.members(), node, &KnownNode::node) > 0;
-  for (const StoreKind store : kStoreKinds) {
-    const balancers::Ranges& ranges = landscapes_.ranges(store);
-    is_known = is_known || balancers::has_replicas(store_of(node), ranges);
-    balancers::View view = view_of(store);
-    view.stores = states_.as_heard(view.stores);
-    std::string why = balancers::why_not_removed(store_of(node), view.stores, ranges);
-    if (why.empty() && view.landscape != nullptr)
-      why = balancers::why_not_replaced(store_of(node), view);
-    if (!why.empty()) return why;
-  }
-  return is_known ? std::string() : "this node does not know it";
-}
 
 /// Records removals that come from an operator or from another node.
 void Cluster::learn_removals(const std::vector<KnownNode>& nodes) {

@@ -80,9 +80,11 @@ class Cluster {
 
   // -- operators
 
-  /// Starts the permanent removal of `node` from the cluster. The caller must write Ready::news to
-  /// disk before it answers the operator.
+  /// Starts the permanent removal of `node` from the cluster. Before it answers the operator, the
+  /// caller must commit Controls::take_change(), or without one, write Ready::news to disk.
   Result<std::string> remove(NodeId node);
+  /// Calls Controls::follow(), and begins the removals that have been committed.
+  void follow_removals();
   /// Requests that `node` be drained at `rate` clients per second; nullopt ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
   /// Returns how many more nodes may fail before a range loses its quorum, assuming that the node
@@ -128,6 +130,7 @@ class Cluster {
   void follow_settings();
   void follow_drain();
   void watch_disks();
+  bool knows(NodeId node) const;
   std::string why_not_removed(NodeId node) const;
   void learn_removals(const std::vector<KnownNode>& nodes);
   void remove_replaced();

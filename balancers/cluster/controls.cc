@@ -76,7 +76,7 @@ Status Controls::check(const std::string& balancer) const {
 Result<std::string> Controls::switch_balancer(const std::string& balancer, bool on) {
   const std::string state = on ? "on" : "off";
   if (const Status known = check(balancer); !known) return known.error();
-  change_ = {switch_key(balancer), state};
+  change_ = Change{switch_key(balancer), state};
   const auto& failure = balancers_.at(balancer).failure;
   const char* but = off_here_.contains(balancer) ? "; but here it is switched off" : "";
   if (failure != nullptr && !failure->empty()) but = "; but here it has failed";
@@ -98,13 +98,13 @@ Result<std::string> Controls::tune(const std::string& balancer, const std::strin
   std::string text;
   for (const config::Key* key : balancers::settings_of(balancer)) {
     const std::string* changed =
-        key->name == setting ? &change_->second : find(number_key(balancer, *key));
+        key->name == setting ? &change_->value : find(number_key(balancer, *key));
     const bool is_tuned = changed != nullptr && !changed->empty();
     text += (text.empty() ? "" : ", ") + std::string(key->name) + " = " +
             (is_tuned ? *changed : config::value_text(*key, options_, 0)) + " (" +
             (is_tuned ? kEverywhere : "as configured") + ")";
   }
-  if (setting == "voter_count" && change_->second == "1")
+  if (setting == "voter_count" && change_->value == "1")
     text += ". With one voter, the loss of a disk loses acknowledged messages";
   return text.empty() ? balancer + " has no settings" : text;
 }
@@ -137,8 +137,8 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
   const bool is_count = balancers::is_count(**key);
   if (is_count && !records_counts())
     return Error{setting + " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
-  change_ = {number_key(balancer, **key),
-             is_count && value.empty() ? config::value_text(**key, options_, 0) : value};
+  change_ = Change{number_key(balancer, **key),
+                   is_count && value.empty() ? config::value_text(**key, options_, 0) : value};
   return {};
 }
 
@@ -202,7 +202,12 @@ std::optional<std::uint32_t> Controls::drain_rate(NodeId node) const {
 }
 
 void Controls::set_drain(NodeId node, std::optional<std::uint32_t> rate) {
-  change_ = {drain_key(node), rate ? std::to_string(*rate) : ""};
+  change_ = Change{drain_key(node), rate ? std::to_string(*rate) : ""};
+}
+
+void Controls::replace(const std::string& name, std::string value) {
+  const std::string* const present = find(name);
+  change_ = Change{name, std::move(value), present == nullptr ? std::string() : *present};
 }
 
 const std::string* Controls::find(const std::string& name) const {

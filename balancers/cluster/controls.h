@@ -81,8 +81,14 @@ class Controls {
   std::optional<std::uint32_t> drain_rate(NodeId node) const;
   void set_drain(NodeId node, std::optional<std::uint32_t> rate);
 
-  /// Name and value of a setting; an empty value deletes the setting.
-  using Change = std::pair<std::string, std::string>;
+  /// Changes a setting, on condition that it still has the value that find() returns now.
+  void replace(const std::string& name, std::string value);
+
+  struct Change {
+    std::string name;
+    std::string value;                      ///< empty: deletes the setting
+    std::optional<std::string> expected{};  ///< see records::Change
+  };
   /// The change that the last command has made, if any.
   std::optional<Change> take_change() { return std::exchange(change_, std::nullopt); }
   /// Applies the committed settings.

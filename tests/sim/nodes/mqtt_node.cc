@@ -162,8 +162,8 @@ Result<std::string> MqttNode::command(const Command& command) {
     return said;
   });
   if (!change) return answer;
-  const Status done =
-      change_records({{records::key_of(records::Kind::setting, change->first), change->second}});
+  const Status done = change_records(
+      {{records::key_of(records::Kind::setting, change->name), change->value, change->expected}});
   return done ? answer : done.error();
 }
 
