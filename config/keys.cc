@@ -369,6 +369,11 @@ constexpr Key kKeys[] = {
    "number of backups to keep; older ones are deleted when a new one is verified", {}, kReload},
   {"backup", "rate", in<&Options::backup, &BackupOptions::rate>, 1, 10'000, "MB/s",
    "speed limit of a backup", {}, kReload},
+  {"backup", "command", in<&Options::backup, &BackupOptions::command>, 0, kMaxPath, "",
+   "shell command that runs after each verified backup, with the file as `$1`; empty = none",
+   {}, kReload, Secret::whole},
+  {"backup", "command_timeout_s", in<&Options::backup, &BackupOptions::command_timeout_s>, 1,
+   86'400, "s", "time after which `command` is killed, and counts as failed", {}, kReload},
 
   {"cluster", "env", in<kCluster, &C::env>, 1, 32, "",
    "name of the environment, such as Prod or Test; nodes of different environments never form one "

@@ -365,6 +365,8 @@ struct BackupOptions {
   std::string at = "00:00";  // see config/backup.h
   std::uint32_t keep = 7;
   std::uint32_t rate = 32;
+  std::string command{};  // only from the node's own configuration
+  std::uint32_t command_timeout_s = 3600;
 
   bool operator==(const BackupOptions&) const = default;
 };

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
+#include <fstream>
 #include <utility>
 #include <vector>
 
+#include "actors/process/new_file.h"
 #include "kv/store/files.h"
 
 namespace skald::actors {
@@ -55,6 +57,23 @@ Status BackupDirectory::remove(std::uint64_t time_s) {
   const int failed = files_.remove(path_of(time_s));
   if (failed >= 0 || failed == -ENOENT) return {};
   return store::io_error(path_of(time_s), "remove", failed);
+}
+
+Result<node::BackupNotes> BackupDirectory::read_notes() {
+  node::BackupNotes notes;
+  if (files_.size(notes_path()) == -ENOENT) return notes;
+  std::ifstream file(notes_path());
+  if (file >> notes.origin >> notes.spared_s >> notes.sent_s) return notes;
+  return Error{notes_path() + ": cannot be read; move the backups that must stay, and delete it"};
+}
+
+Status BackupDirectory::write_notes(const node::BackupNotes& notes) {
+  NewFile file(notes_path());
+  if (Status created = file.create(); !created) return created;
+  const Status written =
+      file.write(std::to_string(notes.origin) + " " + std::to_string(notes.spared_s) + " " +
+                 std::to_string(notes.sent_s) + "\n");
+  return written ? file.finish() : written;
 }
 
 }  // namespace skald::actors

@@ -10,6 +10,7 @@
 
 #include "config/base/result.h"
 #include "kv/store/file_system.h"
+#include "mqtt/node/backup_schedule.h"
 
 namespace skald::actors {
 
@@ -25,8 +26,12 @@ class BackupDirectory {
   /// 0 if the file is gone.
   std::uint64_t size_of(std::uint64_t time_s);
   Status remove(std::uint64_t time_s);
+  /// The notes are in the file .NODE-notes. Without that file they are empty.
+  Result<node::BackupNotes> read_notes();
+  Status write_notes(const node::BackupNotes& notes);
 
  private:
+  std::string notes_path() const { return directory_ + "/." + prefix_ + "notes"; }
   std::string name_of(std::uint64_t time_s) const;
 
   store::PosixFileSystem files_;

@@ -11,7 +11,9 @@
 
 #include "actors/backup/backup.h"
 #include "actors/operations/admin_codec.h"
+#include "actors/operations/overview.h"
 #include "actors/process/new_file.h"
+#include "actors/process/shell_command.h"
 #include "actors/store/restore.h"
 #include "config/keys.h"
 
@@ -67,20 +69,22 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
     options_ = options;
     directory_.emplace(options.directory, node_.options.node.name);
     schedule_.emplace(options);
-    info_.error.clear();
+    backup_error_.clear();
+    command_error_.clear();
   }
   if (const std::uint64_t now_s = wall_s(); schedule_->next_s(now_s) <= now_s) {
     Status done = open();
     if (done && schedule_->next_s(now_s) <= now_s && node_.state().has_loops())
       done = back_up(now_s);
     if (is_stopping_) return;
-    info_.error = done ? "" : done.error().message;
+    backup_error_ = done ? "" : done.error().message;
     if (!done) {
-      spdlog::error("backup: failed: {}", config::escaped(info_.error));
+      spdlog::error("backup: failed: {}", config::escaped(backup_error_));
       ++info_.failures;
       schedule_->failed(wall_s());
     }
   }
+  if (const std::uint64_t backup_s = schedule_->to_send_s(wall_s(), notes_)) run_command(backup_s);
   report(false);
 }
 
@@ -88,6 +92,9 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
 Status ScheduledBackups::open() {
   Result<std::set<std::uint64_t>> made = directory_->open();
   if (!made) return made.error();
+  const Result<node::BackupNotes> notes = directory_->read_notes();
+  if (!notes) return notes.error();
+  notes_ = *notes;
   schedule_->found(std::move(*made));
   return {};
 }
@@ -108,14 +115,49 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
   if (!made) return made.error();
   if (const auto read = verify_backup(file.temporary_path(), is_interrupted); !read)
     return read.error();
+  if (Status noted = note_origin(now_s); !noted) return noted;
   if (Status finished = file.finish(); !finished) return finished;
   spdlog::info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
   if (!made->warning.empty()) spdlog::warn("backup: {}", made->warning);
-  for (const std::uint64_t old_s : schedule_->succeeded(now_s)) {
+  for (const std::uint64_t old_s : schedule_->succeeded(now_s, notes_)) {
     if (const Status gone = directory_->remove(old_s); !gone)
       spdlog::warn("backup: {}", config::escaped(gone.error().message));
   }
   return {};
+}
+
+Status ScheduledBackups::note_origin(std::uint64_t now_s) {
+  const auto status = admin::expect<admin::ClusterStatus>(ask_and_wait(admin::ShowStatus{}));
+  if (!status) return status.error();
+  const std::uint64_t id = status->cluster ? status->cluster.value : status->self.value;
+  if (notes_.continue_with(id, schedule_->last_s(now_s))) {
+    spdlog::warn(
+        "backup: {} and older files are of other data than this node has now, so they stay until "
+        "you delete them",
+        config::escaped(directory_->path_of(notes_.spared_s)));
+  }
+  return directory_->write_notes(notes_);
+}
+
+/// The command's output may have secrets, so it goes only to the log, and not to the API.
+void ScheduledBackups::run_command(std::uint64_t backup_s) {
+  report(true);
+  const std::string path = directory_->path_of(backup_s);
+  const ShellOutcome outcome = run_in_shell(options_.command, path, options_.command_timeout_s,
+                                            [this] { return is_stopping_.load(); });
+  if (outcome.failure.empty()) {
+    spdlog::info("backup: the command has succeeded for {}", config::escaped(path));
+    command_error_.clear();
+    notes_.sent_s = backup_s;
+    if (const Status noted = directory_->write_notes(notes_); !noted)
+      spdlog::warn("backup: {}", config::escaped(noted.error().message));
+  } else if (!is_stopping_) {
+    spdlog::error("backup: failed: [backup] command {}: {}", outcome.failure,
+                  config::escaped(outcome.output));
+    command_error_ = "[backup] command " + outcome.failure + "; the node's log has its output";
+    ++info_.failures;
+    schedule_->command_failed(wall_s());
+  }
 }
 
 Result<admin::Answer> ScheduledBackups::ask_and_wait(const admin::Question& question) const {
@@ -135,6 +177,7 @@ void ScheduledBackups::report(bool is_running) {
   const std::uint64_t last_s = schedule_->last_s(now_s);
   const std::string file = last_s == 0 ? "" : directory_->path_of(last_s);
   if (std::exchange(info_.file, file) != file) info_.bytes = directory_->size_of(last_s);
+  info_.error = backup_error_.empty() ? command_error_ : backup_error_;
   info_.interval_s = options_.interval_s;
   info_.last_ms = last_s * 1000;
   info_.kept = schedule_->size();

@@ -34,6 +34,8 @@ class ScheduledBackups {
   void look(const config::BackupOptions& options);
   Status open();
   Status back_up(std::uint64_t now_s);
+  Status note_origin(std::uint64_t now_s);
+  void run_command(std::uint64_t backup_s);
   Result<admin::Answer> ask_and_wait(const admin::Question& question) const;
   void report(bool is_running);
 
@@ -45,6 +47,9 @@ class ScheduledBackups {
   config::BackupOptions options_;
   std::optional<BackupDirectory> directory_;
   std::optional<node::BackupSchedule> schedule_;
+  node::BackupNotes notes_;
+  std::string backup_error_;
+  std::string command_error_;
   admin::BackupInfo info_;
   std::optional<Background> thread_;  // last, so that it ends first
 };

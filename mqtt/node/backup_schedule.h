@@ -1,7 +1,7 @@
 // Decides when a node makes its next backup, and which old ones it deletes.
 //
 // A pure value. Times are wall time, in seconds since 1970. One backup is wanted in each interval.
-// The existing files are the only lasting state, so a node that was down at the beginning of an
+// That is judged by the existing files, so a node that was down at the beginning of an
 // interval catches up when it starts, and a restart makes no second backup.
 #pragma once
 
@@ -17,16 +17,34 @@
 
 namespace skald::node {
 
+/// What a node stores beside its backups, so that it outlasts the node's data.
+struct BackupNotes {
+  std::uint64_t origin = 0;    ///< the id of the cluster or single node that was backed up last
+  std::uint64_t spared_s = 0;  ///< backups up to this one are of other data, and are never deleted
+  std::uint64_t sent_s = 0;    ///< the last backup for which `[backup] command` has succeeded
+
+  /// Call it before a backup of `id` follows the one of `last_s`. A node that has lost its data has
+  /// a new id, and its empty backups must not displace the good ones. Returns true in that case.
+  bool continue_with(std::uint64_t id, std::uint64_t last_s) {
+    const bool differs = origin != 0 && origin != id && last_s > spared_s;
+    if (differs) spared_s = last_s;
+    origin = id;
+    return differs;
+  }
+};
+
 class BackupSchedule {
  public:
   /// The pause after a failure. It doubles with each further one, and ends with the interval.
   static constexpr std::uint64_t kRetryS = 15;
+  static constexpr std::uint64_t kCommandRetryS = 60;
 
   /// Requires: `options` are valid.
   explicit BackupSchedule(const config::BackupOptions& options)
       : interval_s_(options.interval_s),
         offset_s_(*config::second_of_day(options.at) % interval_s_),
-        keep_(options.keep) {}
+        keep_(options.keep),
+        has_command_(!options.command.empty()) {}
 
   /// Sets the times at which the existing backups began.
   void found(std::set<std::uint64_t> made) { made_ = std::move(made); }
@@ -51,21 +69,30 @@ class BackupSchedule {
     pause_s_ = std::min(std::max(kRetryS, 2 * pause_s_), interval_s_);
   }
   /// Notes a verified backup. Returns the older ones to delete, which it forgets.
-  std::vector<std::uint64_t> succeeded(std::uint64_t began_s) {
+  std::vector<std::uint64_t> succeeded(std::uint64_t began_s, const BackupNotes& notes = {}) {
     pause_s_ = 0;
+    command_failed_s_ = 0;
     const auto newest = made_.insert(began_s).first;
-    std::vector<std::uint64_t> surplus;
-    for (auto older = static_cast<std::uint64_t>(std::distance(made_.begin(), newest));
-         older >= keep_; --older)
-      surplus.push_back(made_.extract(made_.begin()).value());
+    std::vector<std::uint64_t> surplus(made_.begin(), newest);
+    std::erase_if(surplus, [&notes](std::uint64_t one_s) { return one_s <= notes.spared_s; });
+    surplus.resize(surplus.size() - std::min<std::size_t>(surplus.size(), keep_ - 1));
+    for (const std::uint64_t one_s : surplus) made_.erase(one_s);
     return surplus;
   }
+  /// The backup for which `[backup] command` should run now; 0 if there is none.
+  std::uint64_t to_send_s(std::uint64_t now_s, const BackupNotes& notes) const {
+    const bool pauses = now_s - command_failed_s_ < kCommandRetryS;
+    return has_command_ && !pauses && last_s(now_s) != notes.sent_s ? last_s(now_s) : 0;
+  }
+  void command_failed(std::uint64_t now_s) { command_failed_s_ = now_s; }
   std::size_t size() const { return made_.size(); }
 
  private:
   std::uint64_t interval_s_;
   std::uint64_t offset_s_;
   std::uint64_t keep_;
+  bool has_command_;
+  std::uint64_t command_failed_s_ = 0;
   std::set<std::uint64_t> made_;
   std::uint64_t failed_s_ = 0;
   std::uint64_t pause_s_ = 0;  // 0 unless the last try has failed

@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 
 from tests.wire.admin.api_site import Site
@@ -18,6 +19,10 @@ OWN = brokers(None)
 
 def schedule(place, more=""):
     return f"[backup]\ndirectory = '{place}'\n{more}"
+
+
+def files_in(place):
+    return sorted(name for name in os.listdir(place) if not name.startswith("."))
 
 
 def verify(*words):
@@ -56,7 +61,7 @@ def test_nodes_share_a_directory_and_rotate_only_their_own_files():
             pathlib.Path(place, name).touch()
         site.reload(schedule(place, "keep = 2\ninterval_s = 2678400\n"))
         rows = rows_in(site, "ok", 3)
-        equal(sorted(os.listdir(place)),
+        equal(files_in(place),
               sorted([old[2], *foreign, *(os.path.basename(one["file"]) for one in rows)]))
         for one in rows:
             equal(one["bytes"], os.path.getsize(one["file"]))
@@ -76,7 +81,7 @@ def test_a_restart_remembers_the_last_success():
         site.start(0)
         site.wait()
         equal(rows_in(site, "ok")[0]["file"], before["file"])
-        equal(len(os.listdir(place)), 1)
+        equal(len(files_in(place)), 1)
 
 
 @slow
@@ -95,7 +100,7 @@ def test_a_failure_is_told_and_retried_and_a_backup_restores():
             equal(site.ask("backups")["backups"][0]["error"], "")
             site.reload()
             until(lambda: not site.ask("backups")["backups"], "the schedule has ended")
-        names = sorted(os.listdir(backups))
+        names = files_in(backups)
         equal(len(names), 2, names)
         newest = os.path.join(backups, names[-1])
         with Node(arguments=("--data", os.path.join(place, "data"), "--restore", newest)) as node:
@@ -131,6 +136,43 @@ def test_backups_on_the_disk_of_the_data_leave_its_reserve():
         rows_in(site, "failed")
         Witness(disk.data).sees(backup_failed="node1: .*disk_reserve_bytes")
         equal([name for name in os.listdir(disk.path) if "node1" in name], [], "files")
+
+
+@OWN
+def test_the_command_fails_as_a_problem_and_inherits_nothing():
+    with folder() as place, folder() as far, Site(1) as site:
+        def use(command, timeout="1m"):
+            site.reload(schedule(place, f"interval_s = '31d'\ncommand = '{command}'\n"
+                                        f"command_timeout_s = '{timeout}'\n"))
+        use("tail -f /dev/null", "1s")
+        check("within 1 s" in rows_in(site, "failed")[0]["error"], "the timeout")
+        use("echo no route; exit 3")
+        site.node.wait_for_log("exit code 3: no route")
+        site.kill(0)
+        site.start(0)
+        site.wait()
+        Witness(site.data(0)).sees(backup_failed="node1: .*exit code 3")
+        use(f'cp "$1" {far}/copy; ls /proc/self/fd >{far}/fd; exec cp /proc/self/status {far}')
+        rows_in(site, "ok")
+        equal(verify(f"{far}/copy").returncode, 0)
+        equal(pathlib.Path(far, "fd").read_text().split(), ["0", "1", "2", "3"])
+        masks = re.findall(r"Sig(?:Blk|Ign):\s(\w+)", pathlib.Path(far, "status").read_text())
+        equal([int(mask, 16) & 0x7fffffff for mask in masks], [0, 0])
+
+
+@slow
+@OWN
+def test_a_node_that_has_lost_its_data_keeps_the_good_backups():
+    with folder() as place, Site(1, schedule(place, "interval_s = 1\nkeep = 1\n")) as site:
+        site.node.wait_for_log("and verified")
+        site.kill(0)
+        good = {name for name in files_in(place) if name.endswith(".backup")}
+        shutil.rmtree(site.data(0))
+        site.start(0)
+        site.wait()
+        until(lambda: "".join(site.nodes[0].log).count("and verified") >= 3, "three backups", 60)
+        check(good < set(files_in(place)), "the good ones stay")
+        until(lambda: len(files_in(place)) == len(good) + 1, "the new ones rotate")
 
 
 if __name__ == "__main__":
