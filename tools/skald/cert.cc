@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -18,18 +19,6 @@ namespace {
 int complain(const std::string& problem) {
   std::fprintf(stderr, "%s\n", problem.c_str());
   return 1;
-}
-
-/// Writes a new file. Never overwrites an existing file, which may be the only copy of a CA's key.
-Status write_new(const std::string& path, const std::string& text, mode_t mode) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (fd < 0) return Error{path + ": " + std::strerror(errno)};
-  const bool written = write(fd, text.data(), text.size()) == std::ssize(text) && fsync(fd) == 0;
-  const int error = errno;
-  close(fd);
-  if (written) return {};
-  unlink(path.c_str());
-  return Error{path + ": " + std::strerror(error)};
 }
 
 /// Writes the key before the certificate. If we are interrupted in between, a later run must not
@@ -53,7 +42,8 @@ Result<Certificate> read_authority(const std::string& directory) {
 Result<Certificate> authority_of(const CertArguments& arguments) {
   const std::string path = arguments.directory + "/authority";
   if (exists(path + ".pem")) return read_authority(arguments.directory);
-  Result<Certificate> made = make_authority(arguments.days);
+  Result<Certificate> made = arguments.device ? make_authority(arguments.days, kClientAuthority)
+                                              : make_authority(arguments.days);
   if (!made) return made;
   const Status written = write_both(path, *made);
   if (!written) return written.error();
@@ -93,17 +83,46 @@ int revoke_certificate(const CertArguments& arguments) {
   if (const Status written = write_list(list, *authority, certificate->text); !written) {
     return complain(arguments.revoke + " is not revoked: " + written.error().message);
   }
-  std::printf(
-      "%s  revokes %s: give it to each node as [cluster] revoked_file, and reload them (SIGHUP)\n",
-      list.c_str(), arguments.revoke.c_str());
+  std::printf("%s  revokes %s: give it to each node as %s revoked_file, and reload them (SIGHUP)\n",
+              list.c_str(), arguments.revoke.c_str(),
+              arguments.device ? "[[listener]]" : "[cluster]");
+  return 0;
+}
+
+int certify_devices(const CertArguments& arguments, const Certificate& authority) {
+  for (const std::string& user : arguments.nodes) {
+    if (user.empty() || user.find_first_of("+#") != std::string::npos)
+      return complain(user + ": cannot be the name of a device");
+    std::string file = user;
+    std::ranges::replace(file, '/', '_');
+    const std::string path = arguments.directory + "/" + file;
+    if (exists(path + ".key") || exists(path + ".pem"))
+      return complain(path + ".pem or its key is there already, and is not overwritten");
+    const auto certificate = make_device_certificate(authority, user, arguments.days);
+    if (!certificate) return complain(certificate.error().message);
+    if (const Status written = write_both(path, *certificate); !written)
+      return complain(written.error().message);
+    std::printf("%s.pem, %s.key  for %s\n", path.c_str(), path.c_str(), user.c_str());
+  }
   return 0;
 }
 
 }  // namespace
 
+Status write_new(const std::string& path, const std::string& text, mode_t mode) {
+  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  if (fd < 0) return Error{path + ": " + std::strerror(errno)};
+  const bool written = write(fd, text.data(), text.size()) == std::ssize(text) && fsync(fd) == 0;
+  const int error = errno;
+  close(fd);
+  if (written) return {};
+  unlink(path.c_str());
+  return Error{path + ": " + std::strerror(error)};
+}
+
 CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments) {
   CLI::App* cert =
-      app.add_subcommand("cert", "create or revoke TLS certificates for the nodes of a cluster");
+      app.add_subcommand("cert", "create or revoke TLS certificates for nodes and devices");
   cert->add_option("--dir", arguments.directory,
                    "directory for the certificates and the authority's key")
       ->capture_default_str();
@@ -113,17 +132,24 @@ CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments) {
                           ->check(CLI::Range(1, 36500))
                           ->capture_default_str();
   CLI::Option* nodes = cert->add_option("node", arguments.nodes, "[node] name of each node");
-  cert->add_option("--revoke", arguments.revoke, "add this certificate of a node to revoked.pem")
+  cert->add_flag("--device", arguments.device,
+                 "for devices, named USER or TENANT/USER; their authority is in DIR/clients")
+      ->excludes(env);
+  cert->add_option("--revoke", arguments.revoke, "add this certificate to revoked.pem")
       ->type_name("FILE")
       ->excludes(env, days, nodes);
   return cert;
 }
 
-int run_cert(const CertArguments& arguments) {
+int run_cert(CertArguments arguments) {
+  const std::string top = arguments.directory;
+  if (arguments.device) arguments.directory += "/clients";
   if (!arguments.revoke.empty()) return revoke_certificate(arguments);
-  if (arguments.nodes.empty()) return complain("skald cert: name the nodes, or use --revoke FILE");
-  if (mkdir(arguments.directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return complain(arguments.directory + ": " + std::strerror(errno));
+  if (arguments.nodes.empty())
+    return complain("skald cert: name the nodes or devices, or use --revoke FILE");
+  for (const std::string& path : {top, arguments.directory}) {
+    if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
+      return complain(path + ": " + std::strerror(errno));
   }
   const bool had_authority = exists(arguments.directory + "/authority.pem");
   const Result<Certificate> authority = authority_of(arguments);
@@ -139,6 +165,7 @@ int run_cert(const CertArguments& arguments) {
                    list.c_str());
     }
   }
+  if (arguments.device) return certify_devices(arguments, *authority);
   for (const std::string& node : arguments.nodes) {
     if (node.empty() || node.find('/') != std::string::npos || node == "authority") {
       return complain(node + ": cannot be the name of a node with a certificate");

@@ -93,12 +93,33 @@ Status add_to_list(X509_CRL* list, X509* paper, ASN1_TIME* now) {
   return failed();
 }
 
+Result<Certificate> issue(const Certificate& authority, const std::string& common_name,
+                          const char* usage, const std::string& names, int days) {
+  if (common_name.size() > kMaxCommonName) {
+    return Error{common_name + ": longer than the 64 bytes that a certificate can hold"};
+  }
+  const auto issuer = from_pem<Paper>(authority.certificate, PEM_read_bio_X509);
+  const auto issuer_key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
+  const Key key(EVP_EC_gen("P-256"));
+  if (issuer == nullptr || issuer_key == nullptr || key == nullptr) return failed();
+  const Paper paper = blank(common_name, key.get(), days);
+  X509_set_issuer_name(paper.get(), X509_get_subject_name(issuer.get()));
+  if (!extend(paper.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE") ||
+      !extend(paper.get(), issuer.get(), NID_key_usage, "critical,digitalSignature") ||
+      !extend(paper.get(), issuer.get(), NID_ext_key_usage, usage) ||
+      !extend(paper.get(), issuer.get(), NID_authority_key_identifier, "keyid") ||
+      (!names.empty() && !extend(paper.get(), issuer.get(), NID_subject_alt_name, names.c_str()))) {
+    return failed();
+  }
+  return signed_by(paper.get(), key.get(), issuer_key.get());
+}
+
 }  // namespace
 
-Result<Certificate> make_authority(int days) {
+Result<Certificate> make_authority(int days, const char* name) {
   const Key key(EVP_EC_gen("P-256"));
   if (key == nullptr) return failed();
-  const Paper paper = blank("Skald cluster authority", key.get(), days);
+  const Paper paper = blank(name, key.get(), days);
   X509_set_issuer_name(paper.get(), X509_get_subject_name(paper.get()));
   if (!extend(paper.get(), paper.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
       !extend(paper.get(), paper.get(), NID_key_usage, "critical,keyCertSign,cRLSign") ||
@@ -110,25 +131,22 @@ Result<Certificate> make_authority(int days) {
 
 Result<Certificate> make_node_certificate(const Certificate& authority, const std::string& env,
                                           const std::string& node, int days) {
-  const std::string common_name = gossip::common_name(env, node);
-  if (common_name.size() > kMaxCommonName) {
-    return Error{common_name + ": longer than the 64 bytes that a certificate can hold"};
-  }
-  const auto issuer = from_pem<Paper>(authority.certificate, PEM_read_bio_X509);
-  const auto issuer_key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
-  const Key key(EVP_EC_gen("P-256"));
-  if (issuer == nullptr || issuer_key == nullptr || key == nullptr) return failed();
-  const Paper paper = blank(common_name, key.get(), days);
-  X509_set_issuer_name(paper.get(), X509_get_subject_name(issuer.get()));
-  const std::string names = std::string("DNS:") + gossip::kNodeDnsName;
-  if (!extend(paper.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE") ||
-      !extend(paper.get(), issuer.get(), NID_key_usage, "critical,digitalSignature") ||
-      !extend(paper.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth") ||
-      !extend(paper.get(), issuer.get(), NID_authority_key_identifier, "keyid") ||
-      !extend(paper.get(), issuer.get(), NID_subject_alt_name, names.c_str())) {
-    return failed();
-  }
-  return signed_by(paper.get(), key.get(), issuer_key.get());
+  return issue(authority, gossip::common_name(env, node), "serverAuth,clientAuth",
+               std::string("DNS:") + gossip::kNodeDnsName, days);
+}
+
+Result<Certificate> make_server_certificate(const Certificate& authority, const std::string& host,
+                                            int days) {
+  const bool is_numeric =
+      host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+  const std::string names = (is_numeric ? "IP:" : "DNS:") + host;
+  return issue(authority, host.substr(0, kMaxCommonName), "serverAuth",
+               host == "localhost" ? names + ",IP:127.0.0.1" : names, days);
+}
+
+Result<Certificate> make_device_certificate(const Certificate& authority, const std::string& user,
+                                            int days) {
+  return issue(authority, user, "clientAuth", "", days);
 }
 
 Result<std::string> make_revocation_list(const Certificate& authority, const std::string& before,

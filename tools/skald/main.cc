@@ -1,5 +1,5 @@
 // The entry point of the `skald` binary, which has these commands:
-// * `node` runs the broker.
+// * `node` runs the broker, and `init` writes a first set-up for it.
 // * `passwd`, `cert` and `token` create password entries, node certificates and HTTP tokens.
 // * `ctl` and `console` inspect and control a running node.
 // * `salvage` saves what can be read in a damaged data directory.
@@ -41,6 +41,7 @@
 #include "tools/skald/empty_values.h"
 #include "tools/skald/habits.h"
 #include "tools/skald/import.h"
+#include "tools/skald/init.h"
 #include "tools/skald/passwd.h"
 #include "tools/skald/salvage.h"
 #include "tools/skald/service_user.h"
@@ -292,6 +293,8 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", std::string("skald ") + skald::kRelease.version);
   NodeArguments node;
   add_node_command(app, node);
+  skald::tools::InitArguments init;
+  const CLI::App* init_command = skald::tools::add_init_command(app, init);
   skald::tools::PasswdArguments passwd;
   const CLI::App* passwd_command = skald::tools::add_passwd_command(app, passwd);
   skald::tools::CertArguments cert;
@@ -314,6 +317,7 @@ int main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 1;  // --help and --version end here too
   }
+  if (init_command->parsed()) return skald::tools::run_init(init);
   if (passwd_command->parsed()) return skald::tools::run_passwd(passwd);
   if (cert_command->parsed()) return skald::tools::run_cert(cert);
   if (token_command->parsed()) return skald::tools::run_token(token);

@@ -36,14 +36,19 @@ CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   return token;
 }
 
+std::string new_token_secret() {
+  std::array<char, kRandomBytes> random{};
+  if (getrandom(random.data(), random.size(), 0) != static_cast<ssize_t>(random.size())) return {};
+  return "skald_" + hex_text(std::string_view(random.data(), random.size()));
+}
+
 /// Only the token goes to standard output, so that a script can capture it.
 int run_token(const TokenArguments& arguments) {
-  std::array<char, kRandomBytes> random{};
-  if (getrandom(random.data(), random.size(), 0) != static_cast<ssize_t>(random.size())) {
+  const std::string secret = new_token_secret();
+  if (secret.empty()) {
     std::fputs("skald token: cannot get random bytes\n", stderr);
     return 1;
   }
-  const std::string secret = "skald_" + hex_text(std::string_view(random.data(), random.size()));
   std::string entry = arguments.name + " " + arguments.role + " " + api::hash_of(secret);
   if (!config::read_api_token(entry)) {
     std::fputs("skald token: a name has up to 64 visible ASCII characters, and no spaces\n",

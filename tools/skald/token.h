@@ -16,5 +16,7 @@ struct TokenArguments {
 CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments);
 /// Runs `skald token`, and returns the exit code.
 int run_token(const TokenArguments& arguments);
+/// Empty if the system gives no random bytes.
+std::string new_token_secret();
 
 }  // namespace skald::tools
