@@ -4,6 +4,7 @@
 
 #include "actors/operations/catalog.h"
 #include "config/base/assert.h"
+#include "config/base/units.h"
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/directory.h"
 
@@ -120,7 +121,11 @@ Status prepare(Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   for (const Parameter& one : descriptor.parameters(question)) {
     auto* const* text = std::get_if<std::string*>(&one.value);
-    if (text != nullptr && (*text)->empty()) **text = one.if_empty;
+    if (text == nullptr) continue;
+    if ((*text)->empty()) **text = one.if_empty;
+    // A number that may be left out is a text parameter.
+    if (const auto number = quantity_in(**text, unit_in_name(one.name)))
+      **text = std::to_string(*number);
   }
   return descriptor.check(question);
 }

@@ -8,6 +8,7 @@
 #include "actors/operations/cleaning.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/views.h"
+#include "config/tenant_settings.h"
 
 namespace skald::admin {
 
@@ -140,6 +141,14 @@ struct SetLimit {
     return {tenant_parameter(tenant, "tenant"),
             {"name", &name, "name", "name of the limit, such as TotalConnections", kRequired},
             {"value", &value, {}, "a number, or \"true\" or \"false\""}};
+  }
+  /// Converts a value with a unit, because nodes of older releases read only numbers.
+  Status check() {
+    for (const config::TenantRow& row : config::tenant_rows()) {
+      if (row.name == name && row.words.empty() && row.value_of(value) >= 0)
+        value = std::to_string(row.value_of(value));
+    }
+    return {};
   }
 };
 
