@@ -161,8 +161,8 @@ Result<AskFunction> connect_by_url(const RemoteNode& node, const std::string& co
   const Result<std::string> reach = link->post("", "");
   if (!reach) return reach.error();
   if (command == "backup") {
-    // A backup retries after errors, so find a missing right first, with a request for no range.
-    const auto allowed = link->post(admin::CopyRange::kInfo.name, "closes=true");
+    // A backup retries after errors, so find a missing right first, with an invalid request.
+    const auto allowed = link->post(admin::CopyRange::kInfo.name, "invalid=");
     if (!allowed && link->is_forbidden()) return allowed.error();
   }
   const bool skips_status = *reach == api::kNoStatus && !is_about_cluster(command);
