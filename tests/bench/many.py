@@ -101,6 +101,7 @@ def load(options):
             idle, memory = idle_percent(site), (memory_kb(site) - empty) / count
             costs.append(cpu_of(site, lambda: talk(devices)) / SECONDS)
             wait = waits_during(site.nodes[1], lambda: (site.kill(0), elapse(6)))[-1]
+            site.node.forget_clients()
             yield (f"{among} tenants: idle {idle:.1f} %; {costs[-1]:.2f} ms for each message; "
                    f"{memory:.1f} KB for each device; failover in {wait:.0f} ms"), None
     yield row("CPU, beside one tenant", costs[-1] / costs[0], 1.5, 1.1, "of all nodes")
