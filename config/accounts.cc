@@ -74,7 +74,7 @@ bool set_user(UserOptions& user, const Setting& setting, std::vector<std::string
 }
 
 void set_tenant(TenantOptions& tenant, const Setting& setting, std::vector<std::string>& errors) {
-  if (setting.name == kProfile) return;  // already handled by new_tenant()
+  if (setting.name == kProfile) return;  // already handled by set_profile()
   const std::span<const TenantRow> rows = tenant_rows();
   const auto row = std::find_if(rows.begin(), rows.end(),
                                 [&setting](const TenantRow& r) { return r.name == setting.name; });
@@ -99,23 +99,12 @@ void set_tenant(TenantOptions& tenant, const Setting& setting, std::vector<std::
   tenant.settings.set(static_cast<TenantKey>(row - rows.begin()), *value);
 }
 
-TenantOptions new_tenant(const std::string& name, std::size_t which, const Settings& settings,
-                         std::vector<std::string>& errors) {
-  TenantOptions tenant{.name = name, .settings = TenantSettings()};
-  for (const Setting& setting : settings.all) {
-    if (setting.section != kTenantSection || setting.listener != which) continue;
-    if (setting.name != kProfile) continue;
-    const auto* text = std::get_if<std::string>(&setting.value);
-    const auto* found = std::find(std::begin(kTenantProfiles), std::end(kTenantProfiles),
-                                  text == nullptr ? std::string() : *text);
-    if (found == std::end(kTenantProfiles)) {
-      errors.push_back(must_be(setting, "one of \"home\" \"iot\" \"bifromq\""));
-    } else {
-      tenant.settings =
-          TenantSettings(static_cast<TenantProfile>(found - std::begin(kTenantProfiles)));
-    }
-  }
-  return tenant;
+void set_profile(TenantOptions& tenant, const Setting& setting, std::vector<std::string>& errors) {
+  const auto* text = std::get_if<std::string>(&setting.value);
+  const auto* found = std::ranges::find(kTenantProfiles, text == nullptr ? std::string() : *text);
+  if (found == std::end(kTenantProfiles))
+    return errors.push_back(must_be(setting, "one of \"home\" \"iot\" \"bifromq\""));
+  tenant.settings = TenantSettings(static_cast<TenantProfile>(found - kTenantProfiles));
 }
 
 }  // namespace
@@ -145,7 +134,11 @@ AccountTables::AccountTables(const Settings& settings, std::vector<std::string>&
       errors.push_back("[tenant." + shortened(settings.tenants[i]) +
                        "]: a tenant's name is made of letters, digits, _, - and .");
     }
-    tenants.push_back(new_tenant(settings.tenants[i], i, settings, errors));
+    tenants.push_back({settings.tenants[i], TenantSettings()});
+  }
+  for (const Setting& setting : settings.all) {
+    if (setting.section == kTenantSection && setting.name == kProfile)
+      set_profile(tenants[setting.listener], setting, errors);
   }
   std::vector<bool> broken(users.size());
   for (const Setting& setting : settings.all) {

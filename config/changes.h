@@ -20,7 +20,7 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
 /// `wanted`.
 bool keeps_node_tls(const Options& running, const Options& wanted);
 
-/// Fails if a sink's filter or tenant has changed, because the sink's queue can change neither.
+/// Fails if a sink's filter or tenant has changed. Below level 3 its queue can change neither.
 Status check_sink_filters(const Options& running, const Options& wanted);
 
 }  // namespace skald::config

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "config/accounts.h"
 #include "config/base/release.h"
 #include "config/limits.h"
 #include "config/queues.h"
@@ -33,33 +32,25 @@ Field in_listener(Options& options, std::size_t listener) {
   return field_of(options.listeners[listener].*kField);
 }
 
-/// Creates the bridge if it does not exist yet, so that environment variables can define one.
-template <auto kField>
-Field in_bridge(Options& options, std::size_t bridge) {
-  if (options.bridges.size() <= bridge) options.bridges.resize(bridge + 1);
-  return field_of(options.bridges[bridge].*kField);
+/// Creates the table if it does not exist yet, so that environment variables can define one.
+template <auto kTables, auto kField>
+Field in_table(Options& options, std::size_t index) {
+  auto& tables = options.*kTables;
+  if (tables.size() <= index) tables.resize(index + 1);
+  return field_of(tables[index].*kField);
 }
-
-/// Like in_bridge(), for a queue.
 template <auto kField>
-Field in_queue(Options& options, std::size_t queue) {
-  if (options.queues.size() <= queue) options.queues.resize(queue + 1);
-  return field_of(options.queues[queue].*kField);
-}
-
-/// Like in_bridge(), for a stream.
+constexpr auto in_bridge = in_table<&Options::bridges, kField>;
 template <auto kField>
-Field in_stream(Options& options, std::size_t stream) {
-  if (options.streams.size() <= stream) options.streams.resize(stream + 1);
-  return field_of(options.streams[stream].*kField);
-}
-
-/// Like in_bridge(), for a sink.
+constexpr auto in_queue = in_table<&Options::queues, kField>;
 template <auto kField>
-Field in_sink(Options& options, std::size_t sink) {
-  if (options.sinks.size() <= sink) options.sinks.resize(sink + 1);
-  return field_of(options.sinks[sink].*kField);
-}
+constexpr auto in_stream = in_table<&Options::streams, kField>;
+template <auto kField>
+constexpr auto in_sink = in_table<&Options::sinks, kField>;
+template <auto kField>
+constexpr auto in_role = in_table<&Options::roles, kField>;
+template <auto kField>
+constexpr auto in_secret = in_table<&Options::secrets, kField>;
 
 using N = NodeOptions;
 using M = MqttOptions;
@@ -374,6 +365,8 @@ constexpr Key kKeys[] = {
    {}, kReload, Secret::whole},
   {"backup", "command_timeout_s", in<&Options::backup, &BackupOptions::command_timeout_s>, 1,
    86'400, "s", "time after which `command` is killed, and counts as failed", {}, kReload},
+  {"backup", "paused", in<&Options::backup, &BackupOptions::paused>, 0, 1, "",
+   "make no backups for now", {}, kReload},
 
   {"cluster", "env", in<kCluster, &C::env>, 1, 32, "",
    "name of the environment, such as Prod or Test; nodes of different environments never form one "
@@ -542,13 +535,15 @@ constexpr Key kKeys[] = {
    "topic of the state (1 or 0, retained) at both brokers; empty = "
    "`$SYS/broker/connection/NAME/state`, at the other broker with the client id as NAME",
    {}, kReload},
+  {"bridge", "paused", in_bridge<&B::paused>, 0, 1, "",
+   "stay disconnected; both brokers keep its messages", {}, kReload},
 
   {"queue", "name", in_queue<&Q::name>, 0, kMaxQueueNameBytes, "",
    "letters, digits, `_`, `-` and `.`; workers subscribe to `$share/NAME/FILTER`", {}, kReload},
   {"queue", "tenant", in_queue<&Q::tenant>, 0, 64, "",
    "tenant of its publishers and workers; empty = the default tenant", {}, kReload},
   {"queue", "filter", in_queue<&Q::filter>, 0, kMaxQueueFilterBytes, "",
-   "topic filter of the messages that it takes, which cannot be changed; empty = it only takes "
+   "topic filter of the messages that it takes; empty = it only takes "
    "the dead letters of other queues", {}, kReload},
   {"queue", "ordered", in_queue<&Q::ordered>, 0, 1, "",
    "deliver the messages of each topic in order, to one worker at a time", {}, kReload},
@@ -580,7 +575,7 @@ constexpr Key kKeys[] = {
   {"stream", "tenant", in_stream<&StreamOptions::tenant>, 0, 64, "",
    "tenant of its publishers and readers; empty = the default tenant", {}, kReload},
   {"stream", "filter", in_stream<&StreamOptions::filter>, 0, kMaxQueueFilterBytes, "",
-   "topic filter of the messages that it keeps, which cannot be changed", {}, kReload},
+   "topic filter of the messages that it keeps", {}, kReload},
   {"stream", "max_bytes", in_stream<&StreamOptions::max_bytes>, kMinQueueBytes, kMaxStreamBytes,
    "bytes", "size beyond which the oldest messages are erased; each partition has an equal part",
    {}, kReload},
@@ -599,8 +594,7 @@ constexpr Key kKeys[] = {
   {"sink", "tenant", in_sink<&K::tenant>, 0, 64, "",
    "tenant of its publishers; empty = the default tenant", {}, kReload},
   {"sink", "filter", in_sink<&K::filter>, 0, kMaxQueueFilterBytes, "",
-   "topic filter of the messages to forward; it cannot be changed once the sink's queue exists",
-   {}, kReload},
+   "topic filter of the messages to forward", {}, kReload},
   {"sink", "select", in_sink<&K::select>, 0, 65535, "",
    "SQLite `SELECT ... FROM messages` that makes rows of each message; empty = the message itself",
    {}, kReload},
@@ -679,6 +673,22 @@ constexpr Key kKeys[] = {
    "InfluxDB: after an outage, send again the lines that were confirmed this long before it; "
    "0 = 15 for VictoriaMetrics, and none for others",
    {}, kReload},
+  {"sink", "paused", in_sink<&K::paused>, 0, 1, "", "send nothing; its queue goes on filling",
+   {}, kReload},
+
+  {"role", "name", in_role<&RoleOptions::name>, 0, kMaxNameBytes, "",
+   "the name that users and default roles have", {}, kReload},
+  {"role", "rules", in_role<&RoleOptions::rules>, 0, kMaxRules, "rule",
+   "as in `skald ctl role set`, such as \"allow publish sensors/%u/#\"", {}, kReload},
+
+  {"secret", "name", in_secret<&SecretOptions::name>, 0, 64, "",
+   "sinks and bridges write `${secret:NAME}` in place of the value", {}, kReload},
+  {"secret", "value", in_secret<&SecretOptions::value>, 0, 4096, "",
+   "the secret, which never leaves this node but for its hosts", {}, kReload, Secret::whole},
+  {"secret", "value_file", in_secret<&SecretOptions::value_file>, 0, kMaxPath, "",
+   "file that contains the value", {}, kReload},
+  {"secret", "hosts", in_secret<&SecretOptions::hosts>, 0, 64, "host[:port]",
+   "the only hosts that may get it", {}, kReload},
 
   {"log", "level", in<kLog, &G::level>, 0, 0, "",
    "least important level that is written", kLevels, kReload},
@@ -688,25 +698,6 @@ constexpr Key kKeys[] = {
    "file that the log is written to; empty = standard error", {}},
 };
 // clang-format on
-
-std::string number_text(const Field& field) {
-  if (auto* const* v = std::get_if<std::uint16_t*>(&field)) return std::to_string(**v);
-  if (auto* const* v = std::get_if<std::uint32_t*>(&field)) return std::to_string(**v);
-  if (auto* const* v = std::get_if<std::int32_t*>(&field)) return std::to_string(**v);
-  return std::to_string(*std::get<std::uint64_t*>(field));
-}
-
-std::string text_of(const Key& key, Options copy, std::size_t listener, Secret secret) {
-  const Field field = key.field(copy, listener);
-  if (auto* const* v = std::get_if<bool*>(&field)) return **v ? "true" : "false";
-  if (auto* const* v = std::get_if<std::string*>(&field)) return quoted(concealed(**v, secret));
-  if (const auto* v = std::get_if<ChoiceField>(&field)) return quoted(key.choices[*v->value]);
-  if (auto* const* v = std::get_if<std::vector<std::string>*>(&field)) {
-    for (std::string& one : **v) one = concealed(one, secret);
-    return list_text(**v);
-  }
-  return number_text(field);
-}
 
 }  // namespace
 
@@ -726,78 +717,16 @@ bool is_section(std::string_view section) {
 
 bool is_repeated(std::string_view section) {
   return section == kListenerSection || section == kBridgeSection || section == kQueueSection ||
-         section == kStreamSection || section == kSinkSection;
+         section == kStreamSection || section == kSinkSection || section == kRoleSection ||
+         section == kSecretSection;
 }
 
 std::size_t count_of(const Options& options, std::string_view section) {
-  if (section == kListenerSection) return options.listeners.size();
-  if (section == kSinkSection) return options.sinks.size();
-  if (section == kQueueSection) return options.queues.size();
-  if (section == kStreamSection) return options.streams.size();
-  return section == kBridgeSection ? options.bridges.size() : 1;
-}
-
-std::string title_of(std::string_view section) {
-  const std::string name(section);
-  return is_repeated(section) ? "[[" + name + "]]" : "[" + name + "]";
-}
-
-std::string_view type_name(const Key& key) {
-  if (!key.choices.empty()) return "choice";
-  Options options;
-  const Field field = key.field(options, 0);
-  if (std::holds_alternative<bool*>(field)) return "boolean";
-  if (std::holds_alternative<std::vector<std::string>*>(field)) return "list";
-  return std::holds_alternative<std::string*>(field) ? "string" : "integer";
-}
-
-std::string allowed(const Key& key) {
-  const std::string_view type = type_name(key);
-  if (type == "boolean") return "true or false";
-  if (type == "choice") {
-    std::string text = "one of";
-    for (const std::string_view choice : key.choices) text.append(" ").append(quoted(choice));
-    return text;
-  }
-  if (type == "list") {
-    return "a list of at most " + std::to_string(key.max) + " strings (" + std::string(key.unit) +
-           ")";
-  }
-  const std::string range = std::to_string(key.min) + " to " + std::to_string(key.max);
-  if (type == "string") return "a string of " + range + " bytes";
-  std::string text = key.min == key.max ? std::to_string(key.min) : "an integer from " + range;
-  if (!key.unit.empty()) text.append(" (").append(key.unit).append(")");
-  return text;
-}
-
-std::string list_text(const std::vector<std::string>& list) {
-  std::string text = "[";
-  for (const std::string& one : list) text.append(text.size() > 1 ? ", " : "").append(quoted(one));
-  return text + "]";
-}
-
-std::string value_text(const Key& key, const Options& options, std::size_t listener) {
-  return text_of(key, options, listener, key.secret);
-}
-
-bool has_same_value(const Key& key, const Options& a, const Options& b, std::size_t listener) {
-  return text_of(key, a, listener, Secret::no) == text_of(key, b, listener, Secret::no);
-}
-
-std::string reference() {
-  const Options defaults;
-  std::string out;
-  std::string_view section;
-  for (const Key& key : kKeys) {
-    if (key.section != section) {
-      section = key.section;
-      out.append(out.empty() ? "" : "\n").append("**`" + title_of(section) + "`**\n\n");
-      out.append("| key | default | allowed | what it does |\n|---|---|---|---|\n");
-    }
-    out.append("| `").append(key.name).append("` | `").append(value_text(key, defaults, 0));
-    out.append("` | ").append(allowed(key)).append(" | ").append(key.doc).append(" |\n");
-  }
-  return out + account_reference();
+  std::size_t count = section == kListenerSection ? options.listeners.size() : 1;
+  each_named_section(options, [&](std::string_view name, const auto& tables) {
+    if (name == section) count = tables.size();
+  });
+  return count;
 }
 
 }  // namespace skald::config

@@ -54,6 +54,8 @@ inline constexpr std::string_view kBridgeSection = "bridge";
 inline constexpr std::string_view kQueueSection = "queue";
 inline constexpr std::string_view kStreamSection = "stream";
 inline constexpr std::string_view kSinkSection = "sink";
+inline constexpr std::string_view kRoleSection = "role";
+inline constexpr std::string_view kSecretSection = "secret";
 /// The parent of the sections "store.dist", "store.inbox" and "store.retain".
 inline constexpr std::string_view kStoreSection = "store";
 /// A listener with this address binds to 127.0.0.1, and also to ::1 if available, because clients
@@ -63,14 +65,23 @@ inline constexpr std::string_view kLocalhost = "localhost";
 inline constexpr std::string_view kUserSection = "user";
 inline constexpr std::string_view kTenantSection = "tenant";
 
+/// Calls `visit(section, tables)` for each repeatable section whose tables have a name and a place.
+void each_named_section(auto& options, auto visit) {
+  visit(kBridgeSection, options.bridges);
+  visit(kQueueSection, options.queues);
+  visit(kStreamSection, options.streams);
+  visit(kSinkSection, options.sinks);
+  visit(kRoleSection, options.roles);
+  visit(kSecretSection, options.secrets);
+}
+
 /// All keys, section by section.
 std::span<const Key> keys();
 
 /// Returns null if there is no such key.
 const Key* find_key(std::string_view section, std::string_view name);
 bool is_section(std::string_view section);
-/// True for the key table's repeatable sections: `[[listener]]`, `[[bridge]]`, `[[queue]]`,
-/// `[[stream]]` and `[[sink]]`.
+/// True for the key table's repeatable sections, such as `[[listener]]`.
 bool is_repeated(std::string_view section);
 /// The number of tables in a repeated section such as `[[listener]]`; 1 for other sections.
 std::size_t count_of(const Options& options, std::string_view section);

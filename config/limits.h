@@ -18,7 +18,9 @@ inline constexpr std::size_t kMaxBridgeTopics = 1000;
 /// Maximum number of `[[user]]` and `[tenant.<name>]` tables. Larger installations use a password
 /// file.
 inline constexpr std::size_t kMaxUsers = 10'000;
-inline constexpr std::size_t kMaxTenants = 1'000;
+inline constexpr std::size_t kMaxTenants = 10'000;
+/// Maximum number of `[[secret]]` tables.
+inline constexpr std::size_t kMaxSecrets = 256;
 /// Maximum number of levels in a topic or filter. It is limited because matching recurses once per
 /// level.
 inline constexpr std::uint32_t kMaxTopicLevels = 200;

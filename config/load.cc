@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "config/accounts.h"
 #include "config/api_token.h"
@@ -158,18 +159,11 @@ class Loader {
     Settings settings = read_toml(file.name, file.text);
     errors_.insert(errors_.end(), settings.errors.begin(), settings.errors.end());
     if (settings.listeners > 0) loaded_.options.listeners.assign(settings.listeners, Listener{});
-    for (const std::string& place : settings.bridges) {
-      loaded_.options.bridges.emplace_back().place.text = place;
-    }
-    for (const std::string& place : settings.queues) {
-      loaded_.options.queues.emplace_back().place.text = place;
-    }
-    for (const std::string& place : settings.streams) {
-      loaded_.options.streams.emplace_back().place.text = place;
-    }
-    for (const std::string& place : settings.sinks) {
-      loaded_.options.sinks.emplace_back().place.text = place;
-    }
+    for (const auto& [section, places] : settings.places) sections_.emplace(section);
+    each_named_section(loaded_.options, [&settings](std::string_view section, auto& tables) {
+      for (const std::string& place : settings.places[section])
+        tables.emplace_back().place.text = place;
+    });
     AccountTables accounts(settings, errors_);
     loaded_.options.users = std::move(accounts.users);
     loaded_.options.tenants = std::move(accounts.tenants);
@@ -236,9 +230,11 @@ class Loader {
     if (assign(*key, field, setting.value)) {
       loaded_.origins[path_of(key->section, key->name, setting.listener)] = setting.origin;
     } else {
-      errors_.push_back(setting.origin + ": " + title(setting) + setting.name + " = " +
-                        shown(setting.value, key->secret) + ": must be " + allowed(*key) +
-                        nearest_choice(key->name, as_text(setting.value).value_or("")));
+      errors_.push_back(
+          setting.origin + ": " + title(setting) + setting.name + " = " +
+          shown(setting.value, key->secret) + ": must be " + allowed(*key) +
+          (std::holds_alternative<std::string>(setting.value) ? hint_of_units(key->unit) : "") +
+          nearest_choice(key->name, as_text(setting.value).value_or("")));
     }
   }
 
@@ -254,15 +250,49 @@ class Loader {
     if (errors_.empty()) check_listeners();
     if (errors_.empty()) check_bridges();
     if (errors_.empty()) check_queues();
+    if (errors_.empty()) check_secrets();
     if (errors_.empty()) check_admin();
     if (errors_.empty()) check_backup();
     if (errors_.empty()) check_buffers();
     if (errors_.empty()) check_auth(loaded_, errors_);
     if (errors_.empty()) check_cluster(loaded_, errors_);
-    if (errors_.empty()) {
-      warn_of_ignored();
-      return std::move(loaded_);
+    if (!errors_.empty()) return all_errors();
+    warn_of_ignored();
+    return std::move(loaded_);
+  }
+
+  Result<DefinitionsFile> definitions() {
+    each_named_section(loaded_.options, [this](std::string_view section, const auto& tables) {
+      std::set<std::string> names;
+      for (std::size_t i = 0; i < tables.size(); ++i) {
+        std::string name = tables[i].name;
+        if constexpr (requires { tenant_of(tables[i]); })
+          name.append("/").append(tenant_of(tables[i]));
+        if (!names.insert(name).second)
+          add_fault(section, i, tables[i].place, "name", "another table has this name");
+      }
+    });
+    if (!errors_.empty()) return all_errors();
+    Definitions all = definitions_of(loaded_.options);
+    std::set<std::string> others;
+    if (!loaded_.options.users.empty()) others.insert("[[user]]");
+    for (const auto& [path, origin] : loaded_.origins) {
+      const std::string section = path.substr(0, path.find_first_of(".["));
+      if (std::ranges::count(kDefinitionSections, section) == 0) others.insert(title_of(section));
+      if (section != "backup") continue;
+      all[{DefinitionKind::backup}];
+      if (std::ranges::count(keys_of(DefinitionKind::backup), path.substr(section.size() + 1),
+                             &Key::name) == 0)
+        others.insert(path);
     }
+    std::string list;
+    for (const std::string& one : others) list += (list.empty() ? "" : ", ") + one;
+    for (const auto& [id, definition] : all) sections_.insert(id.section());
+    return DefinitionsFile{std::move(all), sections_, list};
+  }
+
+ private:
+  Error all_errors() const {
     std::string message;
     for (std::size_t i = 0; i < std::min(errors_.size(), kMaxReportedErrors); ++i) {
       message.append(message.empty() ? "" : "\n").append(escaped(errors_[i]));
@@ -273,7 +303,6 @@ class Loader {
     return Error{message};
   }
 
- private:
   /// Replaces `{name}` by the node's name, so that all nodes can share one file.
   void fill_in_name() {
     Options& options = loaded_.options;
@@ -407,6 +436,20 @@ class Loader {
     }
   }
 
+  void check_secrets() {
+    const std::vector<SecretOptions>& all = loaded_.options.secrets;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      const SecretOptions& one = all[i];
+      if (!is_tenant_key(one.name) || std::ranges::count(all, one.name, &SecretOptions::name) > 1)
+        add_fault(kSecretSection, i, one.place, "name",
+                  "must be unique: letters, digits, _, - and .");
+      if (one.value.empty() == one.value_file.empty())
+        add_fault(kSecretSection, i, one.place, "value", "set either this or value_file");
+      if (one.hosts.empty())
+        add_fault(kSecretSection, i, one.place, "hosts", "must name the hosts that may get it");
+    }
+  }
+
   void check_admin() {
     const AdminOptions& admin = loaded_.options.admin;
     if (!is_address(admin.bind)) {
@@ -483,6 +526,7 @@ class Loader {
   }
 
   Loaded loaded_;
+  std::set<std::string_view> sections_;  // the repeatable ones of the file, also without a table
   std::vector<std::string> errors_;
   std::vector<std::string> ignored_;  // environment variables that warn_of_ignored() reports
 };
@@ -498,6 +542,17 @@ Result<Loaded> load(const LoadRequest& request) {
     loader.apply({"command line " + o.flag, o.section, o.key, 0, Untyped{o.value}, 0});
   }
   return loader.finish();
+}
+
+Result<DefinitionsFile> load_definitions(const ConfigFile& file) {
+  Loader loader;
+  loader.file(file);
+  return loader.definitions();
+}
+
+bool set_field(const Key& key, const Field& field, const DefinitionValue& value) {
+  if (std::holds_alternative<StringList*>(field)) return assign(key, field, value);
+  return value.size() == 1 && assign(key, field, Untyped{value.front()});
 }
 
 std::string find_data_dir(std::string_view file_text,

@@ -9,12 +9,15 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "config/base/result.h"
+#include "config/definition.h"
+#include "config/keys.h"
 #include "config/options.h"
 
 namespace skald::config {
@@ -54,6 +57,16 @@ struct Loaded {
 };
 
 Result<Loaded> load(const LoadRequest& request);
+
+struct DefinitionsFile {
+  Definitions definitions;
+  std::set<std::string_view> sections;  ///< theirs, and those that are empty, as in `sink = []`
+  std::string left_out;                 ///< names the settings of a node that the file has, too
+};
+/// Checks each key only by itself.
+Result<DefinitionsFile> load_definitions(const ConfigFile& file);
+/// Writes `value` to the field if the key allows it.
+bool set_field(const Key& key, const Field& field, const DefinitionValue& value);
 
 /// Returns `node.data_dir` of a configuration that may have errors elsewhere; empty if unset.
 std::string find_data_dir(std::string_view file_text,

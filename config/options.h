@@ -188,8 +188,29 @@ struct UserOptions {
 struct TenantOptions {
   std::string name;
   TenantSettings settings;
+  bool is_of_file = true;  // as in SinkOptions
 
   bool operator==(const TenantOptions&) const = default;
+};
+
+/// One `[[role]]`.
+struct RoleOptions {
+  Place place{};
+  std::string name{};
+  std::vector<std::string> rules{};
+
+  bool operator==(const RoleOptions&) const = default;
+};
+
+/// One `[[secret]]`: the text for `${secret:NAME}` in sinks and bridges to certain hosts.
+struct SecretOptions {
+  Place place{};
+  std::string name{};
+  std::string value{};
+  std::string value_file{};
+  std::vector<std::string> hosts{};
+
+  bool operator==(const SecretOptions&) const = default;
 };
 
 /// The MQTT version of a bridge: the newest that the other broker accepts, or a fixed version.
@@ -227,6 +248,10 @@ struct BridgeOptions {
   // The topic on which the bridge publishes whether it is connected. If empty,
   // `$SYS/broker/connection/NAME/state` is used.
   std::string state_topic;
+  bool paused = false;
+  // No keys; mqtt/setup/in_force.h sets these.
+  std::string lacks{};                       // why this node cannot run it; empty: it can
+  std::vector<std::string> former_topics{};  // lines that the other broker may still serve
 
   bool operator==(const BridgeOptions&) const = default;
 };
@@ -327,6 +352,10 @@ struct SinkOptions {
   std::vector<std::string> tags{};  // empty: the topic
   std::vector<std::string> text_fields{};
   std::uint32_t resend_s = 0;
+  bool paused = false;
+  // No keys; mqtt/setup/in_force.h sets these.
+  std::string lacks{};     // why this node cannot run it; empty: it can
+  bool is_of_file = true;  // this node's file has it with this address
 
   bool operator==(const SinkOptions&) const = default;
 };
@@ -367,6 +396,8 @@ struct BackupOptions {
   std::uint32_t rate = 32;
   std::string command{};  // only from the node's own configuration
   std::uint32_t command_timeout_s = 3600;
+  bool paused = false;
+  std::string lacks{};  // as in SinkOptions
 
   bool operator==(const BackupOptions&) const = default;
 };
@@ -439,6 +470,8 @@ struct Options {
   std::vector<QueueOptions> queues;
   std::vector<StreamOptions> streams;
   std::vector<SinkOptions> sinks;
+  std::vector<RoleOptions> roles;
+  std::vector<SecretOptions> secrets;
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // sorted by name
 

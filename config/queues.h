@@ -14,7 +14,7 @@
 
 namespace skald::config {
 
-inline constexpr std::size_t kMaxQueueTables = 1000;
+inline constexpr std::size_t kMaxQueueTables = 10'000;
 inline constexpr std::size_t kMaxQueueNameBytes = 64;
 inline constexpr std::size_t kMaxQueueFilterBytes = 4096;
 inline constexpr std::uint64_t kMinQueueBytes = 1024;

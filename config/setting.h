@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -37,10 +38,8 @@ struct Settings {
   std::vector<Setting> all;
   /// Number of `[[listener]]` tables; 0 if the source does not mention listeners.
   std::size_t listeners = 0;
-  std::vector<std::string> bridges;  // file and line of each `[[bridge]]`
-  std::vector<std::string> queues;   // file and line of each `[[queue]]`
-  std::vector<std::string> streams;  // file and line of each `[[stream]]`
-  std::vector<std::string> sinks;    // file and line of each `[[sink]]`
+  /// File and line of each table, for the sections of each_named_section().
+  std::map<std::string_view, std::vector<std::string>> places;
   std::vector<std::string> users;    // file and line of each `[[user]]`
   std::vector<std::string> tenants;  // the name of each `[tenant.<name>]`
   std::vector<std::string> errors;

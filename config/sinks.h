@@ -23,6 +23,8 @@ inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka",
 inline constexpr std::string_view kSinkQueue = "sink:";
 inline constexpr std::string_view kSinkDeadQueue = "dead:";
 
+inline bool is_of_a_sink(std::string_view queue) { return queue.find(':') != queue.npos; }
+
 QueueOptions queue_of(const SinkOptions& sink);
 /// The queues of all `[[queue]]` tables, plus two for each sink.
 std::vector<QueueOptions> all_queues(const Options& options);

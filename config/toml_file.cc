@@ -72,13 +72,19 @@ class Collector {
       if (section == kListenerSection) {
         listeners(node);
       } else if (section == kBridgeSection) {
-        settings_.bridges = repeated(section, node, "other broker", kMaxBridges);
+        settings_.places[kBridgeSection] = repeated(section, node, "other broker", kMaxBridges);
       } else if (section == kQueueSection) {
-        settings_.queues = repeated(section, node, "queue", kMaxQueueTables);
+        settings_.places[kQueueSection] = repeated(section, node, "queue", kMaxQueueTables);
       } else if (section == kStreamSection) {
-        settings_.streams = repeated(section, node, "stream", kMaxQueueTables);
+        settings_.places[kStreamSection] = repeated(section, node, "stream", kMaxQueueTables);
       } else if (section == kSinkSection) {
-        settings_.sinks = repeated(section, node, "target", kMaxSinks);
+        settings_.places[kSinkSection] = repeated(section, node, "target", kMaxSinks);
+      } else if (section == kRoleSection) {
+        settings_.places[kRoleSection] = repeated(section, node, "role", kMaxUsers);
+      } else if (section == kSecretSection) {
+        settings_.places[kSecretSection] = repeated(section, node, "secret", kMaxSecrets);
+      } else if (section == "rule") {
+        fail(node, "a rule is a [[sink]] with type = \"mqtt\"");
       } else if (section == kUserSection) {
         users(node);
       } else if (section == kTenantSection) {
@@ -90,8 +96,8 @@ class Collector {
       } else if (node.is_array_of_tables()) {
         fail(node,
              "[[" + section +
-                 "]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]] and [[user]] "
-                 "may appear more than once");
+                 "]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]], [[role]], "
+                 "[[secret]] and [[user]] may appear more than once");
       } else if (find_bifromq_name("", section) != nullptr) {
         add(name.source(), "", section, 0, value_of(node));
       } else {
@@ -127,7 +133,7 @@ class Collector {
   std::vector<std::string> repeated(const std::string& section, const toml::node& node,
                                     const char* each, std::size_t most) {
     const toml::array* array = node.as_array();
-    if (array == nullptr || !node.is_array_of_tables()) {
+    if (array == nullptr || (!array->empty() && !node.is_array_of_tables())) {
       fail(node, section + ": write [[" + section + "]], once for each " + each);
       return {};
     }
@@ -195,6 +201,7 @@ class Collector {
       fail(node, "tenant: write [tenant.<name>], once for each");
       return;
     }
+    settings_.places[kTenantSection];
     for (const auto& [name, one] : *tables) {
       const toml::table* table = one.as_table();
       if (table == nullptr) {

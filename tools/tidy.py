@@ -30,7 +30,7 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 # process itself.
 OWN_TIMES = [f"actors/{name}" for name in (
     "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "operations/*",
-    "backup/*", "sink/*",
+    "backup/*", "sink/*", "state/blocking_ask.h",
     "broker/authenticator.cc", "broker/connection_actor.*", "broker/connection_log.*",
     "broker/*_queries.cc", "cluster/balancer_library.cc", "loop/alarm.h",
     "node/rules_in_force.cc", "process/logging.cc", "state/core_actors.cc", "state/health.h",

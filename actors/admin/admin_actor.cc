@@ -56,11 +56,14 @@ void AdminActor::open() {
     tick();
   });
   publishers_.emplace(loop().base());
-  backups_.emplace(node_, [self = address()](std::string question, auto answer) {
-    caf::anon_send(
-        caf::actor_cast<caf::actor>(self),
-        ConsoleAsked{std::move(question), std::move(answer), "the schedule of [backup]"});
-  });
+  const auto asking_as = [self = address()](const char* by) {
+    return [self, by](std::string question, std::function<void(std::string)> answer) {
+      caf::anon_send(caf::actor_cast<caf::actor>(self),
+                     ConsoleAsked{std::move(question), std::move(answer), by});
+    };
+  };
+  backups_.emplace(node_, asking_as("the schedule of [backup]"));
+  set_up_.emplace(node_, asking_as("a change of the set-up"));
   if (fd_ >= 0) {
     socket_ = std::make_unique<admin::Socket>(
         loop().base(), fd_, node_.ctl, [this](std::uint64_t requester, const std::string& bytes) {
@@ -140,6 +143,7 @@ void AdminActor::close() {
   internal_clients_.clear();
   publishers_.reset();
   backups_.reset();
+  set_up_.reset();
   requesters_.clear();
   socket_.reset();
   ticker_.reset();
@@ -277,6 +281,8 @@ void AdminActor::handle(std::uint64_t requester, admin::ReloadFiles&) {
       std::string text = "reloaded";
       for (const std::string& key : outcome.needs_restart) text += "; needs a restart: " + key;
       done.answer = admin::Done{text};
+      if (!outcome.skipped.empty())
+        done.answer = admin::Refused{text + ", except for:" + outcome.skipped};
     }
     caf::anon_send(caf::actor_cast<caf::actor>(self), std::move(done));
   };
@@ -415,6 +421,11 @@ void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> ques
                       : "this node has not started yet");
   }
   if (const Status fits = admin::prepare(*question); !fits) return refuse(fits.error().message);
+  if (const auto by = requesters_.find(requester);
+      by != requesters_.end() && !by->second.tenant.empty()) {
+    if (const Status own = check_is_tenants_own(*question, node_); !own)
+      return refuse(own.error().message);
+  }
   switch (handler.way) {
     case Handler::admin:
       return admin::with_operation(*question, [&]<class Q>(Q& one) {
@@ -434,6 +445,12 @@ void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> ques
       return gather(requester, *question);
     case Handler::records:
       return use_records(requester, std::move(*question));
+    case Handler::set_up:
+      if (!set_up_) return refuse("this node is stopping");
+      return set_up_->submit(std::move(*question), [self = address(),
+                                                    requester](admin::Answer done) {
+        caf::anon_send(caf::actor_cast<caf::actor>(self), Commanded{requester, std::move(done)});
+      });
     case Handler::stream:
       return refuse("only the HTTP API follows topics");
   }
@@ -460,7 +477,22 @@ void AdminActor::use_records(std::uint64_t requester, admin::Question question) 
     return answer(requester, std::move(*listed));
   records::Changes changes;
   admin::Answer done = admin::edit_accounts(question, accounts, changes);
+  if (const auto* role = question.get_if<admin::SetRole>();
+      role != nullptr && !role->yes && !changes.empty())
+    return set_role_unless_it_closes(requester, *role);
   commit(requester, std::move(changes), std::move(done));
+}
+
+void AdminActor::set_role_unless_it_closes(std::uint64_t requester, admin::SetRole role) {
+  role.yes = true;
+  const auto counted = [this, requester, role](const admin::Answer& found) {
+    const auto* barred = found.get_if<admin::Count>();
+    if (barred == nullptr || barred->count == 0) return use_records(requester, role);
+    answer(requester, admin::Refused{"this closes " + std::to_string(barred->count) +
+                                     " clients, whose ids the new rules do not allow\n" +
+                                     admin::Refused::kNeedsYes});
+  };
+  gather(add(counted), admin::CountBarred{{}, {role.name}, {role.rules}});
 }
 
 void AdminActor::commit(std::uint64_t requester, records::Changes changes, admin::Answer done) {

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "actors/admin/own_parts.h"
+#include "actors/admin/set_up_commands.h"
 #include "actors/backup/scheduled_backups.h"
 #include "actors/client/operator_client.h"
 #include "actors/client/publishers.h"
@@ -35,6 +36,7 @@
 #include "actors/operations/message.h"
 #include "actors/operations/question.h"
 #include "actors/operations/socket.h"
+#include "actors/operations/users.h"
 #include "actors/process/background.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
@@ -79,6 +81,7 @@ class AdminActor final : public Pinned {
   template <class Question>
   void handle(std::uint64_t requester, Question& question);
   void use_records(std::uint64_t requester, admin::Question question);
+  void set_role_unless_it_closes(std::uint64_t requester, admin::SetRole role);
   void commit(std::uint64_t requester, records::Changes changes, admin::Answer done);
   void begin_status();
   void take_cluster(ClusterInfo& info);
@@ -126,6 +129,7 @@ class AdminActor final : public Pinned {
   std::vector<std::unique_ptr<OperatorClient>> internal_clients_;
   std::optional<Publishers> publishers_;
   std::optional<ScheduledBackups> backups_;
+  std::optional<SetUpCommands> set_up_;
   // The gateway for `skald console`. It is opened on demand and closed when idle.
   std::unique_ptr<ConsoleGateway> console_;
   std::optional<admin::Answer> console_open_;

@@ -172,6 +172,11 @@ admin::Part OwnParts::part(const admin::ListBridges&) {
                              one.sent_dropped + one.received_dropped, one.troubles,
                              one.remote_text});
   }
+  for (const auto rules = node_.tenant_rules.newest();
+       const auto& wanted : rules->options->bridges) {
+    for (admin::BridgeInfo& one : found.bridges)
+      one.paused |= wanted.paused && one.name == wanted.name;
+  }
   return {std::move(found), {}};
 }
 
@@ -189,7 +194,7 @@ template <>
 admin::Part OwnParts::part(const admin::ListSinks&) {
   admin::Sinks found{{}, node_.sinks.all()};
   for (admin::SinkInfo& one : found.sinks) {
-    if (one.state != "standby") one.node = node_.epoch.node;
+    if (one.state != "standby" && one.state != "paused") one.node = node_.epoch.node;
     const problem::Key lags{problem::Kind::sink_lags, {}, one.name};
     if (one.state == "running" &&
         std::ranges::count(node_.problems->problems(), lags, &problem::Problem::key) > 0)
@@ -204,6 +209,11 @@ admin::Part OwnParts::part(const admin::ListBackups&) {
   if (const auto own = node_.backups.newest())
     found.backups.emplace_back(*own).node = node_.epoch.node;
   return {std::move(found), {}};
+}
+
+template <>
+admin::Part OwnParts::part(const admin::CountBehind& question) {
+  return {admin::Count{node_.revision_in_force < question.revision}, {}};
 }
 
 template <>

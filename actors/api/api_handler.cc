@@ -14,12 +14,12 @@
 #include "actors/operations/json.h"
 #include "actors/operations/ranges.h"
 #include "actors/operations/receipts.h"
-#include "actors/operations/socket.h"
 #include "actors/operations/streams.h"
 #include "actors/operations/topics.h"
 #include "config/base/text.h"
 #include "config/sinks.h"
 #include "mqtt/auth/authority.h"
+#include "mqtt/auth/listed_names.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
 #include "mqtt/topic/delayed.h"
@@ -35,6 +35,8 @@ constexpr std::string_view kBearer = "bearer ";
 /// Maximum size of an answer in bytes; larger ones are refused. This bounds memory use, because
 /// each HTTP connection may buffer a whole answer for a slow reader.
 constexpr std::size_t kAnswerMax = 4 << 20;
+/// Only messages and definitions can make a request larger than this.
+constexpr std::size_t kPlainBodyMax = 128 << 10;
 
 Response json_response(int status, std::string text) {
   return {.status = status,
@@ -194,6 +196,7 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
   awaits_records_ = !is_current && as_of.first == 0;
   if (std::exchange(stored_as_of_, as_of) == as_of) return;
   stored_.clear();
+  revoked_ = auth::revoked_tokens(table);
   if (records::is_unconfirmed(table)) return;
   for (const auto& [name, value] : table.all(records::Kind::token)) {
     auto token = config::read_api_token(name + " " + value);
@@ -217,7 +220,7 @@ const config::ApiToken* ApiHandler::find(std::string_view hash) const {
       if (CRYPTO_memcmp(token.hash.data(), hash.data(), hash.size()) == 0) found = &token;
     }
   }
-  return found;
+  return found != nullptr && std::ranges::count(revoked_, found->hash) == 0 ? found : nullptr;
 }
 
 /// True if the token depends on records that may be outdated.
@@ -289,7 +292,8 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
   }
   const bool has_payloads =
       operation->role == config::Role::publish || operation->question.is<admin::SendMessage>();
-  if (request.body.size() > admin::Socket::kQuestionMax && !has_payloads)
+  if (request.body.size() > kPlainBodyMax && !has_payloads &&
+      operation->handler.way != admin::Handler::set_up)
     return now(error_response(413, "too_large", "this operation takes a body of at most 128 KiB"));
   Result<admin::Question> question = read(*operation, request);
   if (!question) return now(error_response(400, "bad_request", question.error().message));

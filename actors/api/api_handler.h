@@ -70,6 +70,7 @@ class ApiHandler {
   std::function<bool(const std::string&)> is_active_;
   std::vector<config::ApiToken> tokens_;
   std::vector<config::ApiToken> stored_;
+  std::vector<std::string> revoked_;  // hashes of tokens in files
   // The revision of the records from which stored_ was loaded, and whether they were up to date.
   std::pair<std::uint64_t, bool> stored_as_of_;
   bool awaits_records_ = false;  // it has none, but the cluster may

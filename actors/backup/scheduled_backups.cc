@@ -4,13 +4,10 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include <chrono>
-#include <future>
 #include <memory>
 #include <utility>
 
 #include "actors/backup/backup.h"
-#include "actors/operations/admin_codec.h"
 #include "actors/operations/overview.h"
 #include "actors/process/new_file.h"
 #include "actors/process/shell_command.h"
@@ -20,9 +17,6 @@
 namespace skald::actors {
 
 namespace {
-
-constexpr std::chrono::milliseconds kStopNoticed{50};
-constexpr std::chrono::seconds kAdminTimeout{60};
 
 std::uint64_t wall_s() { return Clock::wall_ms() / 1000; }
 
@@ -44,7 +38,8 @@ Status check_room(const std::string& directory, const config::NodeOptions& node,
 
 }  // namespace
 
-ScheduledBackups::ScheduledBackups(NodeState& node, Ask ask) : node_(node), ask_(std::move(ask)) {
+ScheduledBackups::ScheduledBackups(NodeState& node, BlockingAsk::Send send)
+    : node_(node), ask_(std::move(send)) {
   if (const auto before = node.backups.newest()) info_.failures = before->failures;
 }
 
@@ -61,7 +56,7 @@ void ScheduledBackups::tick() {
 }
 
 void ScheduledBackups::look(const config::BackupOptions& options) {
-  if (options.directory.empty()) {
+  if (options.directory.empty() || options.paused) {
     schedule_.reset();
     return node_.backups.publish(nullptr);
   }
@@ -76,7 +71,7 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
     Status done = open();
     if (done && schedule_->next_s(now_s) <= now_s && node_.state().has_loops())
       done = back_up(now_s);
-    if (is_stopping_) return;
+    if (ask_.is_stopping()) return;
     backup_error_ = done ? "" : done.error().message;
     if (!done) {
       spdlog::error("backup: failed: {}", config::escaped(backup_error_));
@@ -102,7 +97,7 @@ Status ScheduledBackups::open() {
 Status ScheduledBackups::back_up(std::uint64_t now_s) {
   report(true);
   const std::string path = directory_->path_of(now_s);
-  const auto is_interrupted = [this] { return is_stopping_.load(); };
+  const auto is_interrupted = [this] { return ask_.is_stopping(); };
   NewFile file(path);
   if (Status created = file.create(); !created) return created;
   const auto write = [&](std::string_view bytes) {
@@ -110,8 +105,8 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
     return fits ? file.write(bytes) : fits;
   };
   const Result<BackupMade> made =
-      make_backup({[this](const admin::Question& question) { return ask_and_wait(question); },
-                   write, is_interrupted, options_.rate});
+      make_backup({[this](const admin::Question& question) { return ask_(question); }, write,
+                   is_interrupted, options_.rate});
   if (!made) return made.error();
   if (const auto read = verify_backup(file.temporary_path(), is_interrupted); !read)
     return read.error();
@@ -127,7 +122,7 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
 }
 
 Status ScheduledBackups::note_origin(std::uint64_t now_s) {
-  const auto status = admin::expect<admin::ClusterStatus>(ask_and_wait(admin::ShowStatus{}));
+  const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
   if (!status) return status.error();
   const std::uint64_t id = status->cluster ? status->cluster.value : status->self.value;
   if (notes_.continue_with(id, schedule_->last_s(now_s))) {
@@ -144,32 +139,20 @@ void ScheduledBackups::run_command(std::uint64_t backup_s) {
   report(true);
   const std::string path = directory_->path_of(backup_s);
   const ShellOutcome outcome = run_in_shell(options_.command, path, options_.command_timeout_s,
-                                            [this] { return is_stopping_.load(); });
+                                            [this] { return ask_.is_stopping(); });
   if (outcome.failure.empty()) {
     spdlog::info("backup: the command has succeeded for {}", config::escaped(path));
     command_error_.clear();
     notes_.sent_s = backup_s;
     if (const Status noted = directory_->write_notes(notes_); !noted)
       spdlog::warn("backup: {}", config::escaped(noted.error().message));
-  } else if (!is_stopping_) {
+  } else if (!ask_.is_stopping()) {
     spdlog::error("backup: failed: [backup] command {}: {}", outcome.failure,
                   config::escaped(outcome.output));
     command_error_ = "[backup] command " + outcome.failure + "; the node's log has its output";
     ++info_.failures;
     schedule_->command_failed(wall_s());
   }
-}
-
-Result<admin::Answer> ScheduledBackups::ask_and_wait(const admin::Question& question) const {
-  const auto answer = std::make_shared<std::promise<std::string>>();
-  std::future<std::string> bytes = answer->get_future();
-  ask_(admin::encode(question),
-       [answer](std::string given) { answer->set_value(std::move(given)); });
-  for (auto left = kAdminTimeout / kStopNoticed; left > 0 && !is_stopping_; --left) {
-    if (bytes.wait_for(kStopNoticed) == std::future_status::ready)
-      return admin::decode_answer(bytes.get(), question);
-  }
-  return Error{"the node does not answer"};
 }
 
 void ScheduledBackups::report(bool is_running) {

@@ -12,6 +12,7 @@
 #include "actors/backup/backup_directory.h"
 #include "actors/operations/backups.h"
 #include "actors/process/background.h"
+#include "actors/state/blocking_ask.h"
 #include "actors/state/node_state.h"
 #include "mqtt/node/backup_schedule.h"
 
@@ -19,12 +20,9 @@ namespace skald::actors {
 
 class ScheduledBackups {
  public:
-  /// Sends an encoded question to the admin actor, which calls back with the encoded answer.
-  using Ask = std::function<void(std::string, std::function<void(std::string)>)>;
-
-  ScheduledBackups(NodeState& node, Ask ask);
+  ScheduledBackups(NodeState& node, BlockingAsk::Send send);
   /// Interrupts a running backup.
-  ~ScheduledBackups() { is_stopping_ = true; }
+  ~ScheduledBackups() { ask_.stop(); }
 
   /// Call about once a second. It starts no thread until the node has a schedule.
   void tick();
@@ -36,12 +34,10 @@ class ScheduledBackups {
   Status back_up(std::uint64_t now_s);
   Status note_origin(std::uint64_t now_s);
   void run_command(std::uint64_t backup_s);
-  Result<admin::Answer> ask_and_wait(const admin::Question& question) const;
   void report(bool is_running);
 
   NodeState& node_;
-  const Ask ask_;
-  std::atomic<bool> is_stopping_ = false;
+  BlockingAsk ask_;
   std::atomic<bool> is_busy_ = false;
   // Only the thread uses these.
   config::BackupOptions options_;

@@ -76,17 +76,18 @@ void BridgeActor::on_tick(evutil_socket_t, short, void* self) noexcept {
 void BridgeActor::tick() {
   if (!core_) return;
   const bridge::Settings& settings = core_->settings();
-  const std::string key =
-      inbox::inbox_prefix({std::string(config::tenant_of({.tenant = settings.options.tenant})),
-                           settings.local_client_id()});
+  const config::BridgeOptions& options = settings.options;
+  const std::string key = inbox::inbox_prefix(
+      {std::string(config::tenant_of({.tenant = options.tenant})), settings.local_client_id()});
   // mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
-  if (node_.runs(key)) {
+  if (!options.paused && options.lacks.empty() &&
+      node_.runs({setup::Kind::bridge, {}, options.name}, key)) {
     core_->start(now_ms());
     core_->set_acknowledged(streams_[Side::remote]->acknowledged(), now_ms());
     core_->tick(now_ms());
   } else {
     core_->stop();
-    core_->stand_by(runner_without_it(key), now_ms());
+    core_->stand_by(node_.stores_definitions() ? "" : runner_without_it(key), now_ms());
   }
   settle();
   report();

@@ -52,7 +52,7 @@ LoopActor::LoopActor(caf::actor_config& config, NodeState& node)
   node.stories[loop().index()] = broker_.stories();
 }
 
-caf::behavior LoopActor::make_behavior() {
+void LoopActor::open() {
   loop().set_client(this);
   ticker_.emplace(loop().base(), broker_.tick_period_ms(), [this] {
     enter();
@@ -68,6 +68,10 @@ caf::behavior LoopActor::make_behavior() {
     node_.network->listen(port_of_loop(static_cast<std::uint16_t>(channel)),
                           caf::actor_cast<caf::actor>(ctrl()));
   }
+}
+
+caf::behavior LoopActor::make_behavior() {
+  open();
   return {
       [this](const AcceptedSockets& accepted) { input([&] { accept(accepted); }); },
       [this](const RangeReplies& replies) {
@@ -102,6 +106,9 @@ caf::behavior LoopActor::make_behavior() {
       [this](const NewRules& rules) {
         input([&] { broker_.on_rules(rules.users, *rules.options); });
         return RulesTaken{};
+      },
+      [this](const Commanded& stored) {
+        broker_.file_edits().on_stored(stored.answer.is<admin::Done>());
       },
       [this](ReportWanted) { return report(); },
       [this](const PartWanted& wanted) { input([&] { query(wanted); }); },
@@ -236,6 +243,7 @@ void LoopActor::send_all(broker::Ready ready) {
     caf::anon_send(to, std::move(evicted));
   }
   for (const Notice& notice : ready.notices) log_notice(notice);
+  if (ready.file_outcome) node_.file_outcome.publish(ready.file_outcome);
   if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{});
   if (ready.watch_throttle && !evtimer_pending(throttle_event_, nullptr)) {
     const timeval period{0, inbox::InsertThrottle::kTickUs};
@@ -244,6 +252,10 @@ void LoopActor::send_all(broker::Ready ready) {
 }
 
 void LoopActor::ask_stores(broker::Ready& ready) {
+  if (!ready.records.empty()) {
+    send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+         RecordsWanted{std::move(ready.records), address(), {0, admin::Done{}}});
+  }
   if (!ready.retain.empty()) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::retain)],
          RangeRequests{std::move(ready.retain)});

@@ -50,6 +50,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   void closed() { node_.connections[loop().index()].fetch_sub(1, std::memory_order_relaxed); }
 
  private:
+  void open();
   void on_round() noexcept override;
   static void on_throttle(evutil_socket_t fd, short what, void* self) noexcept;
 
@@ -66,6 +67,13 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
     const auto list = node_.sinks_elsewhere.newest();
     return list ? *list : std::string();
   }
+  bool stores_definitions() const override { return node_.stores_definitions(); }
+  setup::FileRef file() const override {
+    const auto rules = node_.tenant_rules.newest();
+    return rules ? rules->file : nullptr;
+  }
+  bool has_file_outcome() const override { return node_.file_outcome.newest() != nullptr; }
+  std::set<NodeId> members() const override { return node_.author().members; }
   std::uint32_t nodes() const override { return node_.nodes; }
   std::uint64_t delay_us(NodeId node) const override;
   std::uint64_t silent_us(NodeId node) const override;

@@ -263,6 +263,20 @@ admin::Part LoopQueries::part(const admin::ListWaits& question, const std::strin
 }
 
 template <>
+admin::Part LoopQueries::part(const admin::CountBarred& question, const std::string& resume) {
+  const auto table = std::make_shared<records::Table>(*node_.records.newest());
+  for (std::size_t i = 0; i < std::min(question.roles.size(), question.rules.size()); ++i)
+    table->set(records::key_of(records::Kind::role, question.roles[i]), question.rules[i]);
+  const auth::DirectoryRef users = node_.tenant_rules.newest()->users->with(table);
+  admin::Count found;
+  std::string next = each(resume, [&](const broker::Connection& one) {
+    found.count += !one.closed && !one.peer().own && one.identity() &&
+                   users->why_barred(*one.identity(), one.client_id()) != nullptr;
+  });
+  return {found, std::move(next)};
+}
+
+template <>
 admin::Part LoopQueries::part(const admin::Kick& command, const std::string& resume) {
   const auth::Account* account = broker_.authority().directory().by_login(command.name);
   const std::string user = account == nullptr

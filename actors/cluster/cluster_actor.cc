@@ -110,8 +110,11 @@ void ClusterActor::close() {
 void ClusterActor::tick() {
   collect();
   usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
-  if (const auto rules = node_.tenant_rules.newer(rules_version_))
+  if (const auto rules = node_.tenant_rules.newer(rules_version_)) {
     cluster_.gossip().set(sink::kListGossipKey, sink::list_of(*rules->options));
+    lacks_ = setup::Runners::entry_of(*rules->options);
+  }
+  exchange_lacks();
   node_.problems->gossip_with(cluster_);
   if (node_.state().is_leaving) cluster_.leave();
   cluster_.tick();
@@ -205,6 +208,11 @@ void ClusterActor::command(const OperatorCommand& wanted) {
       return send(admin, Commanded{wanted.requester, admin::Refused{verdict.error().message}});
     if (!verdict->raises)
       return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
+    std::vector<NodeId> cores;
+    for (const landscape::KnownNode& one : cluster_.peers().members()) cores.push_back(one.node);
+    if (const Status same = node_.problems->check_same_definitions(cores);
+        !same && raise->to >= setup::kLevel)
+      return send(admin, Commanded{wanted.requester, admin::Refused{same.error().message}});
     return caf::send_as(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
   }
   cluster_.follow_removals();
@@ -294,6 +302,20 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
     if (one.failure && !one.failure->empty()) node_.balancers.answered(one.name, *one.failure);
     if (is_on) send(one.actor, ViewChanged{view});
   }
+}
+
+void ClusterActor::exchange_lacks() {
+  const NodeId self = cluster_.self().node;
+  const bool serves =
+      node_.state().has_loops() && node_.options.node.role == config::NodeRole::core;
+  const auto runners = std::make_shared<setup::Runners>();
+  const auto others = cluster_.states().live_entries(setup::Runners::kGossipKey);
+  runners->entries = {others.begin(), others.end()};
+  cluster_.gossip().set(setup::Runners::kGossipKey, runners->entries[self] = serves ? lacks_ : "");
+  node_.runners.publish(runners);
+  const auto members = std::make_shared<std::set<NodeId>>(std::set{self});
+  for (const landscape::KnownNode& one : cluster_.peers().members()) members->insert(one.node);
+  node_.members.publish(members);
 }
 
 /// Gossips the names of this node's bridges. That lets each node notice if one of its bridges is

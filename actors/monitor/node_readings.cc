@@ -45,6 +45,15 @@ problem::Readings NodeReadings::take() {
                         .expiries = node_.expiries.all()};
   now.has_lease = now.state.has_loops() && node_.has_lease();
   if (now.state.has_loops()) now.role_warnings = role_warnings(now.records);
+  now.stores_definitions = node_.stores_definitions();
+  if (const auto outcome = node_.file_outcome.newest()) {
+    for (const auto& one : outcome->conflicts) now.conflicts[one.title] = one.detail;
+  }
+  if (const auto runners = node_.runners.newest(); now.has_lease) {
+    for (const auto& [id, why] : setup::lacking_in(*node_.tenant_rules.newest()->options)) {
+      if (!runners || !runners->first_able(id)) now.unrunnable[id.title()] = why;
+    }
+  }
   if (const auto backups = node_.backups.newest()) {
     now.backup_error = backups->error;
     now.backup_due_ms = backups->next_ms;

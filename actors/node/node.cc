@@ -43,7 +43,6 @@
 #include "config/changes.h"
 #include "config/file.h"
 #include "config/keys.h"
-#include "config/sinks.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
@@ -51,7 +50,6 @@
 #include "mqtt/journal/buffer.h"
 #include "mqtt/node/lifecycle.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/queue/names.h"
 #include "mqtt/tenant/free_disk.h"
 
 namespace skald::actors {
@@ -214,7 +212,11 @@ class Node {
   /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
     caf::anon_send(state_.route_keeper, Tick{});
-    rules_.look();
+    if (rules_.look()) {
+      rules_.await_queues_of_sinks();
+      run_sinks_and_bridges();
+    }
+    state_.revision_in_force = rules_.revision();
     certificates_.look();
     while (core_.take_mail({})) {
     }
@@ -239,7 +241,8 @@ class Node {
     auto config = read();
     if (!config) return config.error();
     watched_.watch(state_.options, config->options);
-    if (const Status kept = config::check_sink_filters(rules_.options(), config->options); !kept)
+    if (const Status kept = config::check_sink_filters(rules_.file(), config->options);
+        !kept && !state_.stores_definitions())
       return kept.error();
     auto users = load_users(config->options);
     if (!users) return users.error();
@@ -249,42 +252,23 @@ class Node {
     log_waiting_for_restart(state_.options, config->options);
     ReloadStatus::Outcome outcome{
         digests_of(*config), {}, config::waiting_for_restart(state_.options, config->options)};
-    const NewRules rules{std::move(*users),
-                         std::make_shared<const config::Options>(std::move(config->options))};
-    set_log_level(rules.options->log.level);
-    log_warnings(rules.users->warnings());
-    core_.send(monitor_, rules);
-    rules_.set(rules.users, rules.options);
-    bridges_.set(*rules.options, state_.acceptor);
-    await_queues_of_sinks(*rules.options);
-    sinks_.set(*rules.options, sink_host());
-    spdlog::info("reload: {} users, {} tenants in files", rules.users->size(),
-                 rules.options->tenants.size());
+    set_log_level(config->options.log.level);
+    log_warnings((*users)->warnings());
+    rules_.set(*users, std::move(config->options));
+    core_.send(monitor_, rules_.configured());
+    outcome.skipped = rules_.await_edits();
+    rules_.await_queues_of_sinks();
+    run_sinks_and_bridges();
+    spdlog::info("reload: {} users, {} tenants in files", (*users)->size(),
+                 rules_.file().tenants.size());
     // Use the startup options, because a reload does not change listeners.
-    log_who_is_let_in(*rules.users->with(state_.records.newest()), state_.options);
+    log_who_is_let_in(*(*users)->with(state_.records.newest()), state_.options);
     return outcome;
   }
 
-  /// Waits until the sinks' queues are declared, so that a publish right after a reload reaches the
-  /// new sinks.
-  void await_queues_of_sinks(const config::Options& options) {
-    const std::uint64_t until_us = Clock::cluster_us() + timing::kGatherUs;
-    dispatch::ReceiverTries tries;
-    std::uint64_t version = 0;
-    for (const config::SinkOptions& sink : options.sinks) {
-      const config::QueueOptions wanted = config::queue_of(sink);
-      const auto is_declared = [&] {
-        state_.receivers.refresh(tries, version);
-        return tries.routes.find(config::tenant_of(wanted), queue::alias_of(wanted.name)) !=
-               nullptr;
-      };
-      while (!is_declared() && Clock::cluster_us() < until_us)
-        core_.take_mail(std::chrono::milliseconds(20));
-      if (!is_declared())
-        spdlog::warn(
-            "sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
-            sink.name);
-    }
+  void run_sinks_and_bridges() {
+    bridges_.set(rules_.options(), state_.acceptor);
+    sinks_.set(rules_.options(), sink_host());
   }
 
   Status await_service() {
@@ -557,7 +541,7 @@ class Node {
 
   Status open_listeners() {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
-      if (Status renewed = certificates_.renew(rules_.options()); !renewed) return renewed;
+      if (Status renewed = certificates_.renew(rules_.file()); !renewed) return renewed;
       auto sockets = state_.listeners.open();
       if (!sockets) return sockets.error();
       sockets_ = std::move(*sockets);
@@ -572,6 +556,11 @@ class Node {
     state_.answered_us = Clock::monotonic_us();
     if (!monitor_) start_monitor();
     state_.waits_for.set({});
+    // New loops have the startup users and limits. Only now, with the lease, are the records
+    // current.
+    rules_.take_records();
+    rules_.tell();
+    run_sinks_and_bridges();
     for (auto& loop : loops_) loop->start();
     log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), state_.options);
     lifecycle_->serves();
@@ -597,20 +586,18 @@ class Node {
       state_.loop_actors[i] = spawn_pinned<LoopActor>(*loops.back(), state_);
       core_.watch(state_.loop_actors[i]);
     }
-    // New loops start with the startup users and limits. If those may have changed since, send the
-    // current ones before any client connects.
-    if (rules_.take_limits() || !loops_.empty()) rules_.tell();
     state_.acceptor = spawn_pinned<Acceptor>(*loops.front(), state_, std::move(sockets));
     core_.watch(state_.acceptor);
     loops_ = std::move(loops);
-    bridges_.set(rules_.options(), state_.acceptor);
-    sinks_.set(rules_.options(), sink_host());
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
   }
 
   /// Returns the interface through which sinks use this node.
   SinkHost sink_host() {
-    return {&state_.sinks, [this](std::string_view key) { return state_.runs(key); },
+    return {&state_.sinks,
+            [this](const std::string& name, std::string_view key) {
+              return state_.runs({setup::Kind::sink, {}, name}, key);
+            },
             [acceptor = state_.acceptor](int fd, auth::IdentityRef identity) {
               caf::anon_send(acceptor, OwnClient{fd, std::move(identity)});
             }};

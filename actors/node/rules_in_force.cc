@@ -6,6 +6,9 @@
 #include <utility>
 
 #include "actors/node/config_warnings.h"
+#include "config/sinks.h"
+#include "kv/timing.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
 
 namespace skald::actors {
@@ -13,31 +16,74 @@ namespace skald::actors {
 namespace {
 
 constexpr std::chrono::seconds kGrace{10};
+constexpr std::chrono::milliseconds kPoll{5};
 
 }  // namespace
 
 void RulesInForce::begin() {
   users_ = node_.users;
-  options_ = std::make_shared<const config::Options>(node_.options);
+  file_ = std::make_shared<const setup::File>(node_.options, *users_);
+  publish(true);
   node_.usage.set_limits(*options_);
-  publish();
 }
 
-void RulesInForce::set(auth::DirectoryRef users, std::shared_ptr<const config::Options> options) {
+void RulesInForce::set(auth::DirectoryRef users, config::Options options) {
   users_ = std::move(users);
-  options_ = std::move(options);
-  publish();
+  options.node.role = node_.options.node.role;  // that needs a restart
+  file_ = std::make_shared<const setup::File>(std::move(options), *users_);
+  publish(true);
   apply();
 }
 
-bool RulesInForce::take_limits() {
-  const records::TableRef table = node_.records.newer(version_);
-  if (!table) return false;
+std::string RulesInForce::await_edits() {
+  if (!node_.stores_definitions())
+    return file().roles.empty() ? "" : "\n[[role]] needs `skald ctl level 3`";
+  const auto before = node_.file_outcome.newest();
+  if (before && before->file != file_ && before->file->definitions == file_->definitions &&
+      before->conflicts.empty() && !node_.has_lease())
+    return {};
+  for (const std::uint64_t until_us = Clock::cluster_us() + timing::kAwaitCommitsUs;
+       Clock::cluster_us() < until_us; core_.take_mail(kPoll)) {
+    const auto outcome = node_.file_outcome.newest();
+    if (!outcome || outcome->file != file_) continue;
+    std::string lines;
+    for (const auto& one : outcome->conflicts) {
+      if (one.is_new) lines += "\n" + one.title + ": " + one.detail;
+    }
+    return lines;
+  }
+  return "\nthe definitions, which follow when the cluster can store them";
+}
+
+void RulesInForce::await_queues_of_sinks() {
+  const std::uint64_t until_us = Clock::cluster_us() + timing::kGatherUs;
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  for (const config::SinkOptions& sink : options_->sinks) {
+    const config::QueueOptions wanted = config::queue_of(sink);
+    const auto is_declared = [&] {
+      node_.receivers.refresh(tries, version);
+      return tries.routes.find(config::tenant_of(wanted), queue::alias_of(wanted.name)) != nullptr;
+    };
+    while (!is_declared() && Clock::cluster_us() < until_us) core_.take_mail(kPoll);
+    if (!is_declared())
+      spdlog::warn(
+          "sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
+          sink.name);
+  }
+}
+
+bool RulesInForce::take_records() {
+  const records::TableRef table = node_.records.newest();
+  const std::pair now(records::revision_of(*table), node_.stores_definitions());
+  if (now == std::pair(revision_, stores_definitions_)) return false;
+  std::tie(revision_, stores_definitions_) = now;
+  const bool has_changed = publish(false);
   if (records::has_had_users(*table) && !std::exchange(has_stored_users_, true)) {
     log_who_is_let_in(*users_->with(table), node_.options);
   }
   tenant::Changes newer = tenant::changes_in(table->all(records::Kind::limit));
-  if (newer == changes_) return false;
+  if (newer == changes_) return has_changed;
   changes_ = std::move(newer);
   spdlog::warn(
       "limits of tenants that differ from the configuration, because operators have "
@@ -46,13 +92,32 @@ bool RulesInForce::take_limits() {
   return true;
 }
 
-void RulesInForce::look() {
-  if (take_limits()) apply();
+bool RulesInForce::look() {
+  const bool has_changed = take_records();
+  if (has_changed) apply();
   if (!node_.expiry_limits.newest()) publish_expiry_limits();
+  log_conflicts();
+  return has_changed;
 }
 
-void RulesInForce::publish() {
-  node_.tenant_rules.publish(std::make_shared<const TenantRules>(TenantRules{users_, options_}));
+void RulesInForce::log_conflicts() {
+  const auto outcome = node_.file_outcome.newest();
+  if (!outcome || outcome->conflicts == logged_) return;
+  for (const auto& one : outcome->conflicts) {
+    if (std::ranges::count(logged_, one) == 0) spdlog::warn("{}: {}", one.title, one.detail);
+  }
+  logged_ = outcome->conflicts;
+}
+
+/// Returns false if the options are as before.
+bool RulesInForce::publish(bool has_new_file) {
+  const records::TableRef table = node_.stores_definitions() ? node_.records.newest() : nullptr;
+  config::Options options = setup::in_force(*file_, table.get(), node_.author());
+  if (!has_new_file && options == *options_) return false;
+  options_ = std::make_shared<const config::Options>(std::move(options));
+  node_.tenant_rules.publish(
+      std::make_shared<const TenantRules>(TenantRules{users_, options_, file_}));
+  return true;
 }
 
 void RulesInForce::publish_expiry_limits() {

@@ -112,7 +112,10 @@ Tenants list_tenants(const AccountPage& question, const Accounts& accounts) {
                       state != auth::kTenantEnabled, auth::awaits_purge(state)};
   });
   page.add({std::string(auth::kDefaultTenant), "file"});
-  for (const config::TenantOptions& one : accounts.files.tenants) page.add({one.name, "file"});
+  for (const config::TenantOptions& one : accounts.files.tenants) {
+    if (one.is_of_file || accounts.users.tenant_state(one.name).empty())
+      page.add({one.name, "file"});
+  }
   for (const std::string& name : accounts.users.tenants_of_files()) page.add({name, "file"});
   return page.take<Tenants>();
 }

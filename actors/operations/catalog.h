@@ -27,6 +27,7 @@ void each_task(auto visit) {
   visit(kUsersTask);
   visit(kTenantsTask);
   visit(kIntegrationsTask);
+  visit(kSetUpTask);
   visit(kMaintenanceTask);
   visit(kRangesTask);
   visit(kDebuggingTask);

@@ -94,6 +94,10 @@ Parameter limit_parameter(std::uint64_t& limit) {
   return {"limit", &limit, "--limit", "rows to show, up to 1000", !kRequired, {}, {1, 1000}};
 }
 
+Parameter yes_parameter(bool& yes) {
+  return {"yes", &yes, "--yes", "also if it erases messages or closes clients"};
+}
+
 const std::vector<Descriptor>& descriptors() {
   static const std::vector<Descriptor> kAll = [] {
     std::vector<Descriptor> all;

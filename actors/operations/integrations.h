@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "actors/operations/operation.h"
+#include "actors/operations/set_up.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
@@ -27,7 +28,8 @@ struct BridgeInfo {
   std::vector<std::string> troubles;
   std::string
       remote_text{};  ///< the last Reason String with which the other broker ended a connection
-  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles, remote_text)
+  bool paused = false;
+  SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles, remote_text, paused)
 };
 
 struct Bridges {
@@ -51,7 +53,10 @@ struct ListBridges {
     Rows rows = {{"BRIDGE", "NODE", "UP", "CONNECTS", "SENT", "RECEIVED", "DROPPED", "TROUBLE"}};
     std::string notes;
     for (const BridgeInfo& one : answer.bridges) {
-      rows.push_back({one.name, name_of(status, one.node), one.up ? "yes" : "no",
+      rows.push_back({one.name, name_of(status, one.node),
+                      one.up       ? "yes"
+                      : one.paused ? "paused"
+                                   : "no",
                       std::to_string(one.connects), std::to_string(one.sent),
                       std::to_string(one.received), std::to_string(one.dropped),
                       or_dash(one.troubles.empty() ? "" : one.troubles.front())});
@@ -69,8 +74,8 @@ struct SinkInfo {
   std::string tenant{};
   std::string type{};
   NodeId node{};  ///< the node that runs the sink; 0: none
-  /// "running", "lagging", "failing", "starting", "standby", or "removed" (only the sink's queue is
-  /// left).
+  /// "running", "lagging", "failing", "starting", "standby", "paused", or "removed" (only the
+  /// sink's queue is left).
   std::string state{};
   std::string last_error{};
   std::uint64_t last_error_ms = 0;  ///< since 1970
@@ -131,12 +136,11 @@ struct ListSinks {
                       std::to_string(one.delivered), std::to_string(one.dead_letters),
                       std::to_string(one.without_rows + one.without_fields)});
       if (one.state == "removed") {
-        notes +=
-            one.name +
-            ": no node has this sink, but its queue goes on filling; `undeclare sink:" + one.name +
-            "` deletes it\n";
+        notes += one.name +
+                 ": no node has this sink, but its queue keeps its messages; `undeclare sink:" +
+                 one.name + "` deletes it\n";
       } else if (one.state == "standby") {
-        notes += one.name + ": no node runs it; give all nodes the same [[sink]]\n";
+        notes += one.name + ": no node runs it; `problems` tells why\n";
       } else if (!one.last_error.empty()) {
         notes += one.name + ": last error, " + time_text(one.last_error_ms) +
                  " UTC: " + with_remote_text(one.last_error, one.remote_text) + "\n";
@@ -171,10 +175,12 @@ struct SinkCommand {
   std::string topic;
   std::string payload;
   bool hex = false;
+  std::string select{};
 
   Parameters parameters() {
-    return {{"action", &action, "action", "test or skip"},
-            {"name", &name, "name", "name of the sink", kRequired},
+    return {{"action", &action, "", "test or skip"},
+            {"name", &name, "[name]", "name of the sink; not needed with `select`"},
+            {"select", &select, "--select", "try this SQL in place of its own"},
             {"topic", &topic, "--topic", "show what a message with this topic would become"},
             {"payload", &payload, "--payload", "the payload of that message"},
             {"hex", &hex, "--hex", "the payload is given in hexadecimal digits"}};
@@ -182,6 +188,8 @@ struct SinkCommand {
   Status check() const {
     if (action != "test" && action != "skip")
       return Error{"the actions are `sink test NAME` and `sink skip NAME`"};
+    if (name.empty() && select.empty()) return Error{"name a sink, or give `select`"};
+    if (topic.empty() && !select.empty()) return Error{"`select` needs a topic"};
     if (topic.empty() && (hex || !payload.empty())) return Error{"a payload needs a topic"};
     if (action == "skip" && !topic.empty()) return Error{"`sink skip` takes no topic"};
     return {};
@@ -200,7 +208,12 @@ struct SkipBlockingMessage {
   Parameters parameters() { return {{"name", &name}}; }
 };
 
-inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage> kIntegrationsTask{
-    "Bridges and sinks"};
+inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage,
+                      EditSink<EditDefinition::add>, EditSink<EditDefinition::set>,
+                      EditSink<EditDefinition::pause>, EditSink<EditDefinition::resume>,
+                      EditSink<EditDefinition::remove>, EditBridge<EditDefinition::add>,
+                      EditBridge<EditDefinition::set>, EditBridge<EditDefinition::pause>,
+                      EditBridge<EditDefinition::resume>, EditBridge<EditDefinition::remove>>
+    kIntegrationsTask{"Bridges and sinks"};
 
 }  // namespace skald::admin

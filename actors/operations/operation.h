@@ -39,8 +39,8 @@ struct UserProperty;
 struct Parameter {
   const char* name;  ///< used in the HTTP API and between nodes
   std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*, std::vector<Message>*,
-               std::vector<UserProperty>*>
-      value;
+               std::vector<UserProperty>*, std::vector<std::string>*>
+      value{};
   /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
   /// Empty: not on the command line.
   std::string_view word{};
@@ -60,6 +60,8 @@ inline constexpr bool kRequired = true;
 /// Parameters that several questions have.
 Parameter tenant_parameter(std::string& tenant, std::string_view word = "--tenant");
 Parameter limit_parameter(std::uint64_t& limit);
+/// See Refused::kNeedsYes.
+Parameter yes_parameter(bool& yes);
 
 /// The actors that answer a question.
 struct Handler {
@@ -70,6 +72,7 @@ struct Handler {
     first_loop,  ///< the first loop, in LoopQueries::execute()
     parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
     records,     ///< the functions of accounts.h; the dist store commits their changes
+    set_up,      ///< SetUpCommands
     stream,      ///< the monitor, for as long as an HTTP client listens
   };
   /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the

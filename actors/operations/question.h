@@ -71,6 +71,8 @@ struct Refused {
   /// A prefix of `reason` which marks a real refusal. It is needed for commands that go to many
   /// actors, because actors that are not responsible for the command answer Refused, too.
   static constexpr const char* kNotDone = "not done: ";
+  /// The end of a `reason` that tells what would be lost. The parameter `yes` overrides it.
+  static constexpr const char* kNeedsYes = "nothing is done without --yes";
 
   std::string reason;
   SKALD_RECORD(reason)

@@ -312,26 +312,25 @@ struct DeclareQueue {
   std::uint64_t prefetch = 0;
 
   Parameters parameters() {
-    return {
-        tenant_parameter(tenant),
-        {"name", &name, "name", "workers subscribe to $share/NAME/FILTER", kRequired},
-        {"filter", &filter, "[filter]",
-         "topic filter, which cannot be changed; a new queue without one takes dead letters only"},
-        {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
-        {"max_bytes", &max_bytes, "--max-bytes", "size at which it is full, up to 8 GiB"},
-        {"max_age_s", &max_age_s, "--max-age-s", "older messages are dropped; 0: no limit"},
-        {"when_full", &when_full, "--when-full", "refuse, drop_newest or drop_oldest", !kRequired,
-         "refuse"},
-        {"max_deliveries", &max_deliveries, "--max-deliveries",
-         "give up on a message after this many failed deliveries; 0: no limit"},
-        {"dead_letters", &dead_letters, "--dead-letters",
-         "declared queue that receives the messages that are given up"},
-        {"retry_delay_s", &retry_delay_s, "--retry-delay-s",
-         "pause after a failed delivery, which doubles each time; 0: none"},
-        {"ack_timeout_s", &ack_timeout_s, "--ack-timeout-s",
-         "disconnect a worker that does not acknowledge for this long; 0: no limit"},
-        {"prefetch", &prefetch, "--prefetch",
-         "most messages that one worker holds; 0: its window"}};
+    return {tenant_parameter(tenant),
+            {"name", &name, "name", "workers subscribe to $share/NAME/FILTER", kRequired},
+            {"filter", &filter, "[filter]",
+             "topic filter; a new queue without one takes dead letters only"},
+            {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
+            {"max_bytes", &max_bytes, "--max-bytes", "size at which it is full, up to 8 GiB"},
+            {"max_age_s", &max_age_s, "--max-age-s", "older messages are dropped; 0: no limit"},
+            {"when_full", &when_full, "--when-full", "refuse, drop_newest or drop_oldest",
+             !kRequired, "refuse"},
+            {"max_deliveries", &max_deliveries, "--max-deliveries",
+             "give up on a message after this many failed deliveries; 0: no limit"},
+            {"dead_letters", &dead_letters, "--dead-letters",
+             "declared queue that receives the messages that are given up"},
+            {"retry_delay_s", &retry_delay_s, "--retry-delay-s",
+             "pause after a failed delivery, which doubles each time; 0: none"},
+            {"ack_timeout_s", &ack_timeout_s, "--ack-timeout-s",
+             "disconnect a worker that does not acknowledge for this long; 0: no limit"},
+            {"prefetch", &prefetch, "--prefetch",
+             "most messages that one worker holds; 0: its window"}};
   }
   Status check() const {
     if (std::ranges::count(config::kWhenFull, when_full) == 0) {
@@ -346,8 +345,23 @@ struct DeclareQueue {
   }
 };
 
-/// Requires: prepare() has accepted `declare`.
-inline config::QueueOptions options_of(const DeclareQueue& declare) {
+inline DeclareQueue declaration_of(const config::QueueOptions& one) {
+  return {one.tenant,
+          one.name,
+          one.filter,
+          one.ordered,
+          one.max_bytes,
+          one.max_age_s,
+          std::string(config::kWhenFull[static_cast<std::size_t>(one.when_full)]),
+          one.max_deliveries,
+          one.dead_letters,
+          one.retry_delay_s,
+          one.ack_timeout_s,
+          one.prefetch};
+}
+
+/// `declare` is a QueueInfo, or a DeclareQueue that prepare() has accepted.
+config::QueueOptions options_of(const auto& declare) {
   const auto when_full =
       std::ranges::find(config::kWhenFull, declare.when_full) - config::kWhenFull;
   return {.name = declare.name,

@@ -139,17 +139,17 @@ void Socket::add(int fd) {
 void Socket::read(Connection& connection) {
   evbuffer* input = bufferevent_get_input(connection.events);
   if (connection.asked) return close(connection.number);  // no input may follow the question
-  std::string bytes(evbuffer_get_length(input), '\0');
-  evbuffer_copyout(input, bytes.data(), bytes.size());
-  Reader in(bytes);
-  const std::uint32_t length = in.be32();
-  if (!in.ok()) return;
-  if (length > kQuestionMax || in.rest().size() > length) return close(connection.number);
-  if (in.rest().size() < length) return;
-  evbuffer_drain(input, bytes.size());
+  std::string bytes(kLengthBytes, '\0');
+  if (evbuffer_copyout(input, bytes.data(), bytes.size()) < std::ssize(bytes)) return;
+  const std::size_t length = Reader(bytes).be32(), has = evbuffer_get_length(input) - kLengthBytes;
+  if (length > kQuestionMax || has > length) return close(connection.number);
+  if (has < length) return;
+  evbuffer_drain(input, kLengthBytes);
+  bytes.resize(length);
+  evbuffer_remove(input, bytes.data(), length);
   connection.asked = true;
   ++counters_.questions;
-  asked_(connection.number, std::string(in.rest()));
+  asked_(connection.number, bytes);
 }
 
 void Socket::answer(std::uint64_t requester, const std::string& bytes) {

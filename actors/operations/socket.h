@@ -39,7 +39,7 @@ struct SocketCounters {
 class Socket {
  public:
   static constexpr std::size_t kConnectionsMax = 16;
-  static constexpr std::size_t kQuestionMax = 128 << 10;
+  static constexpr std::size_t kQuestionMax = 2 << 20;
   static constexpr timeval kTimeout{60, 0};
 
   /// Called with each question. The owner replies by calling answer(), now or later.

@@ -19,10 +19,6 @@ void change_tenant(std::string_view name, NodeSummary& summary, TenantsBefore& b
 
 }  // namespace
 
-void add(session::Counters& to, const session::Counters& more) { add_fields(to, more); }
-void add(inbox::Usage& to, const inbox::Usage& more) { add_fields(to, more); }
-void add(queue::Usage& to, const queue::Usage& more) { add_fields(to, more); }
-
 admin::QueueCounts counts_of(const queue::Counters& counters) {
   return {.appended = counters.appended,
           .settled = counters.settled,

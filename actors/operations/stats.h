@@ -116,9 +116,6 @@ struct NodeSummary {
   QueuesReport queues;
 };
 
-void add(session::Counters& to, const session::Counters& more);
-void add(inbox::Usage& to, const inbox::Usage& more);
-void add(queue::Usage& to, const queue::Usage& more);
 /// The counters of queues, under the names that operators see.
 admin::QueueCounts counts_of(const queue::Counters& counters);
 admin::QueueDrops drops_of(const queue::Counters& counters);

@@ -6,6 +6,7 @@
 
 #include "actors/operations/json.h"
 #include "actors/operations/views.h"
+#include "config/base/units.h"
 #include "config/streams.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
@@ -131,7 +132,7 @@ Parameters AddStream::parameters() {
   Parameters all = OneStream::parameters();
   all.insert(
       all.end(),
-      {{"filter", &filter, "filter", "topic filter, which cannot be changed", kRequired},
+      {{"filter", &filter, "filter", "the topics that it keeps", kRequired},
        {"max_bytes", &max_bytes, "--max-bytes", kMaxBytesHelp},
        {"max_age_s", &max_age_s, "--max-age-s", kMaxAgeHelp},
        {"replay_rate", &replay_rate, "--replay-rate", kRateHelp},
@@ -163,12 +164,13 @@ Parameters SetStream::parameters() {
   Parameters all = OneStream::parameters();
   all.insert(all.end(), {{"max_bytes", &max_bytes, "--max-bytes", kMaxBytesHelp},
                          {"max_age_s", &max_age_s, "--max-age-s", kMaxAgeHelp},
-                         {"replay_rate", &replay_rate, "--replay-rate", kRateHelp}});
+                         {"replay_rate", &replay_rate, "--replay-rate", kRateHelp},
+                         {"filter", &filter, "--filter", "the topics that it keeps from now on"}});
   return all;
 }
 
 Result<stream::Change> SetStream::change() const {
-  stream::Change change;
+  stream::Change change{.filter = filter};
   std::string wrong;
   const auto take = [&wrong](const char* key, const std::string& text, auto& number) {
     if (text.empty()) return;
@@ -179,9 +181,11 @@ Result<stream::Change> SetStream::change() const {
   take("max_bytes", max_bytes, change.max_bytes);
   take("max_age_s", max_age_s, change.max_age_s);
   take("replay_rate", replay_rate, change.replay_rate);
-  if (!wrong.empty()) return Error{wrong + " must be a number, and not too large"};
-  if (!change.max_bytes && !change.max_age_s && !change.replay_rate)
-    return Error{"name at least one of max_bytes, max_age_s and replay_rate"};
+  if (!wrong.empty())
+    return Error{wrong + " must be a number, and not too large" +
+                 hint_of_units(unit_in_name(wrong))};
+  if (!change.max_bytes && !change.max_age_s && !change.replay_rate && filter.empty())
+    return Error{"name at least one of filter, max_bytes, max_age_s and replay_rate"};
   config::StreamOptions trial{.name = name, .filter = "#"};
   trial.max_bytes = change.max_bytes.value_or(trial.max_bytes);
   trial.replay_rate = change.replay_rate.value_or(0);

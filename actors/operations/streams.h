@@ -117,12 +117,13 @@ struct AddStream : OneStream {
 
 struct SetStream : OneStream {
   static constexpr OperationInfo kInfo =
-      info("stream-set", "change the limits of a stream; omitted ones stay");
+      info("stream-set", "change the filter or limits of a stream; omitted ones stay");
 
-  // Numbers; empty: unchanged.
+  // Empty: unchanged.
   std::string max_bytes;
   std::string max_age_s;
   std::string replay_rate;
+  std::string filter{};
 
   Parameters parameters();
   Status check() const { return change() ? Status() : change().error(); }

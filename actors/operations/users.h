@@ -229,13 +229,15 @@ struct SetRole {
 
   std::string name;
   std::string rules;
+  bool yes = false;
 
   Parameters parameters() {
     return {{"name", &name, "name", "its name", kRequired},
             {"rules", &rules, "rules",
              "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
              "stand for user and client id",
-             kRequired}};
+             kRequired},
+            yes_parameter(yes)};
   }
 };
 

@@ -138,7 +138,8 @@ std::shared_ptr<const std::map<std::string, std::string>> digests_of(const confi
     }
   }
   for (const config::Key& key : config::keys()) {
-    const bool is_own = key.section == "log" || key.section == "backup";
+    const bool is_own =
+        key.section == "log" || key.section == "backup" || key.section == config::kSecretSection;
     if (key.needs != config::Needs::reload || is_own || names_a_file(key)) continue;
     const std::size_t tables = config::count_of(options, key.section);
     for (std::size_t i = 0; i < tables; ++i) {
@@ -151,7 +152,7 @@ std::shared_ptr<const std::map<std::string, std::string>> digests_of(const confi
   }
   std::set<std::pair<std::string, std::string>> contents;
   for (const auto& [key, path] : files_named_in(options)) {
-    const bool is_own = key == "certificate_file" || key == "key_file";
+    const bool is_own = key == "certificate_file" || key == "key_file" || key == "value_file";
     if (is_own || stamp_of_file(path) == FileStamp{}) continue;
     if (const auto text = config::read_account_file(path))
       contents.emplace(key, short_digest(*text));

@@ -186,7 +186,13 @@ class PostgresqlTarget final : public Target {
     PQconninfoFree(parsed);
     // Order matters: the URL is passed as "dbname", and overrides the keys listed before it. libpq
     // ignores empty values.
-    const char* const keys[] = {"application_name",
+    // The password and the certificate that libpq would find in the environment and the home
+    // directory are only for the hosts of the node's own file.
+    const char* const none = o.is_of_file ? "" : "/nonexistent";
+    const char* const keys[] = {"password",
+                                "sslcert",
+                                "gssencmode",
+                                "application_name",
                                 "target_session_attrs",
                                 "sslmode",
                                 "dbname",
@@ -200,7 +206,10 @@ class PostgresqlTarget final : public Target {
                                 "hostaddr",
                                 "port",
                                 nullptr};
-    const char* const values[] = {"skald",
+    const char* const values[] = {none,
+                                  none,
+                                  o.is_of_file ? "" : "disable",
+                                  "skald",
                                   "read-write",
                                   o.ca_file.empty() ? "" : "verify-full",
                                   o.url.c_str(),

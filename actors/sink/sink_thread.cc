@@ -46,6 +46,7 @@ void SinkThread::start() {
 }
 
 bool SinkThread::has(const config::SinkOptions& options) const {
+  if (!options.lacks.empty()) return options == options_;
   const Result<config::SinkOptions> whole = with_secrets(options);
   return whole && with_secrets_ && *whole == *with_secrets_;
 }
@@ -140,7 +141,8 @@ void SinkThread::send(const sink::Batch& batch) {
 
 bool SinkThread::runs_here() {
   const std::lock_guard lock(mutex_);
-  return host_ && host_->runs_here(queue_key_);
+  return host_ && !options_.paused && options_.lacks.empty() &&
+         host_->runs_here(options_.name, queue_key_);
 }
 
 std::string SinkThread::take_skip() {
@@ -149,6 +151,7 @@ std::string SinkThread::take_skip() {
 }
 
 void SinkThread::report() {
+  const bool is_here = runs_here();
   const std::lock_guard lock(mutex_);
   if (!host_) return;
   for (const Notice& notice : core_.take_notices())
@@ -160,7 +163,9 @@ void SinkThread::report() {
       {.name = options_.name,
        .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),
        .type = std::string(config::kSinkTypes[static_cast<std::size_t>(options_.type)]),
-       .state = host_->runs_here(queue_key_) ? core_.state() : "standby",
+       .state = is_here           ? core_.state()
+                : options_.paused ? "paused"
+                                  : "standby",
        .last_error = stats.last_error,
        .last_error_ms =
            stats.last_error_ms == 0 ? 0 : stats.last_error_ms - boot_ms_ + Clock::boot_ms(),

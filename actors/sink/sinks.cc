@@ -37,13 +37,16 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
 Result<std::string> test_sink(const config::Options& options, const admin::SinkCommand& command) {
   const std::string& name = command.name;
   const auto found = std::ranges::find(options.sinks, name, &config::SinkOptions::name);
-  if (found == options.sinks.end())
+  if (found == options.sinks.end() && !name.empty())
     return Error{"this node has no sink " + config::quoted(name) + "; `sinks` lists them"};
   if (!command.topic.empty()) {
     const std::optional<std::string> payload =
         command.hex ? sink::from_hex(command.payload) : command.payload;
     if (!payload) return Error{"with --hex, the payload must be pairs of hexadecimal digits"};
-    return sink::preview(*found, command.topic, *payload, Clock::wall_ms());
+    config::SinkOptions trial =
+        name.empty() ? config::SinkOptions{.filter = command.topic} : *found;
+    if (!command.select.empty()) trial.select = command.select;
+    return sink::preview(trial, command.topic, *payload, Clock::wall_ms());
   }
   config::SinkOptions brief = *found;
   brief.timeout_ms = std::min(brief.timeout_ms, 4000U);

@@ -21,7 +21,7 @@ class SinkThread;
 struct SinkHost {
   SinkStatus* status = nullptr;
   /// True if this node runs the sink whose queue is at `key` of the inbox store.
-  std::function<bool(std::string_view key)> runs_here;
+  std::function<bool(const std::string& name, std::string_view key)> runs_here;
   /// Hands the socket to the node, which serves it as an MQTT connection of an own client.
   std::function<void(int fd, auth::IdentityRef identity)> serve;
 };

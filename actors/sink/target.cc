@@ -26,6 +26,7 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
     all.push_back(auth::base64(options.user + ":" + options.password, false));
   if (const std::size_t at = url.find('@'); at != url.npos)
     all.push_back(auth::base64(url.substr(0, at), false));
+  if (options.type == config::SinkType::http) all.emplace_back(config::path_of_url(options.url));
   std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
   for (std::string one; std::getline(query, one, '&');) {
     const std::string value = one.substr(one.find('=') + 1);
@@ -61,6 +62,7 @@ void clean_up(std::string& text, const config::SinkOptions& options) {
 }  // namespace
 
 Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
+  if (!options.lacks.empty()) return Error{options.lacks};
   std::string headers;
   for (const auto& [path, text] : {std::pair(&options.password_file, &options.password),
                                    {&options.signing_secret_file, &options.signing_secret},

@@ -242,13 +242,14 @@ struct Commanded {
   std::uint64_t requester = 0;
   admin::Answer answer;
 };
-/// Admin or cluster -> dist store: commit an operator's changes to the records. Once they are in
-/// effect on all nodes, the store sends the answer `done` to `admin`. On failure it sends a
-/// refusal.
+/// Admin, cluster or first loop -> dist store: commit an operator's changes to the records. Once
+/// they are in effect on all nodes, the store sends the answer `done` to `admin`. On failure it
+/// sends a refusal.
 struct RecordsWanted {
   records::Changes changes;
   caf::actor_addr admin;
   Commanded done;
+  std::function<void(const Status&)> then{};  // in place of both, for a thread that is no actor
 };
 /// Admin -> loop actors, stores, itself: asks for a part of the answer to an operator's question.
 /// Answered by PartInfo.

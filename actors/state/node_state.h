@@ -50,6 +50,7 @@
 #include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
+#include "mqtt/setup/in_force.h"
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/outlook.h"
 
@@ -114,11 +115,12 @@ class WaitsFor {
   std::string what_;
 };
 
-/// The users and tenants from the configuration. `options` does not include the limits that
-/// operators have changed at run time, which take precedence.
+/// The users of the files, and the setup::in_force() options. `options` does not include the limits
+/// that operators have changed at run time, which take precedence.
 struct TenantRules {
   auth::DirectoryRef users;
   std::shared_ptr<const config::Options> options;
+  setup::FileRef file{};
 };
 
 struct NodeState {
@@ -205,12 +207,28 @@ struct NodeState {
   SharedCounters counters;
   /// The network to other nodes; null without a cluster.
   Network* network = nullptr;
-  Published<balancers::View> inboxes;  // by the cluster actor
+  Published<balancers::View> inboxes;   // by the cluster actor
+  Published<setup::Runners> runners;    // likewise
+  Published<std::set<NodeId>> members;  // likewise; the core nodes, with this one
   /// True if this node runs the sink or bridge whose queue or session is at `key`.
-  bool runs(std::string_view key) const {
+  bool runs(const setup::Id& id, std::string_view key) const {
+    if (network == nullptr) return true;
     const auto view = inboxes.newest();
-    return network == nullptr || (view != nullptr && view->runner_of(key) == view->self);
+    const auto able = runners.newest();
+    return view && able &&
+           able->runner_of(id, NodeId{view->runner_of(key).value}).value == view->self.value;
   }
+  /// The records may tell of the level before the stores do.
+  bool stores_definitions() const {
+    return level >= setup::kLevel || records.newest()->count(records::Kind::origin) > 0;
+  }
+  setup::Author author() const {
+    const auto known = members.newest();
+    return {epoch.node, network == nullptr, known ? *known : std::set<NodeId>()};
+  }
+  Published<setup::FileOutcome> file_outcome;  // by the first loop
+  /// The revision of the records whose definitions this node obeys; by the main thread.
+  std::atomic<std::uint64_t> revision_in_force{0};
   WaitsFor waits_for;  // why the node does not serve clients yet; empty once it does
   /// The times at which this node's leases expire, by Clock::cluster_us():
   /// * serve_until_us: until then, its copies of routes and retained messages count as current.

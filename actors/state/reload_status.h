@@ -24,6 +24,7 @@ class ReloadStatus {
     std::shared_ptr<const std::map<std::string, std::string>> digests;
     std::string error;                       ///< why the last reload failed; empty if it succeeded
     std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
+    std::string skipped{};  ///< the edits of definitions that have not taken effect, one a line
   };
   /// A callback that gets the outcome of a reload. It runs on the main thread.
   using Requester = std::function<void(const Outcome&)>;

@@ -62,7 +62,7 @@ admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
   admin::QueueInfo info{
       .tenant = *one.tenant,
       .name = std::string(one.name()),
-      .filter = std::string(one.parsed().filter),
+      .filter = std::string(queue::filter_of(one.state->id(), one.state->header().route.filter)),
       .node = store.node(),
       .declared = one.is_declared(),
       .ordered = settings.ordered,

@@ -121,7 +121,9 @@ class Restoring {
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
   }
 
-  Status write(store::DataDirectory& directory) {
+  Status write(store::DataDirectory& directory, const setup::File& own,
+               std::vector<std::string>& notes) {
+    queues_.obey(own.options);
     auto log = directory.open_log({});
     if (!log) return log.error();
     for (const StoreKind kind : kStoreKinds) {
@@ -138,11 +140,15 @@ class Restoring {
       range.sessions.emplace(stamp_us_, queues_);
       inbox_spaces_[range.descriptor.boundary.start] = range.space;
     }
-    Status written = backup_.each([this](const range::BackupBlock& block) -> Status {
+    Status written = backup_.each([&](const range::BackupBlock& block) -> Status {
       const auto* records = std::get_if<range::BackupRecords>(&block);
-      return records == nullptr ? Status{} : write_records(*records);
+      return records == nullptr ? Status{} : write_records(*records, own, notes);
     });
-    if (written) written = write_restored(queues_.finish(stamp_us_, Clock::wall_ms() * 1000));
+    if (written) {
+      broker::RestoredRecords last = queues_.finish(stamp_us_, Clock::wall_ms() * 1000);
+      for (const std::string& title : last.replaced) notes.push_back(title + setup::kFileWins);
+      written = write_restored(std::move(last));
+    }
     if (written) written = write_replicas(**log);
     if (written && wall_.ahead_ms != 0) written = directory.write_clock(wall_);
     stores_.clear();  // close the stores before the directory
@@ -197,7 +203,8 @@ class Restoring {
     return {};
   }
 
-  Status write_records(const range::BackupRecords& block) {
+  Status write_records(const range::BackupRecords& block, const setup::File& own,
+                       std::vector<std::string>& notes) {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
@@ -205,7 +212,13 @@ class Restoring {
     if (range.kind != StoreKind::inbox) {
       store::DataBatch batch;
       for (const range::Record& record : *records) {
-        batch.put(range.space, std::string(record.key), std::string(record.value));
+        std::string value(record.value);
+        if (range.kind == StoreKind::dist) {
+          value =
+              setup::restored(record.key.substr(records::kStoredPrefix.size()), value, own, notes);
+          if (value.empty()) continue;
+        }
+        batch.put(range.space, std::string(record.key), std::move(value));
       }
       return stores_[range.kind]->write(batch);
     }
@@ -282,7 +295,9 @@ Result<BackupContents> verify_backup(const std::string& file,
   return restoring.contents();
 }
 
-Result<BackupContents> restore_backup(const std::string& file, const std::string& data_dir) {
+Result<BackupContents> restore_backup(const std::string& file, const setup::File& own,
+                                      std::vector<std::string>& notes) {
+  const std::string& data_dir = own.options.node.data_dir;
   store::PosixFileSystem files;
   const Error in_use{data_dir +
                      ": holds data already. A backup is restored into an empty data directory"};
@@ -296,7 +311,7 @@ Result<BackupContents> restore_backup(const std::string& file, const std::string
   if ((*directory)->in_use() || (*directory)->cluster()) return in_use;
   const ClusterId cluster{random_u64()};
   if (Status s = (*directory)->begin_founding(cluster); !s) return s.error();
-  if (Status s = restoring.write(**directory); !s) return s.error();
+  if (Status s = restoring.write(**directory, own, notes); !s) return s.error();
   if (Status s = (*directory)->join(cluster); !s) return s.error();
   return restoring.contents();
 }

@@ -7,6 +7,7 @@
 
 #include "actors/operations/record.h"
 #include "config/base/result.h"
+#include "mqtt/setup/file.h"
 
 namespace skald::actors {
 
@@ -23,7 +24,10 @@ Result<BackupContents> verify_backup(const std::string& file, std::function<bool
 
 /// Validates the whole file before it writes anything. The directory must be empty or absent. The
 /// node that then starts with it is the first of a new cluster, which others may join. If the
-/// restore is interrupted, the next start empties the directory.
-Result<BackupContents> restore_backup(const std::string& file, const std::string& data_dir);
+/// restore is interrupted, the next start empties the directory. The definitions of `own` replace
+/// those of the backup. Sinks, bridges and a schedule that it lacks are paused, and named in
+/// `notes`.
+Result<BackupContents> restore_backup(const std::string& file, const setup::File& own,
+                                      std::vector<std::string>& notes);
 
 }  // namespace skald::actors

@@ -166,6 +166,7 @@ void StoreActor::command(const OperatorCommand& wanted) {
 }
 
 void StoreActor::write_records(RecordsWanted& wanted) {
+  if (wanted.then) return service_.record_writer()->write(std::move(wanted.changes), wanted.then);
   service_.record_writer()->write(
       std::move(wanted.changes),
       [to = wanted.admin, done = std::move(wanted.done)](const Status& status) mutable {

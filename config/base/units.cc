@@ -63,6 +63,11 @@ std::optional<std::int64_t> quantity_in(std::string_view text, std::string_view 
   return std::nullopt;
 }
 
+std::string hint_of_units(std::string_view unit) {
+  if (unit == "bytes") return "; or a whole number with kB, MB, GB, KiB, MiB or GiB";
+  return unit == "s" || unit == "ms" ? "; or a whole number with ms, s, m, h or d" : "";
+}
+
 std::string_view unit_in_name(std::string_view name) {
   if (name.ends_with("_s") || name == "seconds") return "s";
   if (name.ends_with("_ms")) return "ms";

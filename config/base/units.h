@@ -16,6 +16,8 @@ std::string duration_text(std::uint64_t seconds);
 /// Converts a whole number with a unit, such as "30d" or "2GiB", to `unit`: "s", "ms" or "bytes".
 /// Nullopt if the text has no unit of that kind, or the result is too large or not whole.
 std::optional<std::int64_t> quantity_in(std::string_view text, std::string_view unit);
+/// Continues an error about a text in place of a number; empty if `unit` is none of those.
+std::string hint_of_units(std::string_view unit);
 /// The unit with which a name such as "max_age_s" ends; empty if it has none.
 std::string_view unit_in_name(std::string_view name);
 

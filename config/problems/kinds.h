@@ -48,6 +48,8 @@ enum class Kind : std::uint8_t {
   reload_failed,
   restart_needed,
   settings_differ,
+  file_conflicts,
+  cannot_run,
   role_mistake,
   backup_failed,
   // clients

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "config/api_token.h"
+#include "config/definition.h"
 #include "config/keys.h"
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/json.h"
+#include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
 #include "mqtt/records/state.h"
 #include "mqtt/tenant/share.h"
@@ -30,6 +32,11 @@ bool is_plain_name(std::string_view name) {
   return !name.empty() && name.size() <= AccountEditor::kTextMax && name.front() != ' ' &&
          name.back() != ' ' &&
          std::ranges::none_of(name, [](unsigned char c) { return c < ' ' || c == 0x7f; });
+}
+
+std::string limits_key(const std::string& tenant) {
+  return records::key_of(Kind::definition,
+                         config::DefinitionId{config::DefinitionKind::tenant, {}, tenant}.path());
 }
 
 Result<UserEdit> parse_user_json(std::string_view line) {
@@ -185,6 +192,9 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   }
   if (Status room = table_.find(key).empty() ? check_share(Kind::user) : Status(); !room)
     return room;
+  if (const std::string listed = listed_user_key(who->tenant, who->user);
+      table_.find(listed) == kHidStoredUser)
+    replace(listed, std::string(kHadRules));
   replace(key, user.encode(level_));
   return {};
 }
@@ -215,7 +225,11 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
   const Result<Identity> who = identity_of(login);
   if (!who) return who.error();
   const std::string key = stored_user_key(who->tenant, who->user);
-  if (forgets) return erase(key, "user", login);
+  if (forgets) {
+    const bool was_listed = erase(listed_user_key(who->tenant, who->user), "user", login).ok();
+    const Status erased = erase(key, "user", login);
+    return was_listed ? Status() : erased;
+  }
   // A user that has left the files is refused without a record so far.
   const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
   if (!was_of_files && !users_.stored_user(who->tenant, who->user)) return no_such_user(login);
@@ -223,16 +237,22 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
   return {};
 }
 
-Status AccountEditor::set_role(const std::string& name, const std::string& rules) {
+Status check_role(const std::string& name, const std::string& rules) {
   if (!is_plain_name(name) || name == "-" || name.find(',') != std::string::npos) {
     return Error{"a role's name has 1 to 1024 bytes, no comma, and no control characters"};
   }
-  if (rules.size() > kRulesMax) return about("role", name, "has more than 64 KiB of rules");
-  if (name == kRoleNone ||
-      (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty()))
-    return about("role", name, "is built in");
+  if (rules.size() > AccountEditor::kRulesMax)
+    return about("role", name, "has more than 64 KiB of rules");
+  if (name == kRoleNone) return about("role", name, "is built in");
   const auto parsed = parse_role(rules);
-  if (!parsed) return parsed.error();
+  return parsed ? Status() : parsed.error();
+}
+
+Status AccountEditor::set_role(const std::string& name, const std::string& rules) {
+  if (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty())
+    return about("role", name, "is built in");
+  if (Status sound = check_role(name, rules); !sound) return sound;
+  const auto parsed = parse_role(rules);
   if (std::ranges::any_of(*parsed, has_level_2_syntax)) {
     if (Status fits = needs_level_2("a rule with ${...}, client-id, a group or a queue"); !fits)
       return fits;
@@ -261,7 +281,17 @@ Status AccountEditor::delete_role(const std::string& name) {
 
 bool AccountEditor::is_tenant_of_files(const std::string& name) const {
   return name == kDefaultTenant || users_.tenants_of_files().contains(name) ||
-         std::ranges::count(files_.tenants, name, &config::TenantOptions::name) > 0;
+         std::ranges::any_of(
+             files_.tenants,
+             [&name](const auto& one) { return one.is_of_file && one.name == name; }) ||
+         (users_.tenant_state(name).empty() && !table_.find(limits_key(name)).empty());
+}
+
+Status AccountEditor::keep_tenant(const std::string& name) {
+  const std::string_view state = users_.tenant_state(name);
+  if (state.empty() ? !is_tenant_of_files(name) : is_deleted_tenant(state)) return add_tenant(name);
+  if (state.empty()) replace(records::key_of(Kind::tenant, name), std::string(kTenantEnabled));
+  return {};
 }
 
 Status AccountEditor::add_tenant(const std::string& name) {
@@ -308,7 +338,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   if (names_it(files_.queues) || names_it(files_.streams) || names_it(files_.sinks) ||
       names_it(files_.bridges))
     return about("tenant", name,
-                 "still has a [[queue]], [[stream]], [[sink]] or [[bridge]] in the configuration");
+                 "still has a sink or bridge, or a [[queue]] or [[stream]] in a file");
   bool has_users = false;
   table_.scan(stored_user_key(name, ""), {}, [&](auto, std::string_view value) {
     has_users = !StoredUser::decode(value).is_deleted();
@@ -320,6 +350,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
     changes_.push_back({records::key_of(Kind::limit, limit)});
     return true;
   });
+  if (!table_.find(limits_key(name)).empty()) replace(limits_key(name), "");
   std::string mark(kTenantDeleted);
   if (level_ >= 2) mark.append(" ").append(std::to_string(records::version_of(table_)));
   replace(key, mark.append(forgets ? kTenantForgets : ""));
@@ -346,10 +377,7 @@ Status AccountEditor::erase_tokens_of(const std::string& tenant) {
       return about("token", token->name,
                    "names this tenant; first remove it from [admin] tokens on all nodes");
   }
-  for (const auto& [name, record] : table_.all(Kind::token)) {
-    if (const auto token = restrictions_of(name, record); token && token->tenant == tenant)
-      replace(records::key_of(Kind::token, name), "");
-  }
+  end_tokens_of(table_, tenant, changes_);
   return {};
 }
 

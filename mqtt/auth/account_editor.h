@@ -42,6 +42,9 @@ inline constexpr std::string_view kTokenDisabled = "disabled";
 /// Reads a token's record for its restrictions, even if it is disabled. Ignore the result's role.
 Result<config::ApiToken> restrictions_of(const std::string& name, std::string_view record);
 
+/// Checks the name and the rules of a role.
+Status check_role(const std::string& name, const std::string& rules);
+
 class AccountEditor {
  public:
   static constexpr std::size_t kTextMax = 1024;  ///< maximum length of a name, reason or role list
@@ -67,6 +70,8 @@ class AccountEditor {
   /// Deletes the role. Fails while any user has it, or it is a default role.
   Status delete_role(const std::string& name);
   Status add_tenant(const std::string& name);
+  /// Like add_tenant(), but accepts one that exists. It then no longer depends on files.
+  Status keep_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
   /// Deletes the tenant and its limits, like delete_user(), and marks it for the cluster to purge
   /// (mqtt/stores/cleanups.h). Fails while the tenant has users.

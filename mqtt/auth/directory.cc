@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
 #include "mqtt/records/state.h"
 
@@ -82,8 +83,7 @@ void Directory::inherit(const Directory& before) {
     if (!files_->removed.insert(name).second) return;
     warn("a user has left the files, so " + name +
          " is refused with a certificate, token or service, "
-         "too. To keep that after a restart: skald ctl user delete " +
-         name);
+         "too, until it is added again");
   };
   for (const Account& account : before.accounts()) {
     const Identity& was = *account.identity;
@@ -201,7 +201,9 @@ PasswordHash Directory::decoy_hash(std::string_view login) const {
 std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
                                                  std::string_view user) const {
   const std::optional<StoredUser> found = find_user(*records_, tenant, user);
-  return found && !found->is_deleted() && by_user(tenant, user) == nullptr ? found : std::nullopt;
+  const bool counts = found && !found->is_deleted() && by_user(tenant, user) == nullptr &&
+                      !has_left_files(tenant, user, true);
+  return counts ? found : std::nullopt;
 }
 
 bool Directory::has_tenant(std::string_view tenant) const {
@@ -243,10 +245,45 @@ bool Directory::is_deleted(std::string_view tenant, std::string_view user) const
   if (is_deleted_tenant(tenant_state(tenant))) return true;
   const std::optional<StoredUser> found = find_user(*records_, tenant, user);
   const bool is_marked =
-      found ? found->is_deleted()
-            : !files_->removed.empty() &&
-                  files_->removed.contains(std::string(tenant).append("/").append(user));
+      (found && found->is_deleted()) || has_left_files(tenant, user, found.has_value());
   return is_marked && by_user(tenant, user) == nullptr;
+}
+
+bool Directory::has_left_files(std::string_view tenant, std::string_view user,
+                               bool is_stored) const {
+  if (!is_stored && !files_->removed.empty() &&
+      files_->removed.contains(std::string(tenant).append("/").append(user)))
+    return true;
+  if (records_->count(records::Kind::listed) == 0) return false;
+  const std::string_view had = records_->find(listed_user_key(tenant, user));
+  if (is_stored || had.empty()) return had == kHidStoredUser;
+  if (tenant == kDefaultTenant && by_login(user) != nullptr) return false;
+  return had != kHadLines || !has_access_list() ||
+         listed_rules({.tenant = std::string(tenant), .user = std::string(user)}, nullptr) ==
+             nullptr;
+}
+
+void Directory::list_users(std::size_t most, records::Changes& changes) const {
+  for (const Account& account : accounts()) {
+    const Identity& who = *account.identity;
+    const auto list = [&](std::string_view tenant, std::string_view had) {
+      std::string key = listed_user_key(tenant, who.user);
+      const std::string_view before = records_->find(key);
+      if (before.empty() || (before == kHadLines && had != before))
+        changes.push_back({std::move(key), std::string(had)});
+    };
+    const bool is_moved = who.tenant != kDefaultTenant && account.login == who.user;
+    if (const auto stored = find_user(*records_, who.tenant, who.user);
+        stored && !stored->is_deleted()) {
+      list(who.tenant, kHidStoredUser);
+    } else if (admits_unlisted() && (account.rules || is_moved)) {
+      list(who.tenant, kHadRules);
+    } else if (admits_unlisted() && files_->access.contains(&account)) {
+      list(who.tenant, kHadLines);
+    }
+    if (admits_unlisted() && is_moved) list(kDefaultTenant, kHadRules);  // see inherit()
+    if (changes.size() >= most) return;
+  }
 }
 
 bool Directory::is_disabled(std::string_view tenant, std::string_view user) const {

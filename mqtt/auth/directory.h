@@ -29,6 +29,7 @@
 #include "mqtt/auth/scram_keyring.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/auth/token.h"
+#include "mqtt/records/command.h"
 
 namespace skald::auth {
 
@@ -107,6 +108,8 @@ class Directory {
   /// it (a string literal such as "the user is disabled"), or null if there is none. This applies
   /// to every login method.
   const char* why_barred(const Identity& identity, std::string_view client_id) const;
+  /// Appends about `most` of the records (listed_names.h) that the files' users still need.
+  void list_users(std::size_t most, records::Changes& changes) const;
   /// The rules of the user itself, without those that came with its login.
   Policy policy_of_user(const Identity& identity) const;
   /// False if an operator has disabled or deleted the user or its tenant.
@@ -210,6 +213,7 @@ class Directory {
   };
 
   explicit Directory(DirectorySource source) { files_->source = std::move(source); }
+  bool has_left_files(std::string_view tenant, std::string_view user, bool is_stored) const;
   void inherit(const Directory& before);
   const RuleSet* listed_rules(const Identity& identity, const Account* account) const;
   bool accepts(std::uint64_t voucher) const;

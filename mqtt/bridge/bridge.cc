@@ -474,6 +474,8 @@ void Bridge::go_up(std::uint64_t now_ms) {
     // has lost its retained messages.
     const bool is_wanted = side == Side::local && settings_.options.clean_start;
     relay_.subscriber(side).found(session_.subscriptions_at(side));
+    if (side == Side::remote && !lost_[side])
+      relay_.subscriber(side).found(settings_.former_filters());
     relay_.subscriber(side).begin(relay_.links(), !lost_[other(side)] ? Subscriber::Replay::missed
                                                   : is_wanted         ? Subscriber::Replay::own
                                                                       : Subscriber::Replay::all);

@@ -22,6 +22,15 @@ Settings Settings::of(const config::BridgeOptions& options, const config::MqttOp
   return made;
 }
 
+std::vector<std::string> Settings::former_filters() const {
+  std::vector<std::string> all;
+  for (const std::string& line : options.former_topics) {
+    if (const auto topic = config::parse_bridge_topic(line); topic && topic->in)
+      all.push_back(topic->remote_filter());
+  }
+  return all;
+}
+
 std::string Settings::local_state_topic() const {
   return options.state_topic.empty() ? state_topic_of(options.name) : options.state_topic;
 }

@@ -31,6 +31,8 @@ struct Settings {
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);
+  /// The filters that removed lines have had at the other broker.
+  std::vector<std::string> former_filters() const;
 
   /// The bridge's client id at its own node. No other client can have it: see auth::kOwnClientIds.
   std::string local_client_id() const { return "$bridge/" + options.name; }

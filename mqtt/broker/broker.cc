@@ -14,6 +14,7 @@
 #include "mqtt/broker/guards.h"
 #include "mqtt/broker/monitoring/refused_clients.h"
 #include "mqtt/broker/publishing/sparkplug.h"
+#include "mqtt/broker/queues/changed_filter.h"
 #include "mqtt/records/state.h"
 
 namespace skald::broker {
@@ -91,6 +92,7 @@ void Broker::take_options(const config::Options& options) {
   appends_.set(options);
   declared_.set(options);
   streams_.set(options);
+  edits_.set(loop_.node.shared.file());
   loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
 }
@@ -143,6 +145,7 @@ bool Broker::needs_ticks() const {
 void Broker::tick_lease() {
   declared_.tick();
   streams_.tick();
+  edits_.tick();
   lease_.set_lacks_routes(lacks_routes());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
   for (const auto& [key, will] : lease_.take_wills()) wills_.publish(key.second, will);
@@ -236,6 +239,7 @@ void Broker::take_records() {
   review_due_ |= before.admits_unlisted() ||
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
+  declared_.follow_sinks();
   // A later tenant of the same name must not see them.
   const auto is_gone = [this](std::string_view tenant) { return is_deleted(tenant); };
   stories_->forget(is_gone);
@@ -282,6 +286,7 @@ auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Actio
     if (users.has_rights_service()) access.service = std::make_shared<auth::ServiceRights>(nullptr);
     if (const char* why = loop_.rights.check_queue(access, client_id, topic).why)
       return denied(why);
+    topic = with_present_filter(loop_.dispatch, identity->tenant, topic);
   }
   if (action == auth::Action::subscribe && topic::is_stream(topic)) {
     if (std::string why = readers_.fault_of(identity->tenant, topic, {}); !why.empty())
@@ -550,6 +555,7 @@ void Broker::send_requests() {
 std::uint64_t Broker::end_round(std::uint64_t now_us, std::uint64_t node_us) {
   if (idle_mode_.take_owed_tick()) tick(now_us);
   if (review_due_) review_clients();
+  if (edits_.go_on()) idle_mode_.end();
   inserts_.send_slices();
   for (auto& [id, change] : held_.take_due()) {
     Session* session = loop_.dispatch.find(id);

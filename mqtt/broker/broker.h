@@ -23,6 +23,7 @@
 #include "mqtt/broker/connections/message_sources.h"
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
+#include "mqtt/broker/definitions/file_edits.h"
 #include "mqtt/broker/direct/receipt_calls.h"
 #include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
@@ -133,6 +134,7 @@ class Broker final : public ConnectionHost {
   /// After a reload, closes clients that are no longer known, and applies the new rules to the
   /// others at once.
   void on_rules(const auth::DirectoryRef& users, const config::Options& options);
+  FileEdits& file_edits() { return edits_; }
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);
@@ -202,7 +204,9 @@ class Broker final : public ConnectionHost {
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
-  bool lacks_routes() const { return declared_.holds_clients() || streams_.holds_clients(); }
+  bool lacks_routes() {
+    return edits_.holds_clients() || declared_.holds_clients() || streams_.holds_clients();
+  }
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -257,6 +261,7 @@ class Broker final : public ConnectionHost {
   QueueAppends appends_{loop_, queues_, open_, stored_limits_};
   DeclaredQueues declared_{loop_, queues_};
   DeclaredStreams streams_{loop_, inbox_, queues_};
+  FileEdits edits_{loop_, declared_, streams_};
   StreamFetches fetches_{loop_};
   Histories histories_{loop_, fetches_};
   JournalCalls journal_{loop_, inbox_, queues_, histories_};

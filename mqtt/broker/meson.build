@@ -1,5 +1,5 @@
 broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, sink, dist,
-  inbox, retain, dispatch, session, tenant, trace]
+  inbox, retain, dispatch, session, tenant, trace, setup]
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
   'sessions/admission.cc', 'sessions/departures.cc', 'monitoring/events.cc',
@@ -24,7 +24,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'access/tenant_limits.cc',
   'queues/restored_queues.cc', 'publishing/fleet_inserts.cc', 'publishing/fleet_slices.cc',
   'publishing/client_publishes.cc', 'publishing/ingress.cc', 'publishing/wills.cc',
-  'queues/append_lines.cc',
+  'queues/append_lines.cc', 'definitions/declared_states.cc', 'definitions/file_edits.cc',
   'refusal.cc', 'access/storage_accounts.cc', 'publishing/publish_admission.cc',
   'presence/messages.cc', 'presence/presence_events.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,10 @@
 #include "mqtt/tenant/storage_budgets.h"
 #include "mqtt/tenant/totals.h"
 #include "mqtt/wire/delivery_channel.h"
+
+namespace skald::setup {
+struct File;
+}
 
 namespace skald::broker {
 
@@ -80,6 +85,14 @@ class Shared {
   /// Records that the client has disconnected once more without acking message `seq`. Pass 0 if
   /// there is no such message.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
+  /// True from setup::kLevel on.
+  virtual bool stores_definitions() const { return false; }
+  /// The node's present file; null if the cluster is to record none.
+  virtual std::shared_ptr<const setup::File> file() const { return nullptr; }
+  /// True once the first loop has given a Ready::file_outcome.
+  virtual bool has_file_outcome() const { return false; }
+  /// See setup::Author.
+  virtual std::set<NodeId> members() const { return {}; }
   /// See sink::list_of_others().
   virtual std::string sinks_elsewhere() const { return {}; }
   /// The number of connected nodes, including this one.

@@ -16,7 +16,12 @@
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
+#include "mqtt/records/command.h"
 #include "mqtt/wire/delivery_channel.h"
+
+namespace skald::setup {
+struct FileOutcome;
+}
 
 namespace skald::broker {
 
@@ -54,6 +59,11 @@ struct Ready {
   /// old connection has closed and its publishes have been forwarded.
   std::vector<Evicted> gone_for;
 
+  /// To the dist store's RecordWriter. Pass its answer to FileEdits::on_stored().
+  records::Changes records;
+  /// To the node, for its reloads and problems.
+  std::shared_ptr<const setup::FileOutcome> file_outcome;
+
   /// To the log.
   std::vector<Notice> notices;
 
@@ -68,7 +78,8 @@ struct Ready {
            retain.empty() && credits.empty() && evictions.empty() && gone_for.empty() && !feed &&
            !watch_throttle && logins.empty() && tokens.empty() && questions.empty() &&
            left.empty() && failed_logins == 0 && delivery_batches.empty() &&
-           delivery_acks.empty() && held_lists.empty() && notices.empty() && retained_reads.empty();
+           delivery_acks.empty() && held_lists.empty() && notices.empty() &&
+           retained_reads.empty() && records.empty() && !file_outcome;
   }
 };
 

@@ -1,6 +1,7 @@
 #include "mqtt/dispatch/dispatch.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 #include "config/base/assert.h"
@@ -49,6 +50,22 @@ void Dispatch::set_sinks(std::string list) {
 bool Dispatch::is_of_removed_sink(std::string_view tenant, std::string_view queue) const {
   return queue::kind_of(queue) == queue::Kind::sink && sinks_ &&
          !sink::lists(*sinks_, tenant, topic::parse_filter(queue).group);
+}
+
+/// One route of each queue or stream that has changed its filter, by id.
+using MovedQueues = std::map<std::string_view, const dist::Group*>;
+
+/// While its filter changes, a queue has two routes, of which only one may count. The routes to its
+/// members stay under its first filter, and never count.
+static bool is_superseded(const dist::RouteSnapshot& routes, std::string_view tenant,
+                          const dist::Matches::SharedGroup& one, const MovedQueues& moved) {
+  if (const auto found = moved.find(one.id); found != moved.end())
+    return found->second != one.group;
+  if (one.group->queue) return false;
+  bool is_declared = false;
+  if (const dist::RouteSet* named = routes.find(tenant, queue::alias_of(queue::name_in(one.id))))
+    named->groups().for_each([&](const auto& entry) { is_declared |= entry.key() == one.id; });
+  return is_declared;
 }
 
 bool Dispatch::is_of_rule(std::string_view tenant, std::string_view queue) const {
@@ -222,8 +239,13 @@ void Dispatch::fill(MatchEntry& entry, std::string_view tenant, std::string_view
     return fill_delayed(entry, tenant);
   find_receivers(entry, tenant, topic);
   merge_local(entry);
+  MovedQueues moved;
+  for (const auto& [id, group] : entry.routes.groups) {
+    if (group->queue && !group->queue->filter.empty()) moved.emplace(id, group);
+  }
   for (const dist::Matches::SharedGroup& group : entry.routes.groups) {
-    if (is_of_removed_sink(tenant, group.id)) continue;
+    if (is_of_removed_sink(tenant, group.id) || is_superseded(tries_.routes, tenant, group, moved))
+      continue;
     const auto& members = group.group->members;
     entry.groups.push_back(
         {group.id, group.group, group_hash(tenant, group.id),

@@ -68,7 +68,8 @@ std::vector<std::string_view> Dispatch::dead_letter_sources(std::string_view ten
     routes->groups().for_each([&by_target](const topic::MapEntry<dist::Group>& entry) {
       const auto& queue = entry.value.queue;
       if (entry.value.is_alias)
-        by_target.emplace(queue->dead_letters, topic::parse_filter(queue->queue));
+        by_target.emplace(queue->dead_letters, topic::parse_filter(queue->queue))->second.filter =
+            queue->topics();
     });
   }
   std::vector<std::string_view> filters;

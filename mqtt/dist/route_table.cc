@@ -170,7 +170,7 @@ void RouteTable::put(const Route& route) {
     Group& group = set.others().groups.at_or_insert(hashed(queue->queue), hash_);
     added = !group.queue;
     group.queue = *queue;
-    group.is_alias = topic::topics_of(queue->queue) != route.filter;
+    group.is_alias = queue->topics() != route.filter;
   } else {
     const SessionMember& member = std::get<GroupReceiver>(route.receiver).member;
     Members& members = set.others().groups.at_or_insert(hashed(group_of(route)), hash_).members;

@@ -23,6 +23,7 @@
 
 #include "config/base/ids.h"
 #include "mqtt/codec/types.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/stream/layout.h"
 #include "mqtt/stream/names.h"
 
@@ -100,13 +101,16 @@ struct QueueReceiver {
   /// letters. So loops know which topics arrive there.
   std::string dead_letters{};
   stream::Layout layout{};  ///< only of a stream
+  std::string filter{};     ///< see queue::Route
 
+  std::string_view topics() const { return queue::filter_of(queue, filter); }
   bool is_stream() const { return stream::is_id(queue); }
   auto operator<=>(const QueueReceiver&) const = default;
   void fields(auto& f) {
     f(incarnation, declared);
-    if (is_stream()) return f(layout);
-    if (f.since(2)) f(dead_letters);
+    if (is_stream()) f(layout);
+    if (!is_stream() && f.since(2)) f(dead_letters);
+    if (f.since(queue::kFilterLevel)) f(filter);
   }
 };
 

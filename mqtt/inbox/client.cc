@@ -26,7 +26,8 @@ std::size_t weight_of(const queue::Operation& operation) {
       [](const auto& one) {
         std::size_t bytes = kOperationBytes;
         if constexpr (requires { one.member; }) bytes += one.member.client_id.size();
-        if constexpr (requires { one.settings; }) bytes += one.settings.dead_letters.size();
+        if constexpr (requires { one.settings; })
+          bytes += one.settings.dead_letters.size() + one.filter.size();
         if constexpr (requires { one.runs; }) bytes += 2 * kNumberBytes * one.runs.size();
         if constexpr (requires { one.topics; })
           bytes += one.topics.value_or("").size() + one.user.value_or("").size();
@@ -45,8 +46,9 @@ std::size_t weight_of(const queue::Operation& operation) {
 std::size_t weight_of(const stream::Operation& operation) {
   if (const auto* declare = std::get_if<stream::Declare>(&operation))
     return declare->settings.filter.size();
+  if (const auto* change = std::get_if<stream::Change>(&operation)) return change->filter.size();
   const auto* follow = std::get_if<stream::Follow>(&operation);
-  return follow == nullptr ? 0 : follow->declaration.settings.filter.size();
+  return follow == nullptr ? 0 : follow->declaration.filter_bytes();
 }
 
 std::size_t weight_of(const Operation& operation) {

@@ -38,7 +38,7 @@ void StateMachine::run(Work& work, const StreamCall& call) {
   const stream::Answer answer =
       call_stream(work, {found.key, call.name.tenant, call.name.client_id}, call.operation);
   if (answer.result == stream::Answer::Result::invalid) ++invalid_;
-  work.list(Result::done).answer = stream::kFormat.encode(kNoLevel, answer);
+  work.list(Result::done).answer = stream::kFormat.encode(work.context.level, answer);
 }
 
 stream::Answer StateMachine::call_stream(Work& work, const stream::Machine::Address& address,

@@ -95,6 +95,9 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
   std::string keys;
   for (const std::string& key : now.needs_restart) keys += (keys.empty() ? "" : ", ") + key;
   if (!keys.empty()) to.add(Kind::restart_needed, {}, name, keys);
+  for (const auto& [title, why] : now.conflicts)
+    to.add(Kind::file_conflicts, {}, title, "on " + name + ", " + why);
+  for (const auto& [title, why] : now.unrunnable) to.add(Kind::cannot_run, {}, title, why);
   for (const std::string& warning : now.role_warnings) {
     const std::size_t end = warning.find_first_of(",;");
     to.add(Kind::role_mistake, {}, warning.substr(0, end), warning);

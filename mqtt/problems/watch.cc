@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/base/fields.h"
+#include "config/definition.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/problems/node_symptoms.h"
@@ -29,6 +30,11 @@ std::vector<std::string> differing_keys(std::string_view one, std::string_view o
     if (keys.empty() || keys.back() != key) keys.push_back(key);
   }
   return keys;
+}
+
+bool is_of_definition(std::string_view key) {
+  return std::ranges::count(config::kDefinitionSections, key.substr(0, key.find_first_of(".["))) >
+         0;
 }
 
 /// A node that was cut off has seen these of a healthy cluster.
@@ -68,7 +74,9 @@ void Watch::add(std::vector<Symptom> symptoms) {
 
 Watch::Ready Watch::look(Readings now) {
   Ready ready;
-  if (now.settings && now.settings != before_.settings)
+  stores_definitions_ = now.stores_definitions;
+  if (now.settings &&
+      (now.settings != before_.settings || stores_definitions_ != before_.stores_definitions))
     ready.reloaded = take_settings(*now.settings);
   own_[kClients] = Fleets::report_of(std::move(now.clients));
   Symptoms symptoms;
@@ -99,17 +107,31 @@ void Watch::hear(Entry entry, const std::map<NodeId, std::string_view>& values) 
     Other& other = others_[node];
     if (other.entries[entry] == bytes) continue;
     other.entries[entry] = bytes;
-    if (entry == kSettings) other.differing = differing_keys(own_[kSettings], bytes);
+    if (entry == kSettings) compare(other);
     if (entry == kProblems && !kReportFormat.read(bytes, other.report = {})) other.report = {};
   }
+}
+
+void Watch::compare(Other& other) const {
+  other.differing = differing_keys(own_[kSettings], other.entries[kSettings]);
+  if (stores_definitions_) std::erase_if(other.differing, is_of_definition);
+}
+
+Status Watch::check_same_definitions(const std::vector<NodeId>& nodes) const {
+  for (const auto& [node, other] : others_) {
+    const auto key = std::ranges::find_if(other.differing, is_of_definition);
+    if (key == other.differing.end() || std::ranges::count(nodes, node) == 0) continue;
+    return Error{"the files of " + name_ + " and " + other.report.name + " differ in " + *key +
+                 "; make them equal first, because the cluster will store their definitions"};
+  }
+  return {};
 }
 
 std::vector<std::string> Watch::take_settings(const Digests& digests) {
   const std::string before =
       std::exchange(own_[kSettings],
                     kSettingsFormat.encode(kNoLevel, DigestList(digests.begin(), digests.end())));
-  for (auto& [node, other] : others_)
-    other.differing = differing_keys(own_[kSettings], other.entries[kSettings]);
+  for (auto& [node, other] : others_) compare(other);
   return differing_keys(before, own_[kSettings]);
 }
 

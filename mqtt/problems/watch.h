@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "config/base/result.h"
 #include "mqtt/problems/readings.h"
 
 namespace skald::problem {
@@ -63,6 +64,8 @@ class Watch {
   /// The number of problems that other nodes have left out of their reports.
   std::uint64_t left_out() const;
   bool has_other_settings(NodeId node) const;
+  /// Fails if the file of one of these nodes has other definitions than ours, and names the key.
+  Status check_same_definitions(const std::vector<NodeId>& nodes) const;
   std::size_t nodes_with_other_settings() const;
   std::uint64_t messages_dropped() const { return messages_dropped_; }
 
@@ -87,6 +90,7 @@ class Watch {
     std::vector<std::string> differing;  // keys of settings
   };
 
+  void compare(Other& other) const;
   void hear(Entry entry, const std::map<NodeId, std::string_view>& values);
   std::vector<std::string> take_settings(const Digests& digests);
   void add_shared_symptoms(const Readings& now, Symptoms& to);
@@ -115,6 +119,7 @@ class Watch {
   std::set<Key> reported_;                                   // it owes their ends, whoever reports
   std::deque<Change> unsent_;
   std::uint64_t messages_dropped_ = 0;
+  bool stores_definitions_ = false;
 };
 
 }  // namespace skald::problem

@@ -67,6 +67,9 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
     const auto member = queue.members().find(rest_of(consumer.member));
     if (member != queue.members().end()) claims.topics = member->second.topics;
   }
+  // Under `$share/`, a client gets only what matches the filter that it has subscribed to.
+  if (!queue.header().route.filter.empty() && claims.topics.empty() && !consumer.member.by_name)
+    claims.topics = topic::topics_of(queue.id());
   auto next = std::ranges::lower_bound(open, from, {}, &Claim::number);
   for (; next != open.end() && claims.messages.size() < kClaimsBytes; ++next) {
     const std::string_view bytes = message(queue, next->offset);

@@ -64,6 +64,11 @@ inline std::string_view name_in(std::string_view id) {
   return id.substr(0, id.find('/'));
 }
 
+/// The filter of the queue or stream. `changed`: see Route::filter.
+inline std::string_view filter_of(std::string_view id, std::string_view changed) {
+  return changed.empty() ? topic::topics_of(id) : changed;
+}
+
 /// True if its messages are stored with their author (envelope.h).
 constexpr bool has_envelopes(Kind kind) { return kind == Kind::sink || kind == Kind::delayed; }
 

@@ -38,6 +38,7 @@ void Passes::compact() {
 std::vector<const Passed*> Passes::of_each_member() const {
   if (backlog_.segments().parked() == 0) return {};
   if (header_.route.declared && header_.settings.dead_letters.empty()) return {};
+  if (!header_.route.filter.empty()) return {};  // members with the other filter may come
   std::vector<const Passed*> by_each;
   std::set<std::pair<std::string, std::uint64_t>> connected;
   for (const auto& [id, consumer] : consumers_) {

@@ -367,12 +367,16 @@ void Queue::remember_passed(Step& step, Consumer& consumer) {
 
 /// Gives the queue's route a new incarnation, and records the intent to update it. Returns false if
 /// the command has used up its supply of incarnation numbers.
-bool Queue::reroute(Step& step, Reroute::Change change, std::string dead_letters) {
+bool Queue::reroute(Step& step, Reroute::Change change, std::string dead_letters,
+                    std::string filter) {
   const std::uint64_t incarnation = step.next_number();
   if (incarnation == 0) return false;
-  header_.route = {incarnation, change == Reroute::Change::declared, std::move(dead_letters)};
-  if (!delays())
-    step.reroutes.push_back({incarnation, prefix_, change, header_.route.dead_letters});
+  std::string previous(filter_of(id_, header_.route.filter));
+  if (previous == filter_of(id_, filter)) previous.clear();
+  Reroute intent{incarnation,        prefix_, change, std::move(dead_letters), std::move(filter),
+                 std::move(previous)};
+  header_.route = intent.route();
+  if (!delays()) step.reroutes.push_back(std::move(intent));
   return true;
 }
 
@@ -385,10 +389,17 @@ void Queue::end_own_consumer(const Step& step, Stage stage) {
 Answer Queue::run(Step& step, const Declare& declare) {
   if (!is_alive() && !declare.may_found) return {.result = Answer::Result::full};
   const std::string dead_letters = step.level >= kRetryLevel ? declare.settings.dead_letters : "";
-  const bool is_routed = header_.route.declared && header_.route.dead_letters == dead_letters;
+  const Route& route = header_.route;
+  if (declare.expected && *declare.expected != (route.declared ? route.incarnation : 0))
+    return {.route = route.declared ? route : Route{}};
+  const bool moves = !declare.filter.empty() && declare.filter != filter_of(id_, route.filter);
+  const bool is_routed = route.declared && route.dead_letters == dead_letters && !moves &&
+                         (step.level < kFilterLevel || header_.settings == declare.settings);
   if (!id_.starts_with(topic::kShare) ||
+      (moves && !is_valid_id(id_of(name_in(id_), declare.filter))) ||
       declare.settings.dead_letters == topic::parse_filter(id_).group ||
-      (!is_routed && !reroute(step, Reroute::Change::declared, dead_letters))) {
+      (!is_routed && !reroute(step, Reroute::Change::declared, dead_letters,
+                              moves ? declare.filter : route.filter))) {
     return {.result = Answer::Result::invalid};
   }
   if (!is_alive()) header_.birth = header_.route.incarnation;
@@ -397,8 +408,17 @@ Answer Queue::run(Step& step, const Declare& declare) {
   return {.route = header_.route};
 }
 
+Answer Queue::run(Step&, const Describe&) {
+  if (!header_.route.declared) return {.result = Answer::Result::no_queue};
+  return {.route = header_.route, .settings = header_.settings};
+}
+
 Answer Queue::run(Step& step, const Undeclare&) {
   if (!header_.route.declared) return {.result = Answer::Result::no_queue};
+  // A group has the filter of its id, which its members may not have subscribed to.
+  if (filter_of(id_, header_.route.filter) != filter_of(id_, {}) && kind_ != Kind::sink &&
+      count_members() > 0)
+    return {.result = Answer::Result::full};
   if (!reroute(step, Reroute::Change::undeclared)) return {.result = Answer::Result::invalid};
   header_.settings = group_settings();
   header_.admission = {backlog_.segments().bytes(), step.now_ms};

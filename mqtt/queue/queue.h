@@ -87,6 +87,7 @@ class Queue {
   Answer run(Step& step, const MoveBack& move_back);
   Answer run(Step& step, const Remove& remove);
   Answer run(Step& step, const Bar& bar);
+  Answer run(Step& step, const Describe&);
 
   Settings group_settings() const;
   bool has_active() const;
@@ -104,7 +105,8 @@ class Queue {
   void end_consumer(const Step& step, Consumer& consumer, const Leave& leave);
   void remember_passed(Step& step, Consumer& consumer);
   void end_own_consumer(const Step& step, Stage stage);
-  bool reroute(Step& step, Reroute::Change change, std::string dead_letters = {});
+  bool reroute(Step& step, Reroute::Change change, std::string dead_letters = {},
+               std::string filter = {});
   void drop_expired(Step& step);
   void end();
   void write_consumers(Step& step);

@@ -49,6 +49,9 @@ inline constexpr std::uint32_t kRetryLevel = 2;
 /// From this level on, a sink gives its reasons to its queue, a queue knows the users and filters
 /// of its members, and sessions are asked for room without a message.
 inline constexpr std::uint32_t kOutcomeLevel = 3;
+/// From this level on, queues and streams can change their filters, and each change of their
+/// settings gives their routes a new incarnation.
+inline constexpr std::uint32_t kFilterLevel = 3;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
@@ -283,9 +286,18 @@ struct Resign {
 struct Declare {
   Settings settings;
   bool may_found = true;  ///< false: do not create the queue, as the tenant is at its limit
+  std::string filter{};   ///< see Route; empty: it stays
+  /// Nothing changes unless the route has this incarnation. That of a queue that is not declared
+  /// counts as 0.
+  std::optional<std::uint64_t> expected{};
 
-  void fields(auto& f) { f(settings, may_found); }
+  void fields(auto& f) {
+    f(settings, may_found);
+    if (f.since(kFilterLevel)) f(filter, expected);
+  }
 };
+/// Asks for the settings of a declared queue. From kFilterLevel on.
+struct Describe {};
 /// Turns a declared queue into an ordinary shared group, which ends once it has no members.
 struct Undeclare {};
 /// Drops all messages that no connection has claimed.
@@ -313,7 +325,7 @@ struct Bar {
 
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge,
-                               MoveBack, Remove, Bar>;
+                               MoveBack, Remove, Bar, Describe>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -323,10 +335,14 @@ struct Route {
   std::uint64_t incarnation = 0;
   bool declared = false;
   std::string dead_letters{};  ///< as in Settings, from kRetryLevel on; see dist::QueueReceiver
+  /// A queue's id keeps its first filter. Once that was changed, this is the present one.
+  std::string filter{};
+  std::string previous{};  ///< the filter whose route this incarnation removes; mostly empty
 
   void fields(auto& f) {
     f(incarnation, declared);
     if (f.since(kRetryLevel)) f(dead_letters);
+    if (f.since(kFilterLevel)) f(filter, previous);
   }
 };
 
@@ -365,11 +381,13 @@ struct Answer {
   std::vector<std::uint32_t> left_out{};
   /// True: publishers of `left_out` get an error; false: those messages are dropped silently.
   bool refuses = false;
-  std::optional<Fill> fill{};  ///< for Append, from kShareLevel on
+  std::optional<Fill> fill{};          ///< for Append, from kShareLevel on
+  std::optional<Settings> settings{};  ///< for Describe
 
   void fields(auto& f) {
     f(result, route, amount, left_out, refuses);
     if (f.since(kShareLevel)) f(fill);
+    if (f.since(kFilterLevel)) f(settings);
   }
 };
 
@@ -405,11 +423,18 @@ struct Reroute {
   std::uint64_t intent = 0;  ///< the intent's id, which is also the route's new incarnation
   std::string prefix;
   Change change = Change::ended;
-  std::string dead_letters{};  ///< see Route
+  // See Route.
+  std::string dead_letters{};
+  std::string filter{};
+  std::string previous{};
 
+  Route route() const {
+    return {intent, change == Change::declared, dead_letters, filter, previous};
+  }
   void fields(auto& f) {
     f(change);
     if (f.since(kRetryLevel)) f(dead_letters);
+    if (f.since(kFilterLevel)) f(filter, previous);
   }
 };
 

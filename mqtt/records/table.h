@@ -16,7 +16,20 @@
 namespace skald::records {
 
 /// The first byte of a key. These values are stored on disk, so they must not change.
-enum class Kind : std::uint8_t { own, user, role, tenant, token, ban, limit, setting };
+enum class Kind : std::uint8_t {
+  own,
+  user,
+  role,
+  tenant,
+  token,
+  ban,
+  limit,
+  setting,
+  // From level 3 on:
+  definition,  // mqtt/setup/stored.h
+  origin,      // likewise
+  listed,      // mqtt/auth/listed_names.h
+};
 
 struct KindInfo {
   const char* name;  ///< the name shown to operators
@@ -25,14 +38,17 @@ struct KindInfo {
   std::size_t most;
 };
 /// The name and record limit of each kind, indexed by Kind.
-inline constexpr std::array<KindInfo, 8> kKinds = {{{"own", 0},
-                                                    {"users", 2'000'000},
-                                                    {"roles", 100'000},
-                                                    {"tenants", 10'000},
-                                                    {"tokens", 1000},
-                                                    {"bans", 100'000},
-                                                    {"limits", 10'000},
-                                                    {"settings", 1000}}};
+inline constexpr std::array<KindInfo, 11> kKinds = {{{"own", 0},
+                                                     {"users", 2'000'000},
+                                                     {"roles", 100'000},
+                                                     {"tenants", 10'000},
+                                                     {"tokens", 1000},
+                                                     {"bans", 100'000},
+                                                     {"limits", 10'000},
+                                                     {"settings", 1000},
+                                                     {"definitions", 1'000'000},
+                                                     {"origins", 1'000'000},
+                                                     {"listed", 4'000'000}}};
 
 inline std::string key_of(Kind kind, std::string_view name = {}) {
   return std::string(1, static_cast<char>(kind)).append(name);

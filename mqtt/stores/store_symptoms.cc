@@ -176,9 +176,10 @@ void StoreSymptoms::add_age(const std::string& tenant, const queue::Queue& queue
   const auto sink = std::ranges::find(options.sinks, name, &config::SinkOptions::name);
   const bool is_known = sink != options.sinks.end();
   if (age_ms <= kLagMs + (is_known ? sink->linger_ms : 0)) return;
-  symptoms_.add(
-      problem::Kind::sink_lags, {}, name,
-      detail() + (is_known ? "" : "; the file of the node that should run it has no such sink"));
+  symptoms_.add(problem::Kind::sink_lags, {}, name,
+                detail() + (!is_known      ? "; the node that should run it has no such sink"
+                            : sink->paused ? "; it is paused"
+                                           : ""));
 }
 
 void StoreSymptoms::add_fill(InboxReplica& replica, const std::string& tenant,

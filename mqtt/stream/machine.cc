@@ -65,7 +65,7 @@ void Machine::count(Entry& entry, bool stays) {
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
   const Settings& settings = partition.declaration().settings;
   const Usage now = stays ? Usage{is_stream, 1, partition.bytes(),
-                                  partition.log().memory() + settings.filter.size(),
+                                  partition.log().memory() + partition.declaration().filter_bytes(),
                                   is_stream ? settings.limits.max_bytes : 0}
                           : Usage{};
   if (!entry.is_journal) {

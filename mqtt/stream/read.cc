@@ -188,7 +188,8 @@ class Reading {
   const Get get_;
   const Bound end_{log_.end(), log_.open().end_block()};
   const std::optional<Key> key_ = partition_.declaration().layout().key_fixed_by(fetch_.filter);
-  const bool takes_all_ = fetch_.filter == partition_.declaration().settings.filter;
+  const bool takes_all_ = fetch_.filter == partition_.declaration().settings.filter &&
+                          partition_.declaration().first_filter.empty();
   Bound from_ = fetch_.window.from;
   Bound to_ = fetch_.window.to;
   Fetched out_;

@@ -56,12 +56,26 @@ struct Declaration {
   std::uint64_t purges = 0;
   bool is_deleted = false;
   Settings settings{};
+  // Both are empty until the filter is changed.
+  std::string first_filter{};     ///< the id in its routes keeps that
+  std::string previous_filter{};  ///< whose route must go
 
+  void set_filter(const std::string& filter) {
+    if (filter == settings.filter) return;
+    if (first_filter.empty()) first_filter = settings.filter;
+    previous_filter = std::exchange(settings.filter, filter);
+  }
+  std::size_t filter_bytes() const {
+    return settings.filter.size() + first_filter.size() + previous_filter.size();
+  }
   bool is_alive() const { return version != 0 && !is_deleted; }
   Layout layout() const {
     return {birth, settings.partitions, settings.key_levels, settings.limits.replay_rate};
   }
-  void fields(auto& f) { f(birth, version, purges, is_deleted, settings); }
+  void fields(auto& f) {
+    f(birth, version, purges, is_deleted, settings);
+    if (f.since(queue::kFilterLevel)) f(first_filter, previous_filter);
+  }
 };
 
 // -- operations. All but Follow and Trim go to partition 0.
@@ -77,8 +91,13 @@ struct Change {
   std::optional<std::uint64_t> max_bytes{};
   std::optional<std::uint32_t> max_age_s{};
   std::optional<std::uint32_t> replay_rate{};
+  std::string filter{};                     ///< empty: it stays
+  std::optional<std::uint64_t> expected{};  ///< nothing changes unless this is the version
 
-  void fields(auto& f) { f(max_bytes, max_age_s, replay_rate); }
+  void fields(auto& f) {
+    f(max_bytes, max_age_s, replay_rate);
+    if (f.since(queue::kFilterLevel)) f(filter, expected);
+  }
 };
 /// Drops all messages.
 struct Purge {};

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "config/base/assert.h"
-#include "config/limits.h"
 
 namespace skald::tenant {
 
@@ -234,7 +233,8 @@ std::optional<UseNews> Usage::news(std::uint64_t now_ms) {
   if (news.is_whole) {
     changed_.clear();
     // Skald 1.1 knows only whole reports, and keeps the limits of no more tenants than that.
-    changes_left_ = limited_.size() > config::kMaxTenants ? limited_.size() : 0;
+    constexpr std::size_t kWholeMax = 1000;  // 1.1.0 reads so many, and no changes
+    changes_left_ = limited_.size() > kWholeMax ? limited_.size() : 0;
   }
   changes_left_ -= changed_.size();
   return news;

@@ -34,6 +34,7 @@ constexpr std::pair<std::string_view, std::string_view> kOfBridges[] = {
     {"name", "b"}, {"addresses", "far"}, {"topics", "x"}};
 
 bool is_needed(const Key& key) {
+  if (key.section == kSecretSection) return true;
   if (key.section == kSinkSection)
     return key.name == "name" || key.name == "filter" || key.name == "url";
   if (key.section == kQueueSection || key.section == kStreamSection)
@@ -198,12 +199,12 @@ const Case kBadFiles[] = {
     {"empty unknown section", "[elsewhere]",
      "node.toml:1: unknown section [elsewhere]; sections are node, listener, mqtt, auth, admin, "
      "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, "
-     "log, user, "
+     "role, secret, log, user, "
      "tenant"},
     {"key outside of sections", "port = 1", "node.toml:1: port: a key must be inside a [section]"},
     {"a section twice as array", "[[mqtt]]\n",
-     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]] and "
-     "[[user]] may appear more than once"},
+     "node.toml:1: [[mqtt]]: only [[listener]], [[bridge]], [[queue]], [[stream]], [[sink]], "
+     "[[role]], [[secret]] and [[user]] may appear more than once"},
     {"one listener as table", "[listener]\nport = 1",
      "node.toml:1: listener: write [[listener]], once for each address"},
     {"no listener", "listener = []",
@@ -269,7 +270,7 @@ const Case kBadFiles[] = {
      "node.toml:6: [log] format = \"xml\": must be one of \"text\" \"json\"\n"
      "node.toml:8: unknown section [x] (for y); sections are node, listener, mqtt, auth, admin, "
      "backup, cluster, store, store.dist, store.inbox, store.retain, bridge, queue, stream, sink, "
-     "log, user, "
+     "role, secret, log, user, "
      "tenant"},
 };
 

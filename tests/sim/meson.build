@@ -14,7 +14,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
-  'cases/cleanup_cases.cc',
+  'cases/cleanup_cases.cc', 'cases/set_up_cases.cc',
   'cases/damage_cases.cc', 'cases/discard_cases.cc', 'cases/disk_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',

@@ -32,6 +32,7 @@
 #include "mqtt/records/state.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
+#include "mqtt/setup/stored.h"
 #include "mqtt/stream/records.h"
 #include "mqtt/tenant/node_use.h"
 #include "mqtt/tombstones.h"
@@ -463,6 +464,18 @@ void pin_level_3() {
        std::vector<Operation>{Join{kConsumer, member(), qos(), 1, 2, true, "user", "topics"},
                               Settle{kConsumer, {}, 1, {{301, "words"}}}, Bar{member(), flag(1)}})
     pin_fields("level3.operation", one, 3);
+  pin_fields("level3.declare", Operation{Declare{{}, flag(1), "filter", 301}}, 3);
+  pin_fields("level3.queue_route", Route{301, flag(1), "dead", "filter", "previous"}, 3);
+  pin_fields("level3.stream",
+             stream::Declaration{1, 2, 3, flag(1), {"filter"}, "first", "previous"}, 3);
+  pin_fields(
+      "level3.origin",
+      setup::Origin{1,
+                    {{2, 3}},
+                    {{NodeId{4}, 5, setup::digests_of(setup::Definition{{"key", {"value"}}})}},
+                    flag(1),
+                    {"topic"}},
+      3);
   pin_fields("level3.member", Membership{1, {}, "user", "topics", flag(1)}, 3);
   pin_fields(
       "level3.returned",

@@ -1,4 +1,5 @@
-// Accepts commands as people type them from habit: `user list` means `users`.
+// Accepts commands as people type them from habit: `user list` means `users`, `remove` is `delete`,
+// and a rule is a sink.
 #pragma once
 
 #include <string>
@@ -13,7 +14,14 @@ inline void rewrite_habits(std::vector<std::string>& words) {
   std::size_t at = 0;
   while (at < words.size() && words[at].starts_with('-'))
     at += words[at] == "--json" || words[at].find('=') != std::string::npos ? 1 : 2;
-  if (at + 1 >= words.size() || words[at + 1] != "list") return;
+  if (at < words.size() && (words[at] == "rule" || words[at] == "rules"))
+    words[at].replace(0, 4, "sink");
+  if (at + 1 >= words.size()) return;
+  for (const char* verb : {"delete", "remove"}) {
+    const bool erases = words[at + 1] == "delete" || words[at + 1] == "remove";
+    if (erases && admin::find_descriptor(words[at] + "-" + verb) != nullptr) words[at + 1] = verb;
+  }
+  if (words[at + 1] != "list") return;
   const std::string plural = words[at] + "s";
   if (admin::find_descriptor(plural) == nullptr && plural != "nodes" && plural != "ranges") return;
   words[at] = plural;

@@ -179,6 +179,8 @@ class FirstSetUp {
     const bool has_host = equals != word.npos;
     const Node node{word.substr(0, equals), has_host ? word.substr(equals + 1) : "",
                     has_host ? 0 : nodes_.size()};
+    if (word.find_first_not_of("0123456789") == word.npos)
+      return Error{word + ": name the nodes, as in `skald init node1 node2 node3`"};
     if (!is_word(node.name, "-_") || node.name == "certificates" ||
         (has_host && !is_word(node.host, "-_.:")) || std::ranges::count(node.host, ':') == 1)
       return Error{

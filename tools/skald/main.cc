@@ -104,6 +104,14 @@ skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
   auto loaded = skald::config::load(request);
   if (!loaded) return loaded;
   if (const skald::Status sound = skald::sink::check_selects(*loaded); !sound) return sound.error();
+  if (const skald::Status sound = skald::setup::check_roles(loaded->options); !sound)
+    return sound.error();
+  for (skald::config::SecretOptions& secret : loaded->options.secrets) {
+    if (secret.value_file.empty()) continue;
+    const auto file = skald::config::read_config_file(secret.value_file, 4096);
+    if (!file) return skald::Error{secret.place.text + ": [[secret]] " + file.error().message};
+    secret.value = file->text.substr(0, file->text.find_last_not_of("\r\n") + 1);
+  }
   for (std::string& line : skald::sink::warnings_of_chains(loaded->options))
     loaded->warnings.push_back(std::move(line));
   for (std::string& line : skald::session::ignored_settings(loaded->options)) {
@@ -153,7 +161,10 @@ bool restore(const std::string& file, const skald::config::Options& options) {
     std::fputs("--restore needs a data directory: --data, or node.data_dir\n", stderr);
     return false;
   }
-  const auto restored = skald::actors::restore_backup(file, data_dir);
+  const auto users = skald::auth::load_directory(options, skald::config::read_account_file, 0, 0);
+  std::vector<std::string> notes;
+  const auto restored =
+      users ? skald::actors::restore_backup(file, {options, **users}, notes) : users.error();
   if (!restored) {
     std::fprintf(stderr, "%s\n", restored.error().message.c_str());
     return false;
@@ -161,6 +172,7 @@ bool restore(const std::string& file, const skald::config::Options& options) {
   std::fprintf(stderr, "%s: restored %llu sessions and %llu retained messages\n", data_dir.c_str(),
                static_cast<unsigned long long>(restored->sessions),
                static_cast<unsigned long long>(restored->retained));
+  for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
   return true;
 }
 

@@ -22,6 +22,7 @@
 #include "tools/skald/passwd.h"
 #include "tools/skald/remove.h"
 #include "tools/skald/scrub.h"
+#include "tools/skald/set_up.h"
 #include "tools/skald/trace.h"
 
 namespace skald::tools {
@@ -100,6 +101,8 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
                        : line.add_option(word, *value, help)->check(CLI::IsMember({"on", "off"}));
     } else if constexpr (std::is_same_v<T, std::vector<admin::UserProperty>>) {
       return add_list(line, word, *value);
+    } else if constexpr (std::is_same_v<T, std::vector<std::string>>) {
+      return line.add_option(word, *value, help + "; may be repeated")->allow_extra_args(false);
     } else if constexpr (std::is_same_v<T, std::vector<admin::Message>>) {
       return nullptr;  // only the HTTP API has such a parameter
     } else {
@@ -141,14 +144,9 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
 /// Asks for confirmation on the terminal, unless --yes is given. Fails if there is neither a
 /// terminal nor --yes.
 Status confirm(const Command& command, const std::string& what) {
+  if (!command.yes) return confirm_at_terminal(what);
   std::fputs(what.c_str(), stderr);
-  if (command.yes) return {};
-  if (isatty(STDIN_FILENO) == 0) return Error{"nothing is done without --yes"};
-  std::fputs("Type yes to go on: ", stderr);
-  char answer[8] = {};
-  const bool is_yes =
-      std::fgets(answer, sizeof answer, stdin) != nullptr && std::string_view(answer) == "yes\n";
-  return is_yes ? Status{} : Status(Error{"nothing was done"});
+  return {};
 }
 
 /// Asks only at a terminal, because scripts for 1.0.0 have no --yes.
@@ -641,14 +639,22 @@ int perform(const Command&, admin::AddToken& token, const Invocation& call) {
   return call.show(token);
 }
 
+template <std::derived_from<admin::DiffSetUp> Question>
+int perform(const Command&, Question& question, const Invocation& call) {
+  const auto found = ask_about_file(question, call);
+  if (!found) return call.fail(found.error().message);
+  print(call.json ? admin::json_of(admin::Answer(*found)) : Question::view(*found, call.status));
+  return std::is_same_v<Question, admin::DiffSetUp> && !found->differences.empty() ? 1 : 0;
+}
+
 /// Adds the descriptor's subcommand. Commands for stored records are grouped by noun: "user-add"
 /// becomes `user add`.
 CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
   const std::string name = descriptor.name;
   const std::string help(descriptor.help);
   const std::string noun = name.substr(0, name.find('-'));
-  if (noun == name ||
-      (descriptor.handler.way != admin::Handler::records && noun != "tenant" && noun != "stream"))
+  if (noun == name || (descriptor.handler.way != admin::Handler::records && noun != "tenant" &&
+                       noun != "stream" && noun != "sink" && noun != "bridge"))
     return *to.add_subcommand(name, help)->group(descriptor.task);
   const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
   CLI::App* group =
@@ -701,8 +707,8 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
 
 }  // namespace
 
-int Invocation::show(const admin::Question& question) const {
-  const Result<admin::Answer> answer = ask(question);
+int Invocation::show(admin::Question question) const {
+  const Result<admin::Answer> answer = ask_with_consent(question, *this);
   if (!answer) return fail(answer.error().message);
   if (const auto* refused = answer->get_if<admin::Refused>()) return fail(refused->reason);
   return print(json ? admin::json_of(*answer)
@@ -715,7 +721,15 @@ int Invocation::fail(const std::string& reason) const {
 }
 
 void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
-  for (const admin::Descriptor& one : admin::descriptors()) {
+  for (admin::Descriptor one : admin::descriptors()) {
+    if (auto* sink = one.question.get_if<admin::SinkCommand>()) {  // it is two commands
+      one.name = "sink-test";
+      one.help = "try its target; or show what a message becomes, also by new SQL";
+      add_command(to, one, arguments);
+      one.name = "sink-skip";
+      one.help = "make the message that blocks it a dead letter";
+      sink->action = "skip";
+    }
     if (one.is_typed() && !one.question.is<admin::EndSessions>()) add_command(to, one, arguments);
   }
   add_shorthands(to, arguments);

@@ -23,7 +23,7 @@ struct Invocation {
   admin::ClusterStatus status{};  ///< the cluster's status, used to name nodes and ranges
 
   /// Sends the question to the node, and prints the answer.
-  int show(const admin::Question& question) const;
+  int show(admin::Question question) const;
   int fail(const std::string& reason) const;
 };
 

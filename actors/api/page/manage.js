@@ -26,11 +26,14 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
   const open = () => {
     const outcome = el("div");
     const yes = el(`button.${kind || "primary"}`, {type: "submit"}, word);
+    let refused = "";  // the request that the node takes only after a second click
     const form = el("form", {onsubmit: async (event) => {
       event.preventDefault();
       yes.disabled = true;
+      const values = Object.fromEntries(new FormData(form));
       try {
-        const done = await command(...request(Object.fromEntries(new FormData(form))));
+        const [operation, parameters] = request(values);
+        const done = await command(operation, refused === JSON.stringify(values) ? {...parameters, yes: true} : parameters);
         if (done.secrets?.length) {
           dialog.replaceChildren(secretsOf(done));
           dialog.addEventListener("close", () => dialog.open || dialog.replaceChildren(), {once: true});
@@ -42,7 +45,9 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
         }
         then(done);
       } catch (error) {
-        outcome.replaceChildren(notice(error.message, "bad"));
+        const words = error.message.replace(/\nnothing is done without --yes$/, `. Click "${word}" again to go on.`);
+        refused = words === error.message ? "" : JSON.stringify(values);
+        outcome.replaceChildren(notice(words, "bad"));
         yes.disabled = false;
       }
     }}, el("h2", title), text && el("p", text), fields.map(field), outcome,

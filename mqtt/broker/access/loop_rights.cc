@@ -12,6 +12,7 @@
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/queues/changed_filter.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/streams.h"
@@ -91,6 +92,14 @@ static bool takes_only_dead_letters(const dist::QueueReceiver& queue) {
   return topic::parse_filter(queue.queue).filter.starts_with(config::kDeadLetters);
 }
 
+/// Once a queue has changed its filter, each subscription with its name reads it, if that could
+/// get one of its topics. So none that was good before turns into a second group for them.
+static bool reads_changed(const dist::QueueReceiver& queue, std::string_view subscription) {
+  return !queue.filter.empty() && !subscription.starts_with(topic::kOrderedShare) &&
+         (queue.queue == queue::id_of(subscription) ||
+          auth::overlaps(topic::topics_of(subscription), queue.filter));
+}
+
 /// The reason why `filter` may not read the queue of dead letters that it names, or null. Client
 /// libraries discard messages whose topics do not match the filter.
 const char* LoopRights::misses_dead_letters(std::string_view tenant, std::string_view filter) {
@@ -119,7 +128,7 @@ void LoopRights::warn_of_near_miss(std::string_view tenant, std::string_view cli
        "the client " + config::escaped(client_id) + " of the tenant " + std::string(tenant) +
            " subscribes to " + config::escaped(filter) +
            ", a group of its own; to read the declared queue, subscribe to " +
-           config::escaped(declared.queue)});
+           config::escaped(queue::id_of(queue::name_in(declared.queue), declared.topics()))});
 }
 
 LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::string_view client_id,
@@ -140,6 +149,10 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
       if (const char* why = misses_dead_letters(access.identity->tenant, filter))
         return {ReasonCode::topic_filter_invalid, why};
       filter = queue::subscription_of(declared->queue, queue::member_of({}, filter, 0));
+    } else if (reads_changed(*declared, filter) ||
+               (access.identity->kind == auth::ClientKind::sink &&
+                loop_.node.shared.stores_definitions())) {
+      filter = queue::subscription_of(declared->queue, queue::member_of({}, filter, 0));
     } else if (!filter.starts_with(topic::kQueue)) {
       warn_of_near_miss(access.identity->tenant, client_id, filter, *declared);
     }
@@ -150,11 +163,10 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
                                                   ? "no queue of this name is declared"
                                                   : "the queue is declared with another filter"};
   }
-  const std::string_view whole = topic::parse_filter(declared->queue).filter;
-  if (!authorizer_.receives_all(access, client_id, whole))
+  if (!authorizer_.receives_all(access, client_id, declared->topics()))
     return {ReasonCode::not_authorized,
             "a declared queue needs the right to receive its whole filter"};
-  if (is_short) filter.append("/").append(whole);
+  if (is_short) filter.append("/").append(topic::topics_of(declared->queue));
   return {};
 }
 
@@ -162,7 +174,7 @@ std::string LoopRights::filter_to_judge(std::string_view tenant, const std::stri
   if (topic::is_stream(filter)) {
     const topic::StreamFilter read = topic::parse_stream(filter);
     const auto* stream = read.filter.empty() ? loop_.dispatch.stream(tenant, read.name) : nullptr;
-    const std::string_view topics = topic::topics_of(stream != nullptr ? stream->queue : filter);
+    const std::string_view topics = stream != nullptr ? stream->topics() : topic::topics_of(filter);
     return topics.empty() ? filter : std::string(topics);
   }
   if (!topic::is_shared(filter)) return filter;
@@ -170,12 +182,18 @@ std::string LoopRights::filter_to_judge(std::string_view tenant, const std::stri
   const bool is_short = parsed.refusal == topic::Refusal::queue_without_filter;
   const auto* declared =
       parsed.ok() || is_short ? loop_.dispatch.declared(tenant, parsed.group) : nullptr;
-  if (declared == nullptr || (!is_short && !takes_only_dead_letters(*declared))) return filter;
-  return std::string(topic::parse_filter(declared->queue).filter);
+  if (declared == nullptr) return filter;
+  if (!is_short && !reads_changed(*declared, filter) && !takes_only_dead_letters(*declared))
+    return filter;
+  return std::string(declared->topics());
 }
 
 bool LoopRights::may_consume(Connection& client, std::string_view subscription) {
-  return authorizer_.may_consume(client.access(), client.client_id(), subscription);
+  const auto may = [&](std::string_view one) {
+    return authorizer_.may_consume(client.access(), client.client_id(), one);
+  };
+  return may(subscription) ||
+         may(with_present_filter(loop_.dispatch, client.identity()->tenant, subscription));
 }
 
 std::uint64_t LoopRights::digest(Connection& client) {

@@ -38,7 +38,7 @@ void Consumer::hear(const queue::Claims& claims, bool has_room) {
   ack_timeout_s_ = claims.ack_timeout_s;
   prefetch_ = claims.prefetch;
   delays_retries_ = claims.delays_retries;
-  if (!subscription_.topics) topics_ = claims.topics;
+  if (!subscription_.topics || subscription_.topics->empty()) topics_ = claims.topics;
   alone_ = std::max(alone_, claims.alone);
   revoked_ = std::max(revoked_, claims.revoked);
   buffer_.hear(claims);
@@ -88,7 +88,7 @@ Session::Offer Consumer::judge(std::uint64_t claim, mqtt::PublicationView& publi
   if (!topics_.empty() && !topic::matches(topics_, publication.topic)) [[unlikely]] {
     loop_.workspace.symptoms.add(
         problem::Kind::access_denied, session_.tenant(), session_.client_id(),
-        "its filter does not cover a dead letter on " + problem::shown(publication.topic) +
+        "its filter does not cover a message on " + problem::shown(publication.topic) +
             ", which stays in " + group_);
     return Session::Offer::unwanted;
   }

@@ -13,7 +13,8 @@ void Declarations::set(std::vector<Table> tables) {
 
 bool Declarations::holds_clients() const {
   if (!is_starting_) return missing_ > 0 && held_ms_ < kHoldClientsMs;
-  return std::ranges::any_of(tables_, [](const Table& one) { return !one.exists(); });
+  return !loop_.node.shared.stores_definitions() &&
+         std::ranges::any_of(tables_, [](const Table& one) { return !one.exists(); });
 }
 
 void Declarations::tick() {
@@ -27,6 +28,7 @@ void Declarations::tick() {
   // Wait for the serve lease. Without it, this node's routes may be stale, so what exists could
   // seem to be missing.
   if (!is_due_ || of_file_ > 0 || !loop_.node.shared.leases().may_act()) return;
+  if (loop_.node.shared.stores_definitions()) tables_.clear();  // see FileEdits
   for (const Table& table : tables_) declare(table);
   is_due_ = is_starting_ = false;
 }

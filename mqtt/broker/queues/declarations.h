@@ -1,9 +1,9 @@
 // What declared queues and streams have in common: declaring those of the configuration file, and
 // admitting the commands of operators.
 //
-// Owned by DeclaredQueues and DeclaredStreams. The first loop declares the tables of the file at
-// startup and on each reload. Removing a table deletes nothing. At startup, every loop also
-// declares any that it cannot find. Its clients wait meanwhile, so that no publish misses one.
+// Owned by DeclaredQueues and DeclaredStreams. Below level 3, the first loop declares the tables of
+// the file at startup and on each reload. Removing a table deletes nothing. At startup, every loop
+// also declares any that it cannot find. Its clients wait meanwhile, so that no publish misses one.
 //
 // Bound: at most kCommandsMax commands are in progress at once. Further ones are refused.
 #pragma once
@@ -28,6 +28,9 @@ class Declarations {
 
   /// Receives the result of a command, as text for the operator.
   using Told = std::function<void(Result<std::string>)>;
+
+  /// Receives options with the one table, and its version; 0 if it does not exist.
+  using Described = std::function<void(config::Options, std::uint64_t)>;
 
   struct Table {
     std::string place;  ///< see place_of()

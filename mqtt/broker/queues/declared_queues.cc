@@ -7,6 +7,8 @@
 #include "config/sinks.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/records/state.h"
+#include "mqtt/setup/stored.h"
 #include "mqtt/sink/sink_list.h"
 
 namespace skald::broker {
@@ -21,23 +23,7 @@ std::string declared_id(const QueueOptions& wanted) {
 }
 
 std::string table_of(const QueueOptions& queue) {
-  return queue.name.find(':') == std::string::npos ? "[[queue]]" : "[[sink]]";
-}
-
-queue::Settings settings_of(const QueueOptions& wanted) {
-  static_assert(static_cast<int>(config::WhenFull::refuse) ==
-                static_cast<int>(queue::WhenFull::refuse));
-  static_assert(static_cast<int>(config::WhenFull::drop_oldest) ==
-                static_cast<int>(queue::WhenFull::drop_oldest));
-  return {.ordered = wanted.ordered,
-          .max_bytes = wanted.max_bytes,
-          .max_age_s = wanted.max_age_s,
-          .when_full = static_cast<queue::WhenFull>(wanted.when_full),
-          .max_deliveries = wanted.max_deliveries,
-          .dead_letters = wanted.dead_letters,
-          .retry_delay_s = wanted.retry_delay_s,
-          .ack_timeout_s = wanted.ack_timeout_s,
-          .prefetch = wanted.prefetch};
+  return config::is_of_a_sink(queue.name) ? "[[sink]]" : "[[queue]]";
 }
 
 std::string place_of(const QueueOptions& queue) {
@@ -55,8 +41,18 @@ Error no_such_queue(const std::string& name) {
 Error other_filter(const dist::QueueReceiver& existing) {
   const topic::Filter parsed = topic::parse_filter(existing.queue);
   return {"the queue " + std::string(parsed.group) + " has the filter " +
-          config::quoted(parsed.filter) +
+          config::quoted(existing.topics()) +
           ", which cannot be changed; choose another name, or `undeclare` it first"};
+}
+
+bool has_group(LoopState& loop, const std::string& tenant, const std::string& id) {
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  loop.node.receivers.refresh(tries, version);
+  bool is_found = false;
+  if (const dist::RouteSet* routes = tries.routes.find(tenant, topic::topics_of(id)))
+    routes->groups().for_each([&](const auto& entry) { is_found |= entry.key() == id; });
+  return is_found;
 }
 
 Error failure_of(const Answer& answer, const std::string& name) {
@@ -100,6 +96,27 @@ std::string outcome_of(const queue::Operation& operation, const Answer& answer) 
 
 }  // namespace
 
+queue::Settings settings_of(const QueueOptions& wanted) {
+  static_assert(static_cast<int>(config::WhenFull::refuse) ==
+                static_cast<int>(queue::WhenFull::refuse));
+  static_assert(static_cast<int>(config::WhenFull::drop_oldest) ==
+                static_cast<int>(queue::WhenFull::drop_oldest));
+  return {.ordered = wanted.ordered,
+          .max_bytes = wanted.max_bytes,
+          .max_age_s = wanted.max_age_s,
+          .when_full = static_cast<queue::WhenFull>(wanted.when_full),
+          .max_deliveries = wanted.max_deliveries,
+          .dead_letters = wanted.dead_letters,
+          .retry_delay_s = wanted.retry_delay_s,
+          .ack_timeout_s = wanted.ack_timeout_s,
+          .prefetch = wanted.prefetch};
+}
+
+bool may_change_filter(std::string_view from, std::string_view to) {
+  return from != to && !from.starts_with(config::kDeadLetters) &&
+         !to.starts_with(config::kDeadLetters);
+}
+
 const dist::QueueReceiver* DeclaredQueues::find(const QueueOptions& wanted) const {
   return loop_.dispatch.declared(config::tenant_of(wanted), wanted.name);
 }
@@ -111,12 +128,22 @@ bool DeclaredQueues::lacks_level(const QueueOptions& wanted) const {
           wanted.ack_timeout_s != usual.ack_timeout_s || wanted.prefetch != usual.prefetch);
 }
 
-void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told) {
-  const std::string tenant(config::tenant_of(wanted));
-  const std::string id = declared_id(wanted);
-  if (const auto* existing = find(wanted); existing != nullptr && existing->queue != id) {
+void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told,
+                            std::optional<std::uint64_t> expected) {
+  const std::string tenant(config::tenant_of(wanted)), filter = config::filter_of(wanted);
+  const auto* const existing = find(wanted);
+  const std::string id = existing != nullptr ? existing->queue : declared_id(wanted);
+  const bool has_level = calls_.level_of(tenant, id) >= queue::kFilterLevel;
+  if (existing != nullptr && existing->topics() != filter &&
+      !(has_level && may_change_filter(existing->topics(), filter)))
     return told(other_filter(*existing));
-  }
+  if (existing != nullptr && existing->topics() != filter && declared_id(wanted) != id &&
+      has_group(loop_, tenant, declared_id(wanted)))
+    return told(
+        Error{"clients have subscribed to " + declared_id(wanted) +
+              " as a group of their own; let them leave it before the queue gets that filter"});
+  if (expected && existing != nullptr && !has_level)
+    return told(Error{"its range is not at level 3 yet"});
   const auto answered = [this, wanted, tenant, id, told](const Answer& answer) {
     if (answer.result != Answer::Result::done) return told(failure_of(answer, wanted.name));
     if (const auto* first = find(wanted); first != nullptr && first->queue != id) {
@@ -130,9 +157,38 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
          (wanted.name.starts_with(config::kSinkQueue)
               ? ""
               : "; workers subscribe to " +
-                    (wanted.filter.empty() ? queue::alias_of(wanted.name) : id)));
+                    (wanted.filter.empty() ? queue::alias_of(wanted.name) : declared_id(wanted))));
   };
-  calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found}, answered);
+  calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found, filter, expected},
+                answered);
+}
+
+void DeclaredQueues::describe(const std::string& tenant, const std::string& name,
+                              Declarations::Described done) {
+  const std::string id = loop_.dispatch.declared(tenant, name)->queue;
+  calls_.call(tenant, id, queue::Describe{}, [tenant, name, id, done](const Answer& answer) {
+    if (!answer.settings) return done({}, 0);
+    const queue::Settings& is = *answer.settings;
+    config::Options found;
+    found.queues.push_back({{},
+                            name,
+                            tenant,
+                            std::string(queue::filter_of(id, answer.route.filter)),
+                            is.ordered,
+                            is.max_bytes,
+                            is.max_age_s,
+                            static_cast<config::WhenFull>(is.when_full),
+                            is.max_deliveries,
+                            is.dead_letters,
+                            is.retry_delay_s,
+                            is.ack_timeout_s,
+                            is.prefetch});
+    done(std::move(found), answer.route.incarnation);
+  });
+}
+
+void DeclaredQueues::replace(const QueueOptions& wanted, std::uint64_t version, const Told& told) {
+  submit(wanted, true, told, version);
 }
 
 // -- queues from the configuration file
@@ -150,8 +206,18 @@ void DeclaredQueues::set(const config::Options& options) {
 }
 
 void DeclaredQueues::follow_sinks() {
+  const records::Table& table = *loop_.authority.directory().records();
+  if (const std::uint64_t now = records::revision_of(table);
+      std::exchange(revision_, now) != now &&
+      table.has_prefix(
+          records::key_of(records::Kind::origin, setup::Id{setup::Kind::sink}.path()))) {
+    stored_sinks_.emplace();
+    for (const auto& [id, one] : setup::all_of(table, setup::Kind::sink))
+      *stored_sinks_ += sink::list_of(config::options_with(id, one));
+  }
   if (SKALD_GUARD(cleanup::Guard::kRemovedSinkUnfed))
-    loop_.dispatch.set_sinks(sinks_ + loop_.node.shared.sinks_elsewhere());
+    loop_.dispatch.set_sinks(
+        sinks_ + (stored_sinks_ ? *stored_sinks_ : loop_.node.shared.sinks_elsewhere()));
 }
 
 void DeclaredQueues::tick() {
@@ -171,10 +237,14 @@ void DeclaredQueues::declare_of_file(const QueueOptions& wanted, const Told& tol
 
 // -- commands
 
-/// Refuses a command for a queue of the configuration file, because the next reload would undo it.
+/// Refuses a command that would be undone: for the queue of a sink, and below level 3, of the file.
 Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::string& id) const {
   for (const QueueOptions& one : file_) {
-    if (config::tenant_of(one) != tenant || declared_id(one) != id) continue;
+    if (config::tenant_of(one) != tenant || one.name != queue::name_in(id)) continue;
+    if (loop_.node.shared.stores_definitions()) {
+      if (!config::is_of_a_sink(one.name)) break;
+      return Error{"the queue " + one.name + " belongs to a [[sink]]; `sink remove` deletes that"};
+    }
     return Error{"the configuration declares the queue " + one.name + "; change or remove its " +
                  table_of(one) + " there, and reload"};
   }
@@ -187,7 +257,7 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
     return told(Error{std::string(fault->key) + " " + fault->what});
   }
   if (const auto* existing = find(wanted); existing != nullptr && wanted.filter.empty()) {
-    wanted.filter = topic::parse_filter(existing->queue).filter;
+    wanted.filter = existing->topics();
   }
   const std::string_view tenant = config::tenant_of(wanted);
   if (const Status may = check_not_in_file(tenant, declared_id(wanted)); !may)
@@ -197,7 +267,8 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
   if (lacks_level(wanted)) return told(Error{std::string(kOfLevel2) + kRaiseLevel});
-  if (find(wanted) != nullptr) return submit(wanted, false, told);
+  if (const auto* is = find(wanted); is != nullptr && is->topics().size() >= wanted.filter.size())
+    return submit(wanted, false, told);
   const auto room = loop_.accounts.reserve_for_command(
       tenant, tenant::kQueue + tenant::cost_of_path(wanted.filter));
   if (!room) return told(Error{StorageAccounts::kUsedUp});
@@ -231,6 +302,10 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
     if (const Status may = check_not_in_file(tenant, id); !may) return told(may.error());
   }
   calls_.manage(tenant, id, operation, [name, operation, told](const Answer& answer) {
+    if (answer.result == Answer::Result::full)
+      return told(
+          Error{"the queue has changed its filter, so it cannot remain as a group; first stop its "
+                "workers, and `end` their sessions"});
     if (answer.result != Answer::Result::done) return told(failure_of(answer, name));
     told(outcome_of(operation, answer));
   });

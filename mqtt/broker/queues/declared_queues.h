@@ -14,6 +14,10 @@
 
 namespace skald::broker {
 
+queue::Settings settings_of(const config::QueueOptions& wanted);
+/// True if the filters differ, and neither is that of a queue for dead letters only.
+bool may_change_filter(std::string_view from, std::string_view to);
+
 class DeclaredQueues {
  public:
   using Told = Declarations::Told;
@@ -23,6 +27,8 @@ class DeclaredQueues {
   /// See Declarations.
   void set(const config::Options& options);
   void tick();
+  /// Tells the dispatch which sinks exist. Call it when the records have changed.
+  void follow_sinks();
   bool holds_clients() const { return declarations_.holds_clients(); }
 
   /// Creates a queue, or replaces its settings. If `wanted` has no filter, an existing queue keeps
@@ -33,19 +39,26 @@ class DeclaredQueues {
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
                Told told);
 
+  // For DeclaredStates. These bypass the tenant's limits, as the node's file does.
+  void describe(const std::string& tenant, const std::string& name, Declarations::Described done);
+  /// Does nothing unless it still has this version.
+  void replace(const config::QueueOptions& wanted, std::uint64_t version, const Told& told);
+
  private:
   const dist::QueueReceiver* find(const config::QueueOptions& wanted) const;
   bool lacks_level(const config::QueueOptions& wanted) const;
   Status check_not_in_file(std::string_view tenant, const std::string& id) const;
-  void follow_sinks();
   void declare_of_file(const config::QueueOptions& wanted, const Told& told);
-  void submit(const config::QueueOptions& wanted, bool may_found, const Told& told);
+  void submit(const config::QueueOptions& wanted, bool may_found, const Told& told,
+              std::optional<std::uint64_t> expected = {});
 
   LoopState& loop_;
   QueueCalls& calls_;
   Declarations declarations_{loop_, "queue"};
   std::vector<config::QueueOptions> file_;
-  std::string sinks_;  // the sink::list_of() the file
+  std::string sinks_;                        // the sink::list_of() the options
+  std::optional<std::string> stored_sinks_;  // that of the records, once they have had a sink
+  std::uint64_t revision_ = 0;               // of those records
 };
 
 }  // namespace skald::broker

@@ -50,17 +50,13 @@ void QueueCalls::manage(const std::string& tenant, const std::string& id,
                         queue::Operation operation, Answered answered) {
   const auto routed = [this, tenant, id, answered](const Answer& answer) {
     if (answer.route.incarnation == 0) return answered(answer);
-    using Change = queue::Reroute::Change;
-    reroute(tenant, id, answer.route.incarnation,
-            answer.route.declared ? Change::declared : Change::undeclared,
-            answer.route.dead_letters, [answered, answer] { answered(answer); });
+    reroute(tenant, id, answer.route, [answered, answer] { answered(answer); });
   };
   const auto* declare = std::get_if<queue::Declare>(&operation);
   if (declare == nullptr || declare->may_found)
     return call(tenant, id, std::move(operation), routed);
-  const auto make = [settings =
-                         declare->settings](bool may_found) -> std::optional<queue::Operation> {
-    return queue::Declare{settings, may_found};
+  const auto make = [wanted = *declare](bool may_found) -> std::optional<queue::Operation> {
+    return queue::Declare{wanted.settings, may_found, wanted.filter, wanted.expected};
   };
   call_to_found(tenant, id, make, routed);
 }
@@ -77,26 +73,33 @@ void QueueCalls::change_route(RouteRequest::Kind kind, std::string_view tenant, 
                               queue::Route route, Done done) {
   change_route({.kind = kind,
                 .tenant = tenant,
-                .filter = std::string(topic::parse_filter(id).filter),
-                .receiver = dist::QueueReceiver{std::string(id), route.incarnation, route.declared},
+                .filter = std::string(queue::filter_of(id, route.filter)),
+                .receiver =
+                    dist::QueueReceiver{
+                        std::string(id), route.incarnation, route.declared, {}, {}, route.filter},
                 .leaves_tombstone = kind == RouteRequest::Kind::remove},
                std::move(done));
 }
 
-void QueueCalls::reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
-                         queue::Reroute::Change change, const std::string& dead_letters,
+/// The route of the previous filter goes last, so that no publish misses both.
+void QueueCalls::reroute(std::string_view tenant, const std::string& id, const queue::Route& route,
                          Done done) {
   using Kind = RouteRequest::Kind;
-  if (change == queue::Reroute::Change::ended)
-    return change_route(Kind::remove, tenant, id, {incarnation}, std::move(done));
-  const bool declared = change == queue::Reroute::Change::declared;
-  change_route(Kind::add, tenant, id, {incarnation, declared});
-  change_route({.kind = declared ? Kind::add : Kind::remove,
-                .tenant = tenant,
-                .filter = queue::alias_of(topic::parse_filter(id).group),
-                .receiver = dist::QueueReceiver{id, incarnation, true, dead_letters},
-                .leaves_tombstone = !declared},
-               std::move(done));
+  if (!route.previous.empty()) {
+    done = [this, tenant = std::string(tenant), id, route, done] {
+      change_route(Kind::remove, tenant, id,
+                   {.incarnation = route.incarnation, .filter = route.previous}, done);
+    };
+  }
+  change_route(Kind::add, tenant, id, route);
+  change_route(
+      {.kind = route.declared ? Kind::add : Kind::remove,
+       .tenant = tenant,
+       .filter = queue::alias_of(topic::parse_filter(id).group),
+       .receiver =
+           dist::QueueReceiver{id, route.incarnation, true, route.dead_letters, {}, route.filter},
+       .leaves_tombstone = !route.declared},
+      std::move(done));
 }
 
 void QueueCalls::on_answers(const RouteAnswers& answers) {

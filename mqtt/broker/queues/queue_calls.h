@@ -66,9 +66,9 @@ class QueueCalls {
   /// Adds or removes the route from the queue's topic filter to the queue `id`.
   void change_route(RouteRequest::Kind kind, std::string_view tenant, std::string_view id,
                     queue::Route route, Done done = {});
-  /// Updates the route of a queue that was declared or undeclared, or has ended (queue::Reroute).
-  void reroute(std::string_view tenant, const std::string& id, std::uint64_t incarnation,
-               queue::Reroute::Change change, const std::string& dead_letters, Done done);
+  /// Updates the route of a queue that was declared or undeclared.
+  void reroute(std::string_view tenant, const std::string& id, const queue::Route& route,
+               Done done);
 
   void completed(const QueueWait& wait, const inbox::Completion& completion) {
     wait.answered(completion.result);

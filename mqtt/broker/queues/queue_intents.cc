@@ -16,8 +16,11 @@ QueueCalls::Done QueueIntents::intent_done(RangeId range, std::uint64_t intent) 
 
 void QueueIntents::reroute(RangeId range, const queue::Reroute& reroute) {
   const inbox::Name name = inbox::name_of(reroute.prefix);
-  calls_.reroute(name.tenant, queue::id_of_inbox(name.client_id), reroute.intent, reroute.change,
-                 reroute.dead_letters, intent_done(range, reroute.intent));
+  const std::string id = queue::id_of_inbox(name.client_id);
+  const QueueCalls::Done done = intent_done(range, reroute.intent);
+  reroute.change == queue::Reroute::Change::ended
+      ? calls_.change_route(RouteRequest::Kind::remove, name.tenant, id, reroute.route(), done)
+      : calls_.reroute(name.tenant, id, reroute.route(), done);
 }
 
 void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
@@ -132,8 +135,9 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
   } else {
     if (const auto origin = queue::unmark(message.properties, marks))
       target = loop_.dispatch.declared(transfer.tenant, origin->name);
+    // A queue that has changed its filter takes back what it has had under earlier ones.
     if (target == nullptr ||
-        !topic::matches(topic::parse_filter(target->queue).filter, message.topic)) {
+        (target->filter.empty() && !topic::matches(target->topics(), message.topic))) {
       return work->settle.add(claim, Outcome::passed);
     }
   }

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/sinks.h"
+#include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/names.h"
@@ -47,6 +49,12 @@ void RestoredQueues::subscribed(const inbox::Name& session, std::string_view fil
       queue::member_of(session.client_id, filter, incarnation));
 }
 
+void RestoredQueues::obey(const config::Options& file) {
+  for (const config::QueueOptions& one : config::all_queues(file))
+    tables_[{std::string(config::tenant_of(one)), one.name}] = one;
+  streams.obey(file);
+}
+
 RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clock_us) const {
   RestoredRecords out;
   const auto birth = [stamp_us] { return stamp_us << inbox::kIncarnationBits; };
@@ -55,7 +63,19 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clo
   for (const auto& [prefix, found] : queues_) {
     const inbox::Name name = inbox::name_of(prefix);
     queue::Queue one(prefix, queue::id_of_inbox(name.client_id), no_tombstones);
-    SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(found.header, level)));
+    queue::Header header = found.header;
+    const auto table = tables_.find({name.tenant, std::string(queue::name_in(one.id()))});
+    if (header.route.declared && table != tables_.end()) {
+      const std::string filter = config::filter_of(table->second);
+      header.settings = settings_of(table->second);
+      if (header.settings != found.header.settings)
+        out.replaced.push_back("queue " + name.tenant + "/" + table->second.name);
+      if (level >= queue::kRetryLevel) header.route.dead_letters = header.settings.dead_letters;
+      if (level >= queue::kFilterLevel &&
+          may_change_filter(queue::filter_of(one.id(), header.route.filter), filter))
+        header.route = {header.route.incarnation, true, header.route.dead_letters, filter};
+    }
+    SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(header, level)));
     for (const queue::Member& member : found.members) {
       queue::Join join{.consumer = {}, .member = member, .max_members = UINT32_MAX};
       const auto known = found.before.find(queue::rest_of(member));
@@ -68,14 +88,15 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clo
     queue::put(out.inbox, queue::key_of(prefix, queue::Tag::header),
                queue::encoded(one.header(), level));
     if (!one.is_alive() || one.delays()) continue;
-    dist::QueueReceiver receiver{one.id(), one.header().route.incarnation,
-                                 one.header().route.declared};
+    dist::QueueReceiver receiver{
+        one.id(),           one.header().route.incarnation, one.header().route.declared, {}, {},
+        header.route.filter};
     const auto route_from = [&](std::string_view filter) {
       const dist::Route route{name.tenant, std::string(filter), receiver};
       queue::put(out.dist, dist::route_key(route), dist::route_value(route, level));
     };
     const topic::Filter parsed = topic::parse_filter(one.id());
-    route_from(parsed.filter);
+    route_from(receiver.topics());
     receiver.dead_letters = one.header().route.dead_letters;
     if (receiver.declared) route_from(queue::alias_of(parsed.group));
   }

@@ -27,6 +27,9 @@ class RestoredQueues {
   /// finish() includes their records.
   RestoredStreams streams;
 
+  /// The settings in the restoring node's file replace those of the backup, so that nothing
+  /// expires by old limits.
+  void obey(const config::Options& file);
   /// Restores one record of a queue. Fails if the record cannot be decoded.
   /// Requires: `key` is the parsed key of `record`, and belongs to a queue.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);
@@ -45,6 +48,7 @@ class RestoredQueues {
     std::map<std::string, queue::Membership> before;  // for their users and topics
   };
 
+  std::map<std::pair<std::string, std::string>, config::QueueOptions> tables_;
   std::map<std::string, Found> queues_;  // by the queue's key prefix in the inbox store
 };
 

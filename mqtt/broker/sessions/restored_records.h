@@ -10,6 +10,7 @@ namespace skald::broker {
 struct RestoredRecords {
   std::vector<range::Write> inbox;
   std::vector<range::Write> dist;
+  std::vector<std::string> replaced{};  ///< the queues and streams that the file has changed
 };
 
 }  // namespace skald::broker

@@ -38,10 +38,11 @@ Error stream_failure(const stream::Answer& answer, const std::string& name) {
     case stream::Answer::Result::no_stream:
       return {"there is no stream " + config::quoted(name) + "; `streams` lists them"};
     case stream::Answer::Result::exists:
-      return {"the stream " + name + " exists with other settings. Its filter " +
-              config::quoted(settings.filter) + ", its " + std::to_string(settings.partitions) +
-              " partitions and its key_levels " + std::to_string(settings.key_levels) +
-              " cannot be changed; `stream set` changes its limits"};
+      return {"the stream " + name + " exists with other settings. Its " +
+              std::to_string(settings.partitions) + " partitions and its key_levels " +
+              std::to_string(settings.key_levels) +
+              " cannot be changed; `stream set` changes its limits, and its filter " +
+              config::quoted(settings.filter)};
     case stream::Answer::Result::full:
       return {"the tenant has as many queues, groups and streams as its TotalQueues allows"};
     case stream::Answer::Result::fenced:
@@ -56,10 +57,20 @@ Error stream_failure(const stream::Answer& answer, const std::string& name) {
 
 // -- calls and routes
 
-bool DeclaredStreams::has_level(const Name& name, std::uint32_t partitions) const {
+dist::QueueReceiver receiver_of(std::string_view name, const stream::Declaration& declaration) {
+  const std::string &first = declaration.first_filter, &filter = declaration.settings.filter;
+  return {stream::id_of(name, first.empty() ? filter : first),
+          declaration.version,
+          true,
+          {},
+          declaration.layout(),
+          first.empty() ? "" : filter};
+}
+
+bool DeclaredStreams::has_level(const Name& name, std::uint32_t partitions,
+                                std::uint32_t level) const {
   for (std::uint32_t i = 0; i < partitions; ++i) {
-    if (calls_.level_of(name.tenant, stream::partition_id(name.stream, i)) < stream::kStreamLevel)
-      return false;
+    if (calls_.level_of(name.tenant, stream::partition_id(name.stream, i)) < level) return false;
   }
   return true;
 }
@@ -98,12 +109,15 @@ void DeclaredStreams::change_routes(const Name& name, const stream::Declaration&
       .kind = declaration.is_deleted ? RouteRequest::Kind::remove : RouteRequest::Kind::add,
       .tenant = name.tenant,
       .filter = filter,
-      .receiver = dist::QueueReceiver{stream::id_of(name.stream, filter),
-                                      declaration.version,
-                                      true,
-                                      {},
-                                      declaration.layout()},
+      .receiver = receiver_of(name.stream, declaration),
       .leaves_tombstone = declaration.is_deleted};
+  if (!declaration.previous_filter.empty()) {  // its route goes last, as in QueueCalls::reroute()
+    done = [this, name, declaration, done] {
+      calls_.change_route(
+          RouteRequest::Kind::remove, name.tenant, receiver_of(name.stream, declaration).queue,
+          {.incarnation = declaration.version, .filter = declaration.previous_filter}, done);
+    };
+  }
   calls_.change_route(request);
   request.filter = stream::alias_of(name.stream);
   calls_.change_route(std::move(request), std::move(done));
@@ -168,10 +182,46 @@ void DeclaredStreams::declare_of_file(const StreamOptions& wanted, const Told& t
        });
 }
 
-bool DeclaredStreams::is_in_file(const Name& name) const {
-  return std::ranges::any_of(file_, [&name](const StreamOptions& one) {
-    return one.name == name.stream && config::tenant_of(one) == name.tenant;
+void DeclaredStreams::describe(const std::string& tenant, const std::string& name,
+                               Declarations::Described done) {
+  call({tenant, name}, 0, stream::Change{}, [tenant, name, done](const stream::Answer& answer) {
+    const stream::Settings& is = answer.declaration.settings;
+    config::Options found;
+    found.streams.push_back({{},
+                             name,
+                             tenant,
+                             is.filter,
+                             is.limits.max_bytes,
+                             is.limits.max_age_s,
+                             is.limits.replay_rate,
+                             is.partitions,
+                             is.key_levels});
+    done(std::move(found), answer.declaration.is_alive() ? answer.declaration.version : 0);
   });
+}
+
+void DeclaredStreams::replace(const StreamOptions& wanted, std::uint64_t version,
+                              const Told& told) {
+  const Name name{std::string(config::tenant_of(wanted)), wanted.name};
+  if (!has_level(name, wanted.partitions, queue::kFilterLevel))
+    return told(Error{"its ranges are not at level 3 yet"});
+  stream::Operation operation = stream::Declare{stream_settings(wanted)};
+  if (version != 0)
+    operation = stream::Change{wanted.max_bytes, wanted.max_age_s, wanted.replay_rate,
+                               wanted.filter, version};
+  call(name, 0, operation, [this, name, told, words = added_words(wanted)](stream::Answer answer) {
+    if (answer.result == stream::Answer::Result::exists)
+      answer.result = stream::Answer::Result::done;  // another node was first
+
+    finish(name, answer, words, told);
+  });
+}
+
+bool DeclaredStreams::is_in_file(const Name& name) const {
+  return !loop_.node.shared.stores_definitions() &&
+         std::ranges::any_of(file_, [&name](const StreamOptions& one) {
+           return one.name == name.stream && config::tenant_of(one) == name.tenant;
+         });
 }
 
 // -- commands
@@ -207,6 +257,20 @@ void DeclaredStreams::if_it_fits(const Name& name, std::uint64_t max_bytes, cons
   one();
 }
 
+/// Holds the room for such a stream until `told` is called. Returns false if it has refused.
+bool DeclaredStreams::reserve(const Name& name, const std::string& filter, std::uint32_t partitions,
+                              Told& told) {
+  const tenant::Amount each = tenant::kPartition + tenant::kResidentByte * filter.size();
+  const auto room = loop_.accounts.reserve_for_command(
+      name.tenant, each * partitions + tenant::cost_of_path(filter));
+  if (!room) {
+    told(Error{StorageAccounts::kUsedUp});
+    return false;
+  }
+  told = [room, told](const auto& outcome) { told(outcome); };
+  return true;
+}
+
 void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   constexpr auto kTotal = config::TenantKey::total_queues;
   if (!declarations_.admit(told)) return;
@@ -215,13 +279,9 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   const Name name{std::string(config::tenant_of(wanted)), wanted.name};
   if (!has_level(name, wanted.partitions))
     return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel});
-  if (loop_.dispatch.stream(name.tenant, name.stream) == nullptr) {
-    const tenant::Amount each = tenant::kPartition + tenant::kResidentByte * wanted.filter.size();
-    const auto room = loop_.accounts.reserve_for_command(
-        name.tenant, each * wanted.partitions + tenant::cost_of_path(wanted.filter));
-    if (!room) return told(Error{StorageAccounts::kUsedUp});
-    told = [room, told](const auto& outcome) { told(outcome); };
-  }
+  if (loop_.dispatch.stream(name.tenant, name.stream) == nullptr &&
+      !reserve(name, wanted.filter, wanted.partitions, told))
+    return;
   if_it_fits(name, wanted.max_bytes, told, [this, name, wanted, told] {
     const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
     call(
@@ -250,6 +310,17 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
        : std::holds_alternative<stream::Delete>(operation) ? " is deleted"
                                                            : " has these limits now");
   const auto* change = std::get_if<stream::Change>(&operation);
+  if (const auto* is = loop_.dispatch.stream(tenant, stream);
+      is != nullptr && change != nullptr && !change->filter.empty()) {
+    if (const auto fault =
+            config::fault_of(StreamOptions{.name = stream, .filter = change->filter}))
+      return told(Error{std::string(fault->key) + " " + fault->what});
+    if (!has_level(name, is->layout.partitions, queue::kFilterLevel))
+      return told(Error{"a filter cannot be changed before `skald ctl level 3`"});
+    if (change->filter.size() > is->topics().size() &&
+        !reserve(name, change->filter, is->layout.partitions, told))
+      return;
+  }
   if_it_fits(name, change != nullptr ? change->max_bytes.value_or(0) : 0, told,
              [this, name, operation, words, told] {
                call(name, 0, operation, [this, name, words, told](const stream::Answer& answer) {

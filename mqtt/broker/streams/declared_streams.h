@@ -15,6 +15,8 @@
 
 namespace skald::broker {
 
+dist::QueueReceiver receiver_of(std::string_view name, const stream::Declaration& declaration);
+
 class DeclaredStreams {
  public:
   using Told = Declarations::Told;
@@ -38,6 +40,11 @@ class DeclaredStreams {
   /// Carries out an intent of a partition that this node leads.
   void spread(RangeId range, const stream::Changed& changed);
 
+  // For DeclaredStates. These bypass the tenant's limits, as the node's file does.
+  void describe(const std::string& tenant, const std::string& name, Declarations::Described done);
+  /// Does nothing unless it still has this version.
+  void replace(const config::StreamOptions& wanted, std::uint64_t version, const Told& told);
+
  private:
   struct Name {
     std::string tenant;
@@ -48,7 +55,9 @@ class DeclaredStreams {
   void declare_of_file(const config::StreamOptions& wanted, const Told& told);
   void if_it_fits(const Name& name, std::uint64_t max_bytes, const Told& told,
                   QueueCalls::Done then);
-  bool has_level(const Name& name, std::uint32_t partitions) const;
+  bool has_level(const Name& name, std::uint32_t partitions,
+                 std::uint32_t level = stream::kStreamLevel) const;
+  bool reserve(const Name& name, const std::string& filter, std::uint32_t partitions, Told& told);
   bool is_in_file(const Name& name) const;
   void call(const Name& name, std::uint32_t partition, stream::Operation operation,
             Answered answered);

@@ -40,8 +40,11 @@ Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
   });
   std::string parts;
   for (const dist::QueueReceiver* one : all) {
-    const topic::StreamFilter kept = topic::parse_stream(one->queue);
-    const bool has_some = auth::overlaps(kept.filter, query.filter);
+    topic::StreamFilter kept = topic::parse_stream(one->queue);
+    kept.filter = one->topics();
+    // A stream that has changed its filter may still have other topics.
+    const bool has_some = auth::overlaps(kept.filter, query.filter) ||
+                          (kept.name == query.stream && !one->filter.empty());
     if (kept.name == query.stream && !has_some) {
       return Error{"the stream " + query.stream + " keeps only " + config::quoted(kept.filter)};
     }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "config/streams.h"
+#include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/names.h"
@@ -40,12 +42,24 @@ Status RestoredStreams::take(const inbox::ParsedKey& key, const range::Record& r
   return {};
 }
 
+void RestoredStreams::obey(const config::Options& file) {
+  for (const config::StreamOptions& one : file.streams)
+    tables_[{std::string(config::tenant_of(one)), one.name}] = one;
+}
+
 void RestoredStreams::finish(std::uint64_t now_ms, std::uint64_t clock_us, std::uint32_t level,
                              RestoredRecords& out) const {
   constexpr stream::Offset kLeastGap = 1ULL << 32;  // for a clock that is far behind
   for (const auto& [name, found] : streams_) {
     const auto& [tenant, stream] = name;
-    const stream::Declaration& newest = found.newest;
+    stream::Declaration newest = found.newest;
+    if (const auto table = tables_.find(name); table != tables_.end()) {
+      const config::StreamOptions& wanted = table->second;
+      newest.settings.limits = {wanted.max_bytes, wanted.max_age_s, wanted.replay_rate};
+      if (level >= queue::kFilterLevel) newest.set_filter(wanted.filter);
+      if (newest.settings != found.newest.settings)
+        out.replaced.push_back("stream " + tenant + "/" + stream);
+    }
     std::map<std::uint32_t, Part> partitions = found.partitions;
     for (std::uint32_t i = 0; i < newest.settings.partitions; ++i) partitions[i];
     for (auto& [index, part] : partitions) {
@@ -60,8 +74,7 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint64_t clock_us, std::
                  stream::kFormat.encode(level, part.header));
     }
     if (!newest.is_alive() || tenant == stream::kJournalTenant) continue;
-    const dist::QueueReceiver receiver{
-        stream::id_of(stream, newest.settings.filter), newest.version, true, {}, newest.layout()};
+    const dist::QueueReceiver receiver = receiver_of(stream, newest);
     for (const std::string& filter : {newest.settings.filter, stream::alias_of(stream)}) {
       const dist::Route route{tenant, filter, receiver};
       queue::put(out.dist, dist::route_key(route), dist::route_value(route, level));

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "config/options.h"
 #include "mqtt/broker/sessions/restored_records.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stream/records.h"
@@ -26,6 +27,8 @@ namespace skald::broker {
 
 class RestoredStreams {
  public:
+  /// See RestoredQueues.
+  void obey(const config::Options& file);
   /// Restores one record of a partition, or a position. Fails if it cannot be decoded.
   /// Requires: `key` is the parsed key of `record`.
   Status take(const inbox::ParsedKey& key, const range::Record& record, RestoredRecords& out);
@@ -47,6 +50,7 @@ class RestoredStreams {
 
   void add_positions(RestoredRecords& out) const;
 
+  std::map<Name, config::StreamOptions> tables_;
   std::map<Name, Found> streams_;
   std::vector<std::pair<std::string, stream::Position>> positions_;  // with their keys
 };

@@ -34,14 +34,14 @@ std::string StreamReaders::fault_of(std::string_view tenant, std::string& filter
                      stream::kTimeWords;
   }
   if (filter == stream::alias_of(parsed.name)) {
-    filter = stream->queue;
+    filter.append("/").append(stream->topics());
     return {};
   }
   if (parsed.filter.empty()) return "a topic filter must follow";
   if (const auto refusal = topic::check_plain_filter(filter); refusal != topic::Refusal::none)
     return topic::to_string(refusal);
   // The client's rights are not checked yet, so the words do not reveal the stream's filter.
-  return auth::covers(topic::topics_of(stream->queue), parsed.filter)
+  return auth::covers(stream->topics(), parsed.filter)
              ? ""
              : "the filter must be that of the stream, or a narrower one";
 }

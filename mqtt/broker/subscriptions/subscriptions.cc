@@ -9,6 +9,7 @@
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/broker/queues/changed_filter.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 #include "mqtt/queue/names.h"
 
@@ -55,6 +56,25 @@ bool has_subscription(const Connection& client, const std::string& filter) {
            (kept->changes && kept->changes->contains(filter));
   return client.session().subscriptions() != nullptr &&
          client.session().subscriptions()->contains(filter);
+}
+
+/// Expands a name without a filter to the client's subscription with that name, if it has one.
+bool expand_for(const Connection& client, std::string& filter) {
+  const std::size_t size = filter.size();
+  if (client.persistent) expand(filter, client.persistent->subscriptions);
+  if (filter.size() == size && client.persistent && client.persistent->changes)
+    expand(filter, *client.persistent->changes);
+  if (client.session().subscriptions() != nullptr)
+    expand(filter, *client.session().subscriptions());
+  return filter.size() != size;
+}
+
+/// True if the client has had this group since before the queue of that name changed its filter.
+bool stays_own_group(dispatch::Dispatch& dispatch, const Connection& client,
+                     const std::string& filter) {
+  const auto* changed = changed_queue(dispatch, client.session().tenant(), filter);
+  return changed != nullptr && changed->queue != queue::id_of(filter) &&
+         has_subscription(client, filter);
 }
 
 /// Appends `filter` to a comma-separated list for the log.
@@ -241,6 +261,12 @@ ReasonCode Subscriptions::judge(Connection& from, std::string_view filter,
 
 ReasonCode Subscriptions::check_stream(Connection& from, std::string& filter, PendingAck& pending) {
   ReasonCode reason = ReasonCode::topic_filter_invalid;
+  // A reader of the whole stream keeps its subscription when the stream's filter has changed.
+  const std::string name(topic::parse_stream(filter).name);
+  const auto* stream = loop_.dispatch.stream(from.session().tenant(), name);
+  if (stream != nullptr && !stream->filter.empty() && filter == stream::alias_of(name) &&
+      expand_for(from, filter))
+    return ReasonCode::success;
   std::string why = parts_.readers.fault_of(from.session().tenant(), filter, pending.stream_start);
   if (why.empty()) {
     const char* const lack = parts_.readers.lack_of(from, filter);
@@ -289,7 +315,8 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
     loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, pending.why.c_str());
     return ReasonCode::topic_filter_invalid;
   }
-  if (topic::is_shared(entry.filter) && session.limits().shared_available) {
+  if (topic::is_shared(entry.filter) && session.limits().shared_available &&
+      !stays_own_group(loop_.dispatch, from, entry.filter)) {
     const std::string named(topic::parse_filter(entry.filter).filter);
     const auto [reason, why] =
         loop_.rights.check_queue(from.access(), session.client_id(), entry.filter);
@@ -297,7 +324,7 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter, why);
     if (codec::is_error(reason)) return reason;
     if (const std::string_view kept = topic::topics_of(entry.filter);
-        kept.starts_with(config::kDeadLetters))
+        kept.starts_with(config::kDeadLetters) || entry.filter.starts_with(topic::kShare))
       pending.topics[entry.filter] = named == kept ? "" : named;
   }
   const bool reads = topic::is_stream(entry.filter);
@@ -309,11 +336,13 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
   }
   const bool is_note =
       from.identity()->kind == auth::ClientKind::bridge && bridge::is_note(entry.filter);
+  const std::string present = with_present_filter(loop_.dispatch, session.tenant(), entry.filter);
   const topic::Filter parsed =
       topic::parse_filter(reads ? topic::topics_of(entry.filter) : entry.filter,
                           is_note ? topic::Limits{} : topic_limits(session.limits()));
   const ReasonCode judged =
-      judge(from, entry.filter, parsed, subscription_id, pending.to_operator != nullptr);
+      judge(from, present, present == entry.filter ? parsed : topic::parse_filter(present),
+            subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
   const std::size_t bytes = entry.filter.size() + session.client_id().size();
   if (!loop_.accounts.paces_request(session.tenant(), bytes, tenant::Place::everywhere)) {
@@ -420,25 +449,21 @@ ReasonCode Subscriptions::unsubscribe_one(Connection& from, std::string& filter,
   if (topic::is_stream(filter) && filter == stream::alias_of(topic::parse_stream(filter).name)) {
     // The stream may have been deleted since the SUBSCRIBE, or made again with another filter.
     const auto* stream = loop_.dispatch.stream(session.tenant(), topic::parse_stream(filter).name);
-    is_short = stream == nullptr || !has_subscription(from, stream->queue);
-    if (!is_short) filter = stream->queue;
+    const std::string whole = stream == nullptr ? "" : filter + "/" + std::string(stream->topics());
+    is_short = !has_subscription(from, whole);
+    if (!is_short) filter = whole;
   }
-  if (is_short) {
-    const std::size_t size = filter.size();
-    if (from.persistent) expand(filter, from.persistent->subscriptions);
-    if (filter.size() == size && from.persistent && from.persistent->changes)
-      expand(filter, *from.persistent->changes);
-    if (session.subscriptions() != nullptr) expand(filter, *session.subscriptions());
-    if (filter.size() == size) return ReasonCode::no_subscription_existed;
-  }
+  if (is_short && !expand_for(from, filter)) return ReasonCode::no_subscription_existed;
   // Parse without the tenant's limits, which may have changed since the SUBSCRIBE.
   const topic::Filter parsed = topic::parse_filter(filter);
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
   if (parsed.shared() && !has_subscription(from, filter)) {  // see LoopRights::check_queue()
-    std::string of_dead_letters = filter.substr(0, filter.size() - parsed.filter.size());
-    of_dead_letters.append(config::kDeadLetters).append(parsed.group);
-    if (has_subscription(from, of_dead_letters))
-      return unsubscribe_one(from, filter = of_dead_letters, ack, pending);
+    std::string kept = filter.substr(0, filter.size() - parsed.filter.size());
+    const auto* declared = loop_.dispatch.declared(session.tenant(), parsed.group);
+    declared != nullptr && !declared->filter.empty()
+        ? kept.append(topic::topics_of(declared->queue))
+        : kept.append(config::kDeadLetters).append(parsed.group);
+    if (has_subscription(from, kept)) return unsubscribe_one(from, filter = kept, ack, pending);
   }
   if (session.persistent()) return unsubscribe_kept(from, filter, ack, pending);
   if (session.subscriptions() == nullptr || !session.subscriptions()->contains(filter)) {

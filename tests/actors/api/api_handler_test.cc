@@ -59,12 +59,13 @@ int status_of(const ApiHandler::Reply& reply) {
 
 BOOST_AUTO_TEST_SUITE(handler)
 
-/// The HTTP API leaves out eight questions that are meant only for other nodes, or for programs on
+/// The HTTP API leaves out ten questions that are meant only for other nodes, or for programs on
 /// the node's machine. In particular, `fail` must not be reachable from the network.
-BOOST_AUTO_TEST_CASE(all_questions_but_eight_are_operations) {
-  BOOST_TEST(operations().size() == admin::descriptors().size() - 8);
-  for (const std::string name : {"open_console", "copy_range", "copies", "open_client", "fail",
-                                 "health", "move_clients", "skip_blocking_message"}) {
+BOOST_AUTO_TEST_CASE(all_questions_but_ten_are_operations) {
+  BOOST_TEST(operations().size() == admin::descriptors().size() - 10);
+  for (const std::string name :
+       {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients",
+        "skip_blocking_message", "count_barred", "count_behind"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(

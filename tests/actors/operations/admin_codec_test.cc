@@ -82,6 +82,8 @@ BOOST_AUTO_TEST_CASE(each_question_comes_back_with_all_its_parameters) {
         *value = std::string("\0\xff", 2) + std::to_string(++next);
       } else if constexpr (std::is_same_v<T, bool>) {
         *value = !*value;
+      } else if constexpr (requires { value->front().c_str(); }) {
+        value->push_back("text");
       } else if constexpr (requires { value->emplace_back(); }) {
         value->push_back({std::to_string(++next), "x"});
       } else {

@@ -35,17 +35,18 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
       };
       std::visit(cover, parameter.value);
     }
-    std::size_t expected = SIZE_MAX;
-    with_operation(question,
-                   [&]<class Q>(Q&) { expected = std::is_empty_v<Q> ? 0 : (sizeof(Q) + 7) / 8; });
-    BOOST_TEST(words.size() == expected, one.name);
+    with_operation(question, [&]<class Q>(Q&) {
+      // Its parameters are the keys of a table, which live in maps outside the struct.
+      if (std::derived_from<Q, EditDefinition>) return;
+      BOOST_TEST(words.size() == (std::is_empty_v<Q> ? 0 : (sizeof(Q) + 7) / 8), one.name);
+    });
   }
 }
 
 BOOST_AUTO_TEST_CASE(answers_to_commands_of_the_command_line_have_a_view) {
   for (const Descriptor& one : descriptors()) {
-    // Traces are shown by trace_view.h.
-    if (!one.is_typed() || one.answer.is<Trace>()) continue;
+    // Traces are shown by trace_view.h. An export is its text, and here that is empty.
+    if (!one.is_typed() || one.answer.is<Trace>() || one.answer.is<Exported>()) continue;
     BOOST_TEST(one.text_of(one.answer, ClusterStatus{}).ends_with("\n"), one.name);
   }
 }

@@ -56,9 +56,11 @@ class World {
   }
   int ask(const std::string& bytes) {
     const int fd = connect();
-    BOOST_REQUIRE(send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
-                  static_cast<ssize_t>(bytes.size()));
-    run();
+    for (std::string_view rest = bytes; !rest.empty(); run()) {
+      const ssize_t sent = send(fd, rest.data(), rest.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+      if (sent < 0 && errno != EAGAIN) break;
+      rest.remove_prefix(std::max<ssize_t>(sent, 0));
+    }
     return fd;
   }
   /// Returns the bytes that the client can read now, and whether the server has closed the

@@ -19,7 +19,8 @@ inline std::vector<Operation> every_operation() {
           Purge{},
           Undeclare{},
           Resign{member},
-          Bar{member}};
+          Bar{member},
+          Describe{}};
 }
 
 }  // namespace skald::queue

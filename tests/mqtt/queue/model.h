@@ -65,6 +65,7 @@ class Model {
   Result run(const MoveBack& move_back, const Answer& answer);
   Result run(const Remove& remove, const Answer& answer);
   /// The model has no users; the simulator's world `mixed` has.
+  static Result run(const Describe&, const Answer& answer) { return answer.result; }
   static Result run(const Bar&, const Answer&) { return Result::invalid; }
 
   const Queue* real() const { return replica_.machine.find(Replica::prefix_of(id_)); }

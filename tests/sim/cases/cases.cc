@@ -251,6 +251,8 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_late_purge_spares_the_next_tenant, 664),
     SKALD_CASE(a_lowered_expiry_limit_reaches_offline_sessions, 665),
     SKALD_CASE(the_queue_of_a_removed_sink_takes_nothing, 666),
+    SKALD_CASE(files_of_any_age_take_no_definition_back, 0),
+    SKALD_CASE(a_changing_filter_neither_loses_nor_doubles, 0),
     SKALD_CASE(expired_messages_leave_an_offline_session, 355),
     SKALD_CASE(an_expired_message_that_was_sent_comes_again, 356),
     SKALD_CASE(an_expired_message_makes_room_behind_a_live_one, 357),

@@ -219,6 +219,10 @@ Violation a_clean_start_spares_the_session_of_another_user();
 Violation messages_of_a_worker_that_hangs_outlive_its_node();
 Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again();
 
+// set_up_cases.cc
+Violation files_of_any_age_take_no_definition_back();
+Violation a_changing_filter_neither_loses_nor_doubles();
+
 // cleanup_cases.cc
 Violation a_client_that_returns_during_a_bulk_end_keeps_its_session();
 Violation a_bulk_end_closes_connections_on_other_nodes();

@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "mqtt/stores/inbox_peers.h"
+#include "mqtt/stores/record_writer.h"
 #include "mqtt/wire/earlier_epoch.h"
 #include "tests/sim/nodes/mqtt_node.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
@@ -60,6 +61,11 @@ void MqttNode::set_users(const auth::DirectoryRef& users) {
   for (const auto& loop : loops_)
     tell(loop->index,
          [users](broker::Broker& broker) { broker.on_rules(users, broker.options()); });
+}
+
+void MqttNode::set_file(const config::Options& options) {
+  file_ = std::make_shared<const setup::File>(options, *users_);
+  if (up_) set_users(users_);
 }
 
 void MqttNode::stop_loops() {
@@ -166,6 +172,16 @@ void MqttNode::carry_out(Loop& loop) {
     store(StoreKind::inbox).tell([evicted](stores::Service& service) {
       service.sessions()->previous_gone(evicted);
     });
+  }
+  if (ready.file_outcome) file_outcome = ready.file_outcome;
+  if (!ready.records.empty()) {
+    call_store(
+        StoreKind::dist, [this, epochs = epochs_, changes = ready.records](stores::Service& dist) {
+          dist.record_writer()->write(changes, [this, epochs](const Status& done) {
+            if (epochs != epochs_ || loops_.empty()) return;
+            tell(0, [done](broker::Broker& broker) { broker.file_edits().on_stored(done.ok()); });
+          });
+        });
   }
   if (ready.feed) tell(loop.index, &broker::Broker::feed);
   if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {

@@ -229,6 +229,9 @@ class MqttNode final : private broker::Shared {
   void call_store(StoreKind kind, std::function<void(stores::Service&)> what);
   /// Like a change of its files, and a reload.
   void set_users(const auth::DirectoryRef& users);
+  /// The same for its definitions. The node may be down. Until the first call it records none.
+  void set_file(const config::Options& options);
+  std::shared_ptr<const setup::FileOutcome> file_outcome;  ///< of the present process
   /// Changes the totals of the default tenant, until the node restarts. Requires: it is up.
   void set_totals(const config::TenantSettings& settings);
   /// Describes work that is still pending in the brokers or stores; empty if they are idle.
@@ -308,6 +311,9 @@ class MqttNode final : private broker::Shared {
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override {
     stuck_.ended(name, birth, seq);
   }
+  bool stores_definitions() const override { return file_ != nullptr; }
+  std::shared_ptr<const setup::File> file() const override { return file_; }
+  bool has_file_outcome() const override { return file_outcome != nullptr; }
   std::uint32_t nodes() const override {
     return static_cast<std::uint32_t>(cluster_.in_use().size());
   }
@@ -420,6 +426,7 @@ class MqttNode final : private broker::Shared {
   std::uint64_t hash_seed_ = 0;
   std::map<NodeId, EpochNumber> ended_;
   auth::DirectoryRef users_;
+  std::shared_ptr<const setup::File> file_;
   records::TableRef records_;
   std::uint64_t records_version_ = 0;
   std::uint32_t level_ = 1;

@@ -130,7 +130,7 @@ SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "ba
            "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
            "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
            "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
-           "number": 1, "client": "nobody", "messages": [{"topic": "a/b"}]}
+           "toml": "", "number": 1, "client": "nobody", "messages": [{"topic": "a/b"}]}
 
 
 def operations(document):

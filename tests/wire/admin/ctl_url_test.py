@@ -28,7 +28,7 @@ def test_the_output_is_that_of_the_socket():
         for words in (["roles"], ["--json", "roles"], ["tokens"], ["listeners"]):
             equal(remote(site, "read", *words), site.ctl(*words))
         equal(remote(site, "operate", "log", "x", fails=True), site.ctl("log", "x", fails=True))
-        check("--data" in remote(site, "operate", "recover", fails=True), "not in the API")
+        check("--data" in remote(site, "operate", "rebalance", fails=True), "not in the API")
         check("does not know" in remote(site, "wrong", "status", fails=True), "a wrong token")
         check("SKALD_TOKEN" in remote(site, "", "status", fails=True), "no token")
         remote(site, "wrong", "--data", site.data(0), "status")

@@ -59,8 +59,8 @@ def test_messages_wait_without_a_worker_from_the_start_and_over_a_restart():
 
 
 @OWN
-def test_a_file_creates_and_changes_and_never_deletes():
-    with Lasting("") as broker:
+def test_at_level_2_a_file_creates_and_changes_and_never_deletes():
+    with Lasting("[node]\nfounding_level = 2\n") as broker:
         data = broker.path("data")
         broker.reload(table(), "the queue jobs takes jobs/#")
         equal(publish_many(broker.client(), "jobs/a", [b"x"]), [0])
@@ -171,7 +171,8 @@ def test_commands():
               ["jobs/#", True, 50000, "drop_oldest"], "a change keeps the other settings")
         ctl(data, "declare", "jobs", "--ordered=false")
         equal(seen(data)["ordered"], False)
-        for line, words in (("declare jobs x", "cannot be changed"), ("declare a/b x", "name must"),
+        for line, words in (("declare jobs $dead-letters/jobs", "cannot be changed"),
+                            ("declare a/b x", "name must"),
                             ("declare a $SYS/#", "filter cannot"), ("purge jobs", "without --yes"),
                             ("declare a x --max-bytes 1", "max_bytes must"),
                             ("declare a x --max-age-s 4294967296", "max_age_s must"),

@@ -144,6 +144,17 @@ def manage(api):
             api.command(f"{noun}_{verb}", name=name)
     api.command("role_delete", name="wide")
     api.command("token_delete", name="robot")
+    define(api)
+
+
+def define(api):
+    equal(api.call("diff", toml=api.call("export").toml).differences, [])
+    equal(api.call("apply", toml="").more, False)
+    for noun, keys in (("sink", {"filter_": "a", "url": "http://localhost:1"}),
+                       ("bridge", {"addresses": ["localhost:1"], "topics": ["a"]})):
+        for verb, more in (("add", {**keys, "paused": "true"}), ("set", {"retry_max_s": "5"}),
+                           ("resume", {}), ("pause", {}), ("remove", {})):
+            equal(len(api.call(f"{noun}_{verb}", name="n", **more).differences), 1, verb)
 
 
 def steer(api, cluster):

@@ -316,7 +316,9 @@ def scene_of_a_move_that_waits():
         cluster.wait()
         witness = Witness(cluster.data(0))
         ctl(cluster.data(0), "declare", "jobs", "jobs")
-        send(cluster.nodes[0].client(), "jobs", os.urandom(100_000), 600)
+        client = cluster.nodes[0].client()
+        for _ in range(30):
+            send(client, "jobs", os.urandom(100_000), 20)
         cluster.start(2, env={"node.disk_reserve_bytes": 1 << 40})
         witness.sees(120, move_waits="node3", node_catching_up="node3")
         cluster.nodes[2].stop()
@@ -337,7 +339,7 @@ def scene_of_a_fleet_that_is_locked_out():
         send(fleet[1], "d/d2")
         witness.sees(access_denied='d1: .*"d/d2"')
         elapse(12)  # their number becomes the usual one
-        site.ctl("role", "set", "device", "allow client-id %u:*", "allow all d/%u")
+        site.ctl("role", "set", "device", "allow client-id %u:*", "allow all d/%u", "--yes")
         site.ctl("user", "disable", "d0")
         for name in names + 9 * ["d0"]:
             attempt(node, connect(name, **logins[name]))
@@ -449,14 +451,21 @@ def scene_of_files():
             config.write(preamble=usual + more)
             run("ctl", "--data", config.data, "reload")
         backup = '[backup]\ninterval_s = 60\ndirectory = "%s"\n'
-        change(backup % "s3://x" + "[tenant.red]\nTotalConnections = 5\n"
+        role = '[[role]]\nname = "r"\nrules = ["deny all #"]\n'
+        site.ctl("role", "set", "r", "allow all #")
+        site.ctl("sink", "add", "hook", "--filter", "a", "--url", "http://localhost/${secret:x}")
+        change(backup % "s3://x" + role + "[mqtt]\nmax_inflight = 50\n"
                "[store]\ncommit_interval_ms = 7\n")
         witness.sees(90, backup_failed="node3: .*s3://x", restart_needed="node3: .*commit_interval",
-                     settings_differ="tenant.red.TotalConnections: .*node3")
+                     settings_differ="mqtt.max_inflight: .*node3", cannot_run="sink hook: url",
+                     file_conflicts="role r: on node3, .*rules")
+        site.ctl("sink", "remove", "hook")
+        until(lambda: "cannot_run" not in site.ctl("status"), "only one error is left", 60)
         check('backup_failed "node3"' in ctl(site.data(0), "status").splitlines()[0], "status")
         change("nonsense")
         witness.sees(reload_failed="node3: .*node3.toml")
         change(backup % place)  # on one node only, as the guide offers
+        site.ctl("role", "delete", "r")
         witness.sees_none()
 
 

@@ -102,7 +102,7 @@ def test_a_user_that_leaves_the_files_stays_out(count):
         fleet.set_auth("")
         bob.expect_end(NOT_AUTHORIZED)
         equal([fleet.reason("bob"), fleet.reason("ann")], [NOT_AUTHORIZED, 0])
-        fleet.node.wait_for_log("skald ctl user delete default/bob")
+        fleet.node.wait_for_log("so default/bob is refused")
         fleet.ctl("user delete default/bob")
         check("bob" in fleet.ctl("users --deleted"), "the record")
 
@@ -143,7 +143,8 @@ def test_default_roles_and_client_ids(count):
     with Fleet(count, listener='default_role = "device"') as fleet:
         fleet.certified("d1", "d1", NOT_AUTHORIZED)
         until(lambda: "default role device does not exist" in fleet.ctl("status"), "a missing role")
-        fleet.ctl("role set device", "allow client-id %u", "allow client-id %u-*", "allow all %u/#")
+        fleet.ctl("role set device", "allow client-id %u", "allow client-id %u-*", "allow all %u/#",
+                  "--yes")
         fleet.ctl("user add bob")
         until(lambda: "default role all" in fleet.ctl("status"), "the warning")
         check("all (default)" in fleet.ctl("users"), "the visible default")

@@ -58,15 +58,15 @@ def check_files_are_compared(cluster):
     def shows(index, name, value):
         until(lambda: (name, value) in metrics(cluster, index), f"{name} is {value}", READY)
     check("differ" not in ctl(cluster.data(0), "status"), "names and addresses count")
-    tenant = "[tenant.a]\nTotalConnections = 5\n"
-    cluster.configs[1].write(preamble=tenant)
+    window = "[mqtt]\nmax_inflight = 50\n"
+    cluster.configs[1].write(preamble=window)
     cluster.configs[2].write(preamble="[mqt]\nx = 1\n")
     shows(0, "skald_nodes_with_other_files", "1")
     shows(2, "skald_reload_failed", "1")
-    for line in ('settings_differ "tenant.a.TotalConnections"', 'reload_failed "node3"'):
+    for line in ('settings_differ "mqtt.max_inflight"', 'reload_failed "node3"'):
         until(lambda line=line: line in ctl(cluster.data(0), "status"), line, READY)
     for index in (0, 2):
-        cluster.configs[index].write(preamble=tenant)
+        cluster.configs[index].write(preamble=window)
         ctl(cluster.data(index), "reload")
     shows(0, "skald_nodes_with_other_files", "0")
     shows(2, "skald_reload_failed", "0")

@@ -38,7 +38,7 @@ REFUSED = (
       for other in ("--prefix a", "--user a", "--offline 1d", "--dry-run")),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     *((f"ctl --data data sink test a {other}", "needs a topic")
-      for other in ("--payload 1", "--hex")),
+      for other in ("--payload 1", "--hex", "--select x")),
     ("ctl --data data sink skip a --topic b", "takes no topic"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
@@ -60,10 +60,12 @@ UNUSED = (
 ALWAYS = {
     "": "--version",
     "node": "--config --port --data",
-    "cert": "--dir",
+    "cert": "--dir --device",
+    "init": "--dir --env",
     "token": "--role --tenant --topics",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
+           "--url --token --ca-file --filter --prune --unset "
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "
@@ -97,6 +99,8 @@ def options_of(command=""):
         if name != "--help":
             yield command, name, bool(value)
     for name in re.findall(r"^  (\w+) ", below, re.M):
+        if command.endswith(("sink", "bridge")) and name in ("add", "set"):
+            continue  # their options are the keys of a table, which is checked as in a file
         yield from options_of(f"{command} {name}".strip())
 
 

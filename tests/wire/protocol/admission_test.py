@@ -156,12 +156,13 @@ def test_a_dead_letter_that_can_never_fit_does_not_stop_its_sink():
         reader, writer = site.node.subscriber("new"), site.node.client("w")
         for topic in ("small/a", "old/small/a"):  # the row waits for the full queue
             equal(publish_many(writer, topic, [bytes(10_000)]), [0])
+        equal(publish_many(writer, "old/new", [b"x"]), [0])
         site.reload(larger_queue + small_sink)
         until(lambda: seen(site.data(0), "dead:moved")["max_bytes"] < 10_000, "the new limit")
         site.reload(SMALL_QUEUE + small_sink)
-        until(lambda: publish_many(writer, "old/new", [b"x"]) == [0], "the queue has room again")
         equal(reader.next().payload, b"x", "the next row")
-        check(seen(site.data(0), "dead:moved")["counts"]["refused"] > 0, "it is not counted")
+        until(lambda: seen(site.data(0), "dead:moved")["counts"]["refused"] > 0, "it is counted")
+        until(lambda: seen(site.data(0), "sink:moved")["counts"]["settled"] == 1, "only it stays")
 
 
 def two_queues(limit):

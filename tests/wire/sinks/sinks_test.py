@@ -244,8 +244,8 @@ def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
         until(lambda: len(arrived(target)) == 10, "the sink is fed again")
         node.drained()
         equal(arrived(target), list(range(10)))
-        node.config.write(preamble=cases.sink_table(target, filter="other"))
-        check("keeps its filter" in node.ctl("reload", fails=True), "the refusal")
+        node.config.write(preamble=cases.sink_table(target, tenant="other"))
+        check("tenant cannot be changed" in node.ctl("reload", fails=True), "the refusal")
         node.until(state="running")
 
 

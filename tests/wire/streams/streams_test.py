@@ -306,8 +306,8 @@ def test_commands():
 
 
 @OWN
-def test_a_file_creates_and_changes_and_never_deletes():
-    with Lasting("") as broker:
+def test_at_level_2_a_file_creates_and_changes_and_never_deletes():
+    with Lasting("[node]\nfounding_level = 2\n") as broker:
         data = broker.path("data")
         broker.reload(table(), "the stream past keeps s/#")
         broker.reload(table("max_bytes = 5000"))

@@ -1,0 +1,159 @@
+// The operations (operation.h) on the cluster's definitions (docs/guides/set-up.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "actors/operations/cluster_status.h"
+#include "actors/operations/operation.h"
+#include "config/definition.h"
+
+namespace skald::admin {
+
+struct Exported {
+  std::string toml;
+  SKALD_RECORD(toml)
+};
+
+struct ExportSetUp {
+  using Answer = Exported;
+  static constexpr OperationInfo kInfo{
+      .name = "export",
+      .help = "print tenants, roles, queues, streams, sinks, bridges and backups as TOML",
+      .details = "Secrets and paths are hidden.",
+      .role = config::Role::read,
+      .handler = {Handler::set_up}};
+
+  static std::string view(const Exported& answer, const ClusterStatus&) { return answer.toml; }
+};
+
+struct Difference {
+  std::string kind;
+  std::string tenant;  ///< only of a queue or stream
+  std::string name;
+  std::string action;             ///< "add", "change" or "delete"
+  std::vector<std::string> keys;  ///< such as "max_age_s = 60, was 5"
+  std::string loss{};             ///< the messages that it erases, or the clients that it closes
+  SKALD_RECORD(kind, tenant, name, action, keys, loss)
+};
+
+struct Differences {
+  std::vector<Difference> differences{};
+  std::vector<std::string> notes{};
+  bool more = false;  ///< repeat the request to go on
+  SKALD_RECORD(differences, notes, more)
+};
+
+/// A command that answers with what it has changed, or would change.
+struct SetUpCommand {
+  using Answer = Differences;
+  static constexpr OperationInfo info(const char* command, const char* help,
+                                      const char* details = "") {
+    return {.name = command,
+            .help = help,
+            .details = details,
+            .role = config::Role::operate,
+            .handler = {Handler::set_up}};
+  }
+
+  static std::string view(const Differences& answer, const ClusterStatus&);
+};
+
+struct DiffSetUp : SetUpCommand {
+  static constexpr OperationInfo kInfo =
+      info("diff", "show what `apply` would change; exit code 1 if anything");
+
+  std::string toml;
+  std::string file;
+  bool prune = false;
+
+  Parameters parameters();
+};
+
+struct ApplySetUp : DiffSetUp {
+  static constexpr OperationInfo kInfo =
+      info("apply", "give the cluster the definitions of a TOML file",
+           "Nothing changes unless all of them are valid. While `more` is true, send it again.");
+
+  bool yes = false;
+
+  Parameters parameters();
+};
+
+/// A command for one sink or bridge. Its parameters follow from config::keys_of().
+struct EditDefinition : SetUpCommand {
+  enum Action : std::uint8_t { add, set, pause, resume, remove };
+
+  EditDefinition(config::DefinitionKind kind, Action what) : id{kind}, action(what) {}
+  Parameters parameters();
+  Status check() const;
+  /// `present` with the given keys. Without it, a sink's type follows from its URL.
+  config::Definition edited(config::Definition present) const;
+
+  config::DefinitionId id;
+  Action action;
+  std::map<std::string, std::string> texts{};  ///< by key; empty: not given
+  config::Definition lists{};
+  std::vector<std::string> unset{};
+  bool yes = false;
+};
+
+inline constexpr const char* kSinkEdits[][2] = {
+    {"sink-add", "add a sink; without a URL it is a rule"},
+    {"sink-set", "change some keys of a sink or rule"},
+    {"sink-pause", "stop sending; its queue goes on filling"},
+    {"sink-resume", "send again"},
+    {"sink-remove", "delete a sink or rule; messages that it has not sent stay in its queue"}};
+inline constexpr const char* kBridgeEdits[][2] = {
+    {"bridge-add", "add a bridge to another broker"},
+    {"bridge-set", "change some keys of a bridge"},
+    {"bridge-pause", "disconnect it; both brokers keep its messages"},
+    {"bridge-resume", "connect it again"},
+    {"bridge-remove", "delete a bridge; messages that it has not sent stay in its session"}};
+
+template <EditDefinition::Action kAction>
+struct EditSink : EditDefinition {
+  static constexpr OperationInfo kInfo = info(kSinkEdits[kAction][0], kSinkEdits[kAction][1]);
+  EditSink() : EditDefinition(config::DefinitionKind::sink, kAction) {}
+};
+template <EditDefinition::Action kAction>
+struct EditBridge : EditDefinition {
+  static constexpr OperationInfo kInfo = info(kBridgeEdits[kAction][0], kBridgeEdits[kAction][1]);
+  EditBridge() : EditDefinition(config::DefinitionKind::bridge, kAction) {}
+};
+
+struct Count {
+  std::uint64_t count = 0;
+  SKALD_RECORD(count)
+};
+struct Counting {
+  using Answer = Count;
+  void merge(Count& whole, Count& part) const { whole.count += part.count; }
+};
+
+/// Internal: counts the clients that would be closed if the roles had these rules.
+struct CountBarred : Counting {
+  static constexpr OperationInfo kInfo{.name = "count_barred",
+                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::vector<std::string> roles{};
+  std::vector<std::string> rules{};
+
+  Parameters parameters() { return {{"roles", &roles}, {"rules", &rules}}; }
+};
+
+/// Internal: counts the nodes that do not obey this revision of the records yet.
+struct CountBehind : Counting {
+  static constexpr OperationInfo kInfo{.name = "count_behind",
+                                       .handler = {Handler::parts, Handler::own, Handler::all}};
+
+  std::uint64_t revision = 0;
+
+  Parameters parameters() { return {{"revision", &revision}}; }
+};
+
+inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, CountBarred, CountBehind> kSetUpTask{
+    "The set-up"};
+
+}  // namespace skald::admin

@@ -1,0 +1,167 @@
+#include "mqtt/broker/definitions/file_edits.h"
+
+#include <algorithm>
+
+#include "config/sinks.h"
+#include "mqtt/auth/listed_names.h"
+#include "mqtt/records/state.h"
+#include "mqtt/setup/merge.h"
+
+namespace skald::broker {
+namespace {
+
+/// Changes by others, and failed writes, are looked at this often.
+constexpr mqtt::TimeMs kLookEveryMs = 1000;
+
+setup::Id id_of(const config::QueueOptions& queue) {
+  return {setup::Kind::queue, std::string(config::tenant_of(queue)), queue.name};
+}
+
+}  // namespace
+
+void FileEdits::set(setup::FileRef file) {
+  if (file == file_) return;
+  file_ = std::move(file);
+  skipped_.clear();
+  states_.forget();
+  is_due_ = is_new_ = true;
+}
+
+bool FileEdits::is_pending(const setup::Id& id, const setup::Definition& said) {
+  if (id.kind == setup::Kind::tenant || id.kind > setup::Kind::sink) return false;
+  if (!setup::is_merged(said, setup::origin_in(table(), id), loop_.node.epoch.node)) return true;
+  return id.kind == setup::Kind::sink && setup::find(table(), id) &&
+         !states_.exists(id_of(config::queue_of(config::options_with(id, said).sinks.front())));
+}
+
+bool FileEdits::holds_clients() {
+  if (!is_starting_ || !is_on()) return false;
+  const bool has_work = std::ranges::any_of(
+      file_->definitions, [this](const auto& one) { return is_pending(one.first, one.second); });
+  if (!loop_.node.shared.leases().may_act()) return has_work;
+  if (started_ms_ == 0 && has_work) started_ms_ = loop_.now_ms;
+  is_starting_ = started_ms_ != 0 && !loop_.node.shared.has_file_outcome();
+  if (is_starting_ && loop_.now_ms >= started_ms_ + Declarations::kHoldClientsMs) {
+    is_starting_ = false;
+    loop_.ready.notices.push_back({Notice::Level::error,
+                                   "ranges do not answer, so the file's edits are not in effect "
+                                   "yet; clients are served, and their messages miss new queues"});
+  }
+  return is_starting_;
+}
+
+void FileEdits::tick() {
+  if (!is_on() && loop_.node.shared.leases().may_act()) is_starting_ = false;
+  if (loop_.index != 0 || !is_on()) return;
+  is_due_ |= records::revision_of(table()) != revision_ || (is_new_ && !waits_);
+  if (loop_.now_ms < looked_ms_ + kLookEveryMs) return;
+  looked_ms_ = loop_.now_ms;
+  is_due_ |= waits_ || states_.has_news();
+}
+
+void FileEdits::on_stored(bool is_stored) {
+  is_storing_ = false;
+  is_due_ |= is_stored || records::revision_of(table()) != revision_;
+}
+
+void FileEdits::look() {
+  is_due_ = false;
+  // Without the serve lease, this node's records and routes may be stale.
+  if (loop_.index != 0 || !is_on() || is_storing_ || !loop_.node.shared.leases().may_act()) return;
+  revision_ = records::revision_of(table());
+  Pass pass{{file_}};
+  if (file_->options.node.role == config::NodeRole::core) {
+    for (const auto& [id, said] : file_->definitions) merge(id, said, pass);
+    if (is_new_) {
+      for (const setup::Id& id : setup::removed_from(*file_, table(), loop_.node.epoch.node))
+        merge(id, {}, pass);
+      list_names(pass);
+    }
+    declare_queues_of_sinks(pass);
+  } else if (is_new_ && !file_->tables.empty()) {
+    loop_.ready.notices.push_back(
+        {Notice::Level::warning,
+         "an edge node obeys the cluster's definitions; those of its file, such as the " +
+             file_->tables.begin()->first.title() + ", have no effect"});
+  }
+  is_storing_ = !pass.changes.empty();
+  waits_ = pass.waits || is_storing_;
+  loop_.ready.records = std::move(pass.changes);
+  if (waits_) return;
+  waits_ = pass.retries;
+  if (states_.has_news()) {  // of one that is no longer wanted
+    states_.forget();
+    waits_ = true;
+  }
+  is_new_ = false;
+  loop_.ready.file_outcome = std::make_shared<const setup::FileOutcome>(std::move(pass.outcome));
+}
+
+void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass) {
+  const setup::State stored = setup::find(table(), id);
+  const setup::State* const present = id.holds_messages() && said ? states_.find(id) : &stored;
+  if (present == nullptr) return await(id, pass);
+  const NodeId self = loop_.node.epoch.node;
+  const setup::Origin origin = setup::origin_in(table(), id);
+  if (setup::is_merged(said, origin, self)) {
+    if (std::string why = setup::conflict_of(id, *said, *present); !why.empty())
+      pass.outcome.conflicts.push_back(
+          {id.title(), why + "; `skald ctl apply FILE` makes the file win", skipped_.contains(id)});
+    return;
+  }
+  if (setup::bytes_of(pass.changes) >= setup::kBatchBytes) return;
+  const Result<setup::Merged> merged =
+      setup::merge(id, said, *present, origin,
+                   {self, loop_.node.in_memory_sessions != nullptr, loop_.node.shared.members()});
+  if (!merged) {
+    const std::string& why = merged.error().message;
+    return pass.outcome.conflicts.push_back({id.title(), why.substr(id.title().size() + 2), true});
+  }
+  // The edit is remembered only when its range has it.
+  if (id.holds_messages() && merged->state != *present) {
+    await(id, pass);
+    return states_.write(id, config::options_with(id, *merged->state));
+  }
+  if (said && merged->origin.revision == origin.revision) skipped_.insert(id);
+  if (said && origin.revision == 0) skipped_.insert(id);
+  if (!said && merged->state) {
+    loop_.ready.notices.push_back(
+        {Notice::Level::info,
+         id.title() + ": has left this node's file, but stays in the cluster"});
+  }
+  if (id.kind == setup::Kind::tenant && *present && !merged->state)
+    auth::end_tokens_of_files_tenant(table(), id.name, pass.changes);
+  setup::store(table(), id, merged->state, merged->origin, pass.changes);
+}
+
+/// Every core node does this, so the queues follow their sink whichever node has changed it.
+void FileEdits::declare_queues_of_sinks(Pass& pass) {
+  for (const auto& [sink, definition] : setup::all_of(table(), setup::Kind::sink)) {
+    for (const auto& queue : config::all_queues(config::options_with(sink, definition))) {
+      const setup::Id id = id_of(queue);
+      if (auth::is_deleted_tenant(loop_.authority.directory().tenant_state(id.tenant))) continue;
+      config::Options wanted;
+      wanted.queues = {queue};
+      const setup::State* const present = states_.find(id);
+      if (present != nullptr && *present == config::definitions_of(wanted)[id]) continue;
+      pass.waits = true;
+      if (present != nullptr) states_.write(id, wanted);
+    }
+  }
+}
+
+/// A refused write is repeated, but is a conflict meanwhile.
+void FileEdits::await(const setup::Id& id, Pass& pass) {
+  const std::string refusal = states_.refusal_of(id);
+  (refusal.empty() ? pass.waits : pass.retries) = true;
+  if (!refusal.empty()) pass.outcome.conflicts.push_back({id.title(), refusal, true});
+}
+
+void FileEdits::list_names(Pass& pass) {
+  constexpr std::size_t kNamesAtOnce = 500;
+  if (!pass.changes.empty()) return;
+  auth::list_tokens(table(), file_->options.admin.tokens, pass.changes);
+  loop_.authority.directory().list_users(kNamesAtOnce, pass.changes);
+}
+
+}  // namespace skald::broker

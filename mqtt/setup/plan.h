@@ -1,0 +1,50 @@
+// Turns the definitions of a command into the steps that bring the cluster there. Pure.
+#pragma once
+
+#include "config/load.h"
+#include "mqtt/setup/file.h"
+
+namespace skald::setup {
+
+/// One definition changes at once, or not at all.
+struct Step {
+  Id id;
+  State before;
+  State after;
+
+  bool changes() const { return before != after; }
+  /// Each changed key, without secrets: "max_age_s = 60, was 5".
+  std::vector<std::string> lines() const;
+};
+
+/// The cluster as the node that got the command sees it.
+struct Present {
+  Definitions definitions;
+  auth::DirectoryRef users;  ///< with the records
+  FileRef file;
+};
+
+/// Returns a step for each of `wanted` and of `deleted`, each after those that it depends on. The
+/// error has a line for each definition that is wrong.
+Result<std::vector<Step>> plan(const Definitions& wanted, const std::vector<Id>& deleted,
+                               const Present& present);
+/// The definitions that `wanted` lacks, of the kinds that it has.
+std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitions& present);
+
+/// Appends the step's changes of records. `is_whole`: see Origin::is_applied.
+Status record(const Step& step, bool is_whole, const auth::Directory& users, const File& file,
+              records::Changes& changes);
+
+/// For a tenant whose sessions get a shorter life: those that are offline for this long will end.
+std::optional<std::uint64_t> offline_s_ended_by(const Step& step);
+
+/// The content of a queue or stream.
+struct Held {
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;  ///< of a stream: as if each partition were as full as the fullest
+  std::uint64_t oldest_age_s = 0;
+};
+/// Says how many messages the step would erase; empty if none.
+std::string loss_of(const Step& step, const Held& held);
+
+}  // namespace skald::setup
