@@ -1,0 +1,198 @@
+"""`skald ctl export`, `diff` and `apply`, and what a definition from outside may do."""
+import tomllib
+
+from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
+from tests.wire.harness import brokers, main, slow
+from tests.wire.process.node_test import run
+from tests.wire.setup.site import SetUpSite, table
+from tools.testbed import check, equal, until
+
+OWN = brokers(None)
+SECRET = "hush-hush"
+PATH = f"/{SECRET}"
+TLS = {"ca_file": PATH, "certificate_file": PATH, "key_file": PATH}
+OF_SHOP = {"tenant": "shop", "filter": "a/#", "max_bytes": "2MiB", "max_age_s": "30d"}
+EVERY_KEY = "".join([
+    '[tenant.shop]\nprofile = "iot"\nTotalConnections = 7\nRetainEnabled = false\n[tenant."a.b"]\n',
+    table("role", name="meter", rules=["allow publish m/%u", "deny all #"]),
+    table("queue", name="jobs", ordered=True, when_full="drop_oldest", max_deliveries=3,
+          dead_letters="lost", retry_delay_s=2, ack_timeout_s=9, prefetch=1, **OF_SHOP),
+    table("queue", name="lost", tenant="shop"),
+    table("stream", name="past", replay_rate=5, partitions=2, key_levels=3, **OF_SHOP),
+    table("sink", name="hook", url=f"https://localhost:1/{SECRET}?k={SECRET}", user="u",
+          password=SECRET, batch_messages=2, batch_bytes=999, linger_ms=1, timeout_ms=999,
+          retry_max_s=2, max_tries=2, when_full="drop_newest", format="lines", embed_json=True,
+          time_format="rfc3339", headers=[f"Key: {SECRET}"], headers_file=PATH,
+          signing_secret=SECRET, paused=True, **TLS, **OF_SHOP),
+    table("sink", name="signed", filter="b", url="http://localhost:1", signing_secret_file=PATH),
+    table("sink", name="table", filter="b", type="postgresql", table="t", create_table=False,
+          url=f"postgresql://u:{SECRET}@localhost:1/d?sslmode=require"),
+    table("sink", name="sql", filter="b", type="postgresql", url="postgresql://u@localhost:1/d",
+          password_file=PATH, statement='INSERT INTO "t"\n\tSELECT * FROM messages'),
+    table("sink", name="log", filter="b", type="kafka", url="kafka://localhost:1", topic="t",
+          key="client_id", sasl="SCRAM-SHA-256",
+          properties=["linger.ms: 1", f"ssl.key.password: {SECRET}"]),
+    *(table("sink", name=key, filter="b", type="influxdb", url="http://localhost:1/write?db=d",
+            measurement="m", tags=["a"], text_fields=["b"], resend_s=1, **{key: PATH})
+      for key in ("token", "token_file")),
+    table("sink", name="rule", filter="b", type="mqtt", select="SELECT 'é' topic FROM messages"),
+    table("bridge", name="far", addresses=["localhost:1"], topics=["a/# both 1"], tenant="shop",
+          protocol="5", client_id="c", user="u", password=SECRET, tls=True, ca_dir=PATH,
+          check_host=False, clean_start=True, session_expiry_s=9, keep_alive_s=9, max_inflight=9,
+          retry_max_s=9, set_aside_after=9, outgoing_retain=False, tell_remote=True,
+          state_topic="s", paused=True, **TLS),
+    f'[backup]\ndirectory = "{PATH}"\ncommand = "echo {SECRET}"\ninterval_s = "1h"\nat = "01:00"\n'
+    "keep = 2\nrate = 1\npaused = true\n"])
+
+
+def diff(site, text, *words):
+    return run("ctl", "--data", site.data(0), "diff", site.file(text), *words)[:2]
+
+
+@OWN
+def test_an_export_makes_the_same_cluster():
+    with SetUpSite(1, EVERY_KEY) as first, SetUpSite(1) as second:
+        text = first.ctl("export")
+        check(SECRET not in text, text)
+        known = tomllib.loads(run("node", "--config", first.config(0), "--print-config")[1])
+        for kind in ("role", "queue", "stream", "sink", "bridge"):
+            equal({key for one in tomllib.loads(text)[kind] for key in one}, {*known[kind][0]})
+        equal([diff(first, one)[0] for one in (text, EVERY_KEY)], [0, 0])
+        equal(diff(second, text)[0], 1)
+        second.apply(text)
+        equal(second.ctl("export"), text)
+        equal(second.apply(text, "--prune"), "no change\n")
+        equal(second.ask("export", "read")["toml"], text)
+
+
+@OWN
+def test_nothing_changes_unless_all_is_valid():
+    with SetUpSite(1) as site:
+        for wrong, words in (
+                (table("queue", name="b", filter="b", max_byte=1), "set-up.toml:8"),
+                (table("queue", name="a", filter="b"), "another table"),
+                (table("queue", name="b", filter="b", dead_letters="x"), "no queue x"),
+                (table("stream", name="b", filter="b", tenant="x"), "no tenant x"),
+                (table("role", name="r", rules=["permit all #"]), "role r"),
+                (table("sink", name="s", filter="s", type="mqtt", select="SELEC"), "select"),
+                ('[tenant."-x"]\n', "name")):
+            said = site.apply("[tenant.t]\n" + table("queue", name="a", filter="a") + wrong,
+                              fails=True)
+            check(words in said, said)
+        equal(site.ctl("export"), "")
+
+
+@OWN
+def test_losses_are_counted_and_need_a_yes():
+    kept = table("queue", name="kept", filter="a")
+    with SetUpSite(1) as site:
+        site.apply(kept + table("queue", name="old", filter="a") + "[tenant.t]\n[tenant.u]\n"
+                   + table("stream", name="past", filter="a")
+                   + table("role", name="r", rules=["allow all #"]))
+        site.send("a", "a")
+        equal(site.apply(kept), "no change\n")
+        check("old: this erases 2 messages" in site.apply(kept, "--prune", fails=True), "a prune")
+        check("up to 2" in site.apply(kept + "max_age_s = 1\n", fails=True), "a lower limit")
+        site.apply(kept + "[tenant.t]\n", "--prune", "--yes")
+        equal((site.held(), [*site.exported()["tenant"]]), ({"kept": 2, "past": 2}, ["t"]))
+        site.apply("stream = []\n", "--prune", "--yes")
+        equal(site.held(), {"kept": 2})
+        site.node.client("pager", 4, clean=False).close()
+        check("1 sessions" in site.apply("[tenant.default]\nMaxSessionExpirySeconds = 1\n",
+                                         fails=True), "a shorter life")
+        site.reload("[tenant.filed]\n")
+        check("configuration" in site.apply("[tenant.t]\n", "--prune", fails=True), "of a file")
+        device = site.node.client("id", user_name="bob",
+                                  password=site.add("user", "bob", "--roles", "r"))
+        bound = ["allow all #", "allow client-id %u"]
+        for said in (site.apply(table("role", name="r", rules=bound), fails=True),
+                     site.ctl("role", "set", "r", *bound, fails=True)):
+            check("closes 1 client" in said, said)
+        site.ctl("role", "set", "r", *bound, "--yes")
+        equal(device.next().reason, 0x87)
+
+
+@OWN
+def test_a_tenant_cannot_change_what_the_operator_has_applied():
+    with SetUpSite(1) as site:
+        site.apply("[tenant.t]\n" + table("queue", name="q", tenant="t", filter="a")
+                   + table("stream", name="s", tenant="t", filter="a"))
+        token = site.add("token", "t", "--role", "operate", "--tenant", "t")
+        for operation, name in (("declare", "q"), ("undeclare", "$queue/q"),
+                                ("stream-delete", "s")):
+            equal(site.api.answer("POST", operation, token, name=name)[0], 409, operation)
+
+
+@OWN
+def test_a_definition_from_outside_names_no_file_or_program():
+    hook = {"url": "https://localhost:1/"}
+    with SetUpSite(1) as site:
+        for keys in (
+                *({**hook, key: "/file"} for key in ("ca_file", "certificate_file", "headers_file",
+                                                     "signing_secret_file")),
+                {**hook, "user": "u", "password_file": "/file"}, {**hook, "headers": ["Host: x"]},
+                {"type": "kafka", "url": "kafka://h", "topic": "t", "properties": ["unlisted: x"]},
+                *({"type": "postgresql", "url": f"postgresql://{rest}"}
+                  for rest in ("h/d?unlisted=x", "/d", "%2Ffolder/d"))):
+            said = site.apply(table("sink", name="s", filter="a", **keys), fails=True)
+            check("only a node's file" in said, said)
+        site.apply(table("bridge", name="b", addresses=["h"], topics=["a"], tls=True, ca_dir="/x"),
+                   fails=True)
+        site.ctl("sink", "add", "s", "--filter", "a", "--url", "postgresql://h/${secret:k}",
+                 fails=True)
+        said = site.apply('[backup]\ndirectory = "/x"\ncommand = "true"\n')
+        check("backup.command, backup.directory" in said, said)
+        equal(site.ask("backups")["backups"], [])
+
+
+@OWN
+def test_a_secret_goes_to_no_new_host():
+    with Http() as own, Http() as other:
+        own.clear()
+        other.clear()
+        keys = {"filter": "a", "user": "skald", **own.keys}
+        with SetUpSite(1, table("secret", name="k", value=PASSWORD, hosts=[f"127.0.0.1:{own.port}"])
+                       + table("sink", name="filed", password=PASSWORD, **keys)) as site:
+            site.apply(table("sink", name="stored", password=PASSWORD, **keys)
+                       + table("sink", name="named", password="${secret:k}", **keys))
+            for name in ("filed", "stored"):
+                site.ctl("sink", "set", name, "--linger-ms", "1")
+                said = site.ctl("sink", "set", name, "--url", other.keys["url"], fails=True)
+                check("password: a new address needs it again" in said, said)
+            site.ctl("sink", "set", "named", "--password", "(hidden)", fails=True)
+            site.send("a")
+            until(lambda: len(own.rows()) == 3, "each has its password")
+            site.ctl("sink", "set", "named", "--url", other.keys["url"])
+            site.ctl("sink", "remove", "filed")
+            site.apply(table("sink", name="filed", password="(hidden)", **(keys | other.keys)))
+            for name in ("filed", "named"):
+                check("password" in site.ctl("sink", "test", name, fails=True), name)
+            site.send("a")
+            until(lambda: len(own.rows()) >= 4, "the third goes on")
+            equal(other.requests(), [])
+            shown = site.ctl("export") + site.ctl("journal") + "".join(site.node.log)
+            check(PASSWORD not in shown, "it is shown nowhere")
+
+
+@slow
+@OWN
+def test_the_password_of_the_environment_is_only_for_the_file():
+    with Postgresql() as target:
+        target.clear()
+        keys = {"filter": "a", "user": "skald", **target.keys}
+        with SetUpSite(1, table("sink", name="filed", **keys),
+                       environment={"PGPASSWORD": PASSWORD}) as site:
+            site.apply(table("sink", name="applied", **keys))
+            site.ctl("sink", "test", "filed")
+            site.ctl("sink", "test", "applied", fails=True)
+
+
+@OWN
+def test_sql_is_tried_before_it_is_live():
+    with SetUpSite(1) as site:
+        check("42" in site.ctl("rule", "test", "--topic", "a", "--payload", '{"n": 21}', "--select",
+                               "SELECT 2 * (payload ->> '$.n') n FROM messages"), "the row")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
