@@ -1,5 +1,7 @@
 #include "kv/host/hand_over.h"
 
+#include <tuple>
+
 #include "kv/host/guards.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
@@ -12,16 +14,18 @@ void yield_leaderships(range::StoreHost& host, landscape::Condition own,
     if (SKALD_GUARD(Guard::kDamagedCampaignsLast)) range->campaign_last();
     if (!range->leads() || !range->initialised() || others == nullptr) continue;
     const raft::Raft& raft = range->raft();
-    std::pair best(own, range::StoreId{});
+    // Among equals, take the voter that lacks the fewest entries: this log may be unreadable.
+    std::tuple best(own, raft::Index{0}, range::StoreId{});
     for (const auto& [replica, progress] : raft.progress()) {
       const range::StoreId store = range->store_of(replica).value_or(host.store());
       const landscape::StoreView* const seen = others->store(store);
       if (store != host.store() && seen != nullptr && raft.config().is_voter(replica) &&
           progress.recently_active && progress.flow == raft::Progress::Flow::kReplicate)
-        best = std::min(best, {seen->last.condition, store});
+        best = std::min(best, {seen->last.condition, raft.last_index() - progress.match, store});
     }
-    if (best.second && !raft.transferee() && SKALD_GUARD(Guard::kDamagedYields))
-      host.manage(id, {0, range->epoch(), range::TransferTo{best.second}});
+    const auto next = std::get<range::StoreId>(best);
+    if (next && !raft.transferee() && SKALD_GUARD(Guard::kDamagedYields))
+      host.manage(id, {0, range->epoch(), range::TransferTo{next}});
   }
 }
 
