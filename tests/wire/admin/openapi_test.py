@@ -157,6 +157,32 @@ def define(api):
             equal(len(api.call(f"{noun}_{verb}", name="n", **more).differences), 1, verb)
 
 
+def keep(api):
+    """Streams, receipts, and single messages of a queue."""
+    api.command("stream_add", name="past", filter_="past")
+    api.command("stream_set", name="past", max_age_s="1d")
+    api.command("declare", name="work", filter_="past")
+    api.command("publish", topic="past", payload="one", qos=1)
+    until(lambda: api.call("streams").streams, "it is listed")
+    equal([one.payload for one in api.call("history", filter_="past").messages], ["one"])
+    for name in ("retry", "reject", "drop"):
+        api.call(name, name="work", number=1)
+    for name in ("stream_purge", "stream_delete"):
+        api.command(name, name="past")
+    api.command("undeclare", name="work")
+    check(api.call("send", client="pager", topic="home/c", payload="x", id="c").receipts, "sent")
+    check(api.call("receipt", client_query="pager", id="c").receipts, "its receipt")
+    check(api.call("cancel", client="pager", id="c").receipts, "cancelled")
+
+
+def watch(api):
+    for name in ("problems", "journal", "timeline", "scrub", "confirm"):
+        api.call(name)
+    api.call("explain", kind="room_low")
+    api.command("mute", kind="room_low")
+    api.command("unmute", kind="room_low")
+
+
 def steer(api, cluster):
     """Each command. Healthy ranges have nothing to skip: the refusal is typed, too."""
     api.command("publish", topic="home/b", payload="more", qos=1)
@@ -230,6 +256,8 @@ def test_a_generated_client_calls_every_operation():
         generate(document, place)
         api = Api(place, url, token)
         ask(api, cluster.nodes[0])
+        keep(api)
+        watch(api)
         steer(api, cluster)
         manage(api)
         equal(api.called, set(api.operations), "operations that were called")

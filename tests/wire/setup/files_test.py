@@ -94,6 +94,7 @@ def test_workers_follow_changes_of_the_filter():
                                       password=site.add("user", "bob", "--roles", "b"))
         site.send("b/0")
         equal(take(narrow)[0], "b/0")
+        check("allowed" in site.ctl("may", "bob", "subscribe", "$share/jobs/b/#"), "the same right")
         check("its workers" in site.ctl("undeclare", "jobs", "--yes", fails=True), "no group")
         narrow.exchange(unsubscribe(2, "$share/jobs/b/#"), b"\xb0\4\0\2\0\0")
         for widens in (False, True):
