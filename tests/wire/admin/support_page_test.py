@@ -92,5 +92,21 @@ def test_the_counters_and_the_certificate_of_a_client():
         equal(page.complaints(), [], "errors of the page")
 
 
+@OWN
+def test_a_role_that_closes_clients_takes_a_second_click():
+    with Chromium() as page, Served() as broker:
+        broker.command("role-set", name="meter", rules="allow all #")
+        broker.command("user-add", name="bob", password="sesame", roles="meter")
+        device = broker.client("other", user_name="bob", password="sesame")
+        log_in(page, broker, broker.token)
+        page.run("location.hash = '#/users?list=roles'")
+        click(page, "tbody button", "Change")
+        page.run("document.querySelector('dialog textarea').value = 'allow client-id %u'")
+        click(page, "dialog [type=submit]")
+        shows(page, "dialog", "closes 1 client", "again to go on")
+        click(page, "dialog [type=submit]")
+        equal(device.next().reason, 0x87)
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
