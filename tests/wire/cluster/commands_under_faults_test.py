@@ -95,7 +95,8 @@ def test_removed_nodes_that_come_back_together_do_not_serve():
 def expect_no_service(cluster, indexes):
     nodes = [cluster.start(index) for index in indexes]
     for node in nodes:
-        node.wait_for_log("connected to node")
+        # They have met. One that has learnt of the other's removal refuses it.
+        node.wait_for_log(r"connected to node|is refused: node|node[23] \(.*\) refuses")
     elapse(4)  # they would serve after 2 s
     for index, node in zip(indexes, nodes):
         check(not node.logged("Skald listens"), "it does not serve")
