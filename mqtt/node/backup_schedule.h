@@ -17,7 +17,7 @@
 
 namespace skald::node {
 
-/// What a node stores beside its backups, so that it outlasts the node's data.
+/// A node stores this record beside its backups, so that it outlasts the node's data.
 struct BackupNotes {
   std::uint64_t origin = 0;    ///< the id of the cluster or single node that was backed up last
   std::uint64_t spared_s = 0;  ///< backups up to this one are of other data, and are never deleted

@@ -32,7 +32,7 @@ Digests digests_of(const State& state);
 std::uint64_t digest_in(const Digests& digests, const std::string& key);
 std::vector<std::string> edited_keys(const Digests& before, const Digests& after);
 
-/// Who has written a definition, and which values it has had. It outlasts the definition.
+/// The authors and past values of a definition. This record outlasts the definition.
 struct Origin {
   static constexpr std::size_t kEditsMax = 128;
 
