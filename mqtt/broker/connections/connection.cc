@@ -368,6 +368,10 @@ inline void Connection::count_output() {
 
 void Connection::flush() {
   if (phase_ == Phase::ended || phase_ == Phase::detaching) return;
+  // A paused publisher may come to owe acks after read_on() has stopped reading it.
+  if (!reading_ && !ended_early_ && phase_ == Phase::open && session_.publish_blocked())
+      [[unlikely]]
+    read_on();
   if (writing_ || (session_.is_output_held() && session_.state() == Session::State::connected))
     return count_output();
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;

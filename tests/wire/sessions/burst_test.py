@@ -194,6 +194,23 @@ def test_clients_that_publish_to_themselves():
 
 
 @OWN
+def test_a_paused_publisher_gets_messages():
+    """It owed no ack when the node stopped reading it."""
+    with Seen(loops=1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": 60_000}) as broker:
+        broker.client("stalled", 5, properties=prop(0x21, 1)).exchange(
+            subscribe(1, ("burst", 1)), suback(1, 1))
+        paused = broker.client("paused", 5, properties=prop(0x21, 1))
+        paused.exchange(subscribe(1, ("commands", 1)), suback(1, 1))
+        paused.send(*(publish("burst", b"x" * 200, 1, i + 1) for i in range(600)))
+        until(lambda: broker.metric('skald_received_bytes_total{tenant="default"}') > 100_000,
+              "its input waits")
+        broker.client("backend").send(*(publish("commands", b"go", 1, i + 1) for i in range(3)))
+        for _ in range(3):
+            paused.send(puback(next(one for one in iter(paused.next, None)
+                                    if one.type == 3).packet_id))
+
+
+@OWN
 def test_burst_of_large_messages():
     """The queue's limit of bytes is met long before that of messages."""
     with Node(2, env={"mqtt.max_queued_bytes": 1 << 20}) as broker:
