@@ -14,6 +14,7 @@ BOOST = re.compile(r"^ +(\d+) test cases? out of \d+ (passed|failed|skipped)", r
 SCRIPT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 PROGRAM_CPU = re.compile(r"program CPU: ([\d.]+) s user, ([\d.]+) s system$", re.M)  # tools/timed
 CASE_TIME = re.compile(r"^case took ([\d.]+) s, CPU ([\d.]+) s: (.*)$", re.M)  # the wire harness
+FAILURE = re.compile(r"^failed (\S+)\nTraceback.*\n((?: .*\n)*)(.*)", re.M)  # likewise
 SHOWN = 10
 
 
@@ -73,6 +74,9 @@ def main(path):
     for test in tests:
         if test["result"] not in ("OK", "SKIP"):
             print(f"{test['result']}: {test.get('name', 'the test runner')}")
+            for case, frames, error in FAILURE.findall(test.get("stdout") or "")[:3]:
+                lines = re.findall(r'_test.py", line (\d+)', frames)
+                print(f"  {case}, line {', '.join(lines)}: {error[:300]}")
         elif count(test)[1]:  # meson has shown nothing of it
             print(f"{test.get('stdout') or ''}FAIL, but with exit code 0: {test['name']}")
     passed, failed, skipped = (sum(column) for column in zip((0, 0, 0), *map(count, tests)))

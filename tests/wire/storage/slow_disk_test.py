@@ -84,15 +84,19 @@ class Files:
 @slow
 @OWN
 def test_a_thousand_connects_write_nothing():
+    """The journal writes once a minute, so that can spoil a try."""
     with folder() as place, slow_node(place) as broker:
         files = Files(place)
-        until(files.are_at_rest, "what the start has written is tidied up", 60)
-        for number in range(1000):
-            client = broker.socket(4)
-            client.exchange(connect(f"c{number}", 4), b"\x20\x02\0\0")
-            client.send(disconnect(4))
-            client.expect_end()
-        check(not files.have_changed(), "something was written")
+
+        def writes(attempt):
+            until(files.are_at_rest, "earlier writes are tidied up", 60)
+            for number in range(1000):
+                client = broker.socket(4)
+                client.exchange(connect(f"c{attempt}-{number}", 4), b"\x20\x02\0\0")
+                client.send(disconnect(4))
+                client.expect_end()
+            return files.have_changed()
+        check(not all(map(writes, range(3))), "something was written")
 
 
 if __name__ == "__main__":
