@@ -44,6 +44,8 @@ inline constexpr std::uint64_t kSnapshotTrialUs = 60'000'000;
 inline constexpr std::uint32_t kHoldLogTicks = 400;
 /// Old log entries that no follower has used for this long are kept only if a snapshot is larger.
 inline constexpr std::uint32_t kUnusedLogTicks = 100;
+/// Log that may hold erased data is not kept for a follower that has been silent for this long.
+inline constexpr std::uint64_t kErasedLogTicks = 3000 / kTickMs;
 /// A disk counts as slow once it has synced far more slowly than the other replicas' disks for this
 /// long (kv/range/slow_disk.h). It counts as normal again after kForgetSlowDiskTicks without a slow
 /// write.

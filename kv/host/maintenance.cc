@@ -58,8 +58,9 @@ constexpr std::size_t kEntryBytes = 128;
 
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
   if (piece.compact && !piece.through) return data.compact_some(*piece.compact);
-  if (piece.compact) {
-    const Status done = data.compact(*piece.compact, *piece.through);
+  if (piece.compact || piece.rewrites != Tidy::Rewrites::no) {
+    const Status done = piece.compact ? data.compact(*piece.compact, *piece.through)
+                                      : data.rewrite(piece.rewrites == Tidy::Rewrites::first);
     if (!done) return done.error();
     return std::optional<store::Garbage>();
   }
@@ -75,6 +76,7 @@ void Maintenance::begin(const range::StoreHost& host, std::uint64_t now_ms) {
   // once the store is quiet.
   freed_bytes_ = kTrimQuietBytes;
   is_behind_ = false;
+  next_rewrite_ = Tidy::Rewrites::no;
   to_compact_.clear();
   bulk_.clear();
   unflushed_bytes_ = 0;
@@ -191,7 +193,7 @@ void Maintenance::tick(std::uint64_t now_ms, const DiskRoom& room) {
   const bool long_ago = unflushed_bytes_ > 0 && now_ms - flushed_ms_ >= timing::kFlushAfterMs;
   const bool now_is_good =
       unflushed_bytes_ >= kFlushQuietBytes && (is_quiet(now_ms) || room.is_full());
-  if (!is_flushing_ && (much || long_ago || now_is_good)) {
+  if (!is_flushing_ && (std::exchange(must_flush_, false) || much || long_ago || now_is_good)) {
     ready_.flush = is_flushing_ = true;
     flushed_ms_ = now_ms;
     freed_bytes_ += std::exchange(unflushed_bytes_, 0);
@@ -242,9 +244,15 @@ bool Maintenance::is_worth_compacting(std::uint64_t now_ms) {
 /// True if the data of former replicas and of abandoned snapshots should be deleted now.
 bool Maintenance::is_worth_collecting(std::uint64_t now_ms) {
   if (data_.counters().garbage_intervals == 0 || !data_.soundness()) return false;
-  if (is_quiet(now_ms) || room_.is_full()) return true;
+  if (is_quiet(now_ms) || room_.is_full() || is_rewriting()) return true;
   const std::uint64_t all = data_.approximate_bytes({store::kFirstSpace, {}}, {kLastSpace, {}});
   return all >= room_.garbage_max() && all - room_.garbage_max() >= replica_bytes();
+}
+
+bool Maintenance::may_rewrite(std::uint64_t now_ms) const {
+  if (!is_rewriting() || now_ms < rewrite_not_before_ms_ || !data_.soundness()) return false;
+  return next_rewrite_ == Tidy::Rewrites::further ||
+         (data_.counters().garbage_intervals == 0 && !data_.has_snapshots());
 }
 
 /// Joins neighbouring intervals into one piece, because LevelDB rewrites whole tables. Compacting
@@ -280,6 +288,9 @@ void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
   }
   if (bulk_under_way_) {
     ready_.tidy = Tidy{bulk_under_way_, bulk_under_way_};
+  } else if (may_rewrite(now_ms)) {
+    ready_.tidy = Tidy{{}, {}, next_rewrite_};
+    piece_rewrites_ = true;
   } else if (!to_compact_.empty()) {
     ready_.tidy = std::move(to_compact_.back());
     to_compact_.pop_back();
@@ -294,6 +305,13 @@ void Maintenance::tidy_more(std::uint64_t now_ms, const DiskRoom& room) {
 
 void Maintenance::tidied(std::optional<store::Garbage> worth, std::uint64_t now_ms) {
   is_tidying_ = false;
+  if (std::exchange(piece_rewrites_, false)) {
+    next_rewrite_ = data_.is_rewriting() ? Tidy::Rewrites::further : Tidy::Rewrites::no;
+    // At most half of the time, because a tenant can ask for one rewrite after another.
+    rewrite_not_before_ms_ =
+        now_ms + std::max(now_ms - piece_began_ms_, timing::kRequestRetryUs / 1000);
+    return;
+  }
   if (bulk_under_way_) {
     const std::uint64_t before = bulk_bytes_;
     // Pause longer if the interval is still large. That happens when a backup still reads the

@@ -48,6 +48,10 @@ class Maintenance {
   /// Call this instead of tick() for an in-memory store. Returns true if the caller should flush
   /// now; in memory, a flush costs nothing.
   bool tick_in_memory(std::uint64_t now_ms);
+  void flush_soon() { must_flush_ = true; }
+  /// Collects all garbage, waits until no snapshot is open, and then runs DataStore::rewrite().
+  void rewrite() { next_rewrite_ = Tidy::Rewrites::first; }
+  bool is_rewriting() const { return next_rewrite_ != Tidy::Rewrites::no; }
   void flushed() { is_flushing_ = false; }
   /// Call it when tidy() has finished. `worth` is the interval that tidy() found worth compacting,
   /// if any.
@@ -81,6 +85,7 @@ class Maintenance {
   bool is_quiet(std::uint64_t now_ms) const;
   void maybe_trim(std::uint64_t now_ms);
   bool is_worth_compacting(std::uint64_t now_ms);
+  bool may_rewrite(std::uint64_t now_ms) const;
   bool is_worth_collecting(std::uint64_t now_ms);
   std::uint64_t replica_bytes();
   void plan_compaction();
@@ -94,6 +99,10 @@ class Maintenance {
   bool is_flushing_ = false;
   bool is_tidying_ = false;
   bool is_behind_ = false;
+  bool must_flush_ = false;
+  Tidy::Rewrites next_rewrite_ = Tidy::Rewrites::no;
+  bool piece_rewrites_ = false;  // the job under way does
+  std::uint64_t rewrite_not_before_ms_ = 0;
   std::size_t unflushed_bytes_ = 0;
   // Bytes of log entries flushed since free memory was last returned to the system.
   std::size_t freed_bytes_ = 0;

@@ -1,5 +1,6 @@
 host_sources = files('hand_over.cc', 'idle_mode.cc', 'placement.cc', 'replica.cc', 'replicas.cc',
-  'requests.cc', 'snapshots.cc', 'store.cc', 'maintenance.cc', 'disk_room.cc', 'digests.cc')
+  'requests.cc', 'snapshots.cc', 'store.cc', 'maintenance.cc', 'disk_room.cc', 'digests.cc',
+  'rewrite.cc')
 host_dependencies = [store, range, route, landscape, liveness]
 host_lib = static_library('skald_host', host_sources, include_directories: root,
   implicit_include_directories: false, dependencies: host_dependencies, cpp_args: large_unit)

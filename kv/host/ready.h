@@ -40,6 +40,8 @@ struct Tidy {
   std::optional<store::Garbage> compact;
   /// If set, the compaction goes on to the end of this interval. Otherwise it may leave a rest.
   std::optional<store::Garbage> through{};
+  /// If not `no`, the job is a piece of DataStore::rewrite().
+  enum class Rewrites : std::uint8_t { no, first, further } rewrites = Rewrites::no;
 };
 
 struct Announcement {
@@ -84,6 +86,8 @@ struct Ready {
   // Slow work, for other threads. A flush must not wait for `tidy`.
   bool flush = false;        ///< call DataStore::flush(), then Store::flushed()
   std::optional<Tidy> tidy;  ///< call host::tidy(), then Store::tidied()
+  /// Delete the log's truncated entries and compact it, then call Store::log_rewritten().
+  bool rewrite_log = false;
   bool trim_memory = false;  ///< return freed memory to the system
   std::vector<std::shared_ptr<void>> to_free;
   /// If true, call Store::reopen() and continue as its comment describes. Skip this while a log

@@ -177,7 +177,7 @@ void Store::tick() {
   if (is_log_only()) return;
   if (!options_.in_memory) {
     maintenance_.tick(now_ms_, environment_.disk_room());
-    if (now_ms_ >= cut_ms_ + timing::kQuietMs) {
+    if (now_ms_ >= cut_ms_ + timing::kQuietMs || rewrite_.cuts_logs()) {
       // Entries count when they are logged, but a flush covers only those that are applied. It
       // overtakes the others, for example during the replay at the start.
       const std::size_t left = maintenance_.is_under_way() ? 0 : unflushed_bytes(*host_, data_);
@@ -201,15 +201,15 @@ void Store::tick() {
 /// The last part of a tick. It inspects the replicas, so it runs after they have handled the tick
 /// and their other inputs.
 void Store::finish_tick() {
+  const auto read = [this](RangeId range, Done done) {
+    request_here({range, range::ReadRequest{}}, std::move(done));
+  };
+  if (rewrite_.is_under_way()) rewrite_.step(*host_, placement_.known(), read);
   if (!options_.alone) {
     snapshots_->set_delay(longest_delay_us());
     if (fail(snapshots_->poll(environment_.now_us()))) return;
     has_read(snapshots_->take_read_status());
-    const bool has_caught_up =
-        !is_log_only() &&
-        catch_up_.step(*host_, placement_.known(), [this](RangeId range, Done done) {
-          request_here({range, range::ReadRequest{}}, std::move(done));
-        });
+    const bool has_caught_up = !is_log_only() && catch_up_.step(*host_, placement_.known(), read);
     if (auto news = placement_.announce(now_ms_, has_caught_up)) {
       news->says.logged_mib_per_s = maintenance_.logged_mib_per_s(now_ms_);
       news->says.condition = condition_;
@@ -401,6 +401,7 @@ void Store::give_up_silent() {
 void Store::logged(std::uint64_t commit) {
   if (!host_) return;
   host_->logged(commit);
+  rewrite_.synced(commit);
   lazy_.synced(commit);
   for (const std::uint64_t lazy : lazy_.take_logged()) host_->logged(lazy);
 }
@@ -444,7 +445,7 @@ void Store::cut_logs(const Status& flush) {
     const auto flushed = data_.flushed(record.range);
     const range::Range* range = host_->find(record.range);
     if (range == nullptr || range->id() != record.replica || !flushed) continue;
-    range::HoldLimits limits{.bytes = left};
+    range::HoldLimits limits{.bytes = left, .erased_to = rewrite_.erased_to(record.range)};
     if (range->held_log_bytes() > kSmallCatchUpBytes / 4)
       limits.unused_bytes = data_.approximate_bytes(record.extents);
     host_->flushed(record.range, *flushed, limits);
@@ -524,6 +525,7 @@ bool Store::fail(const Status& status) {
            "cannot write its data; reopening it from the log: " + status.error().message);
   digests_ = Digests();
   if (!options_.alone) ready_.announcement = placement_.announce_failure();
+  rewrite_.give_up();
   snapshots_.reset();
   host_.reset();
   replicas_.match();
@@ -592,6 +594,7 @@ void Store::take(range::HostReady& from) {
     ready_.is_log_lazy = has_log && lazy_.add(from.commit, bytes, may_be_lost(from));
     ready_.log = std::move(from.log);
     ready_.commit = from.commit;
+    if (has_log) rewrite_.submitted(from.commit);
     ready_.fetches = std::move(from.fetches);
   }
   for (auto& one : from.replies) answer(one.id, {}, std::move(one.reply));

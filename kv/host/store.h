@@ -47,6 +47,7 @@
 #include "kv/host/ready.h"
 #include "kv/host/replicas.h"
 #include "kv/host/requests.h"
+#include "kv/host/rewrite.h"
 #include "kv/host/snapshots.h"
 #include "kv/route/router.h"
 
@@ -69,6 +70,12 @@ class Store {
   void begin_tick();
   void tick();
   void hand_over();
+  /// Works on an order of rewrite.h. Returns the newest one that it has carried out.
+  std::uint64_t rewrite(std::uint64_t number) {
+    if (options_.in_memory) return number;
+    if (host_ && !is_log_only()) rewrite_.order(number);
+    return rewrite_.done();
+  }
   /// Call it before the process ends, then run one more round. That round truncates the log, so the
   /// next start replays nothing. It also tells the leaders that this store gives up its serve
   /// leases.
@@ -107,6 +114,7 @@ class Store {
   void logged(std::uint64_t commit);
   void fetched(const store::ReplicaKey& key, Result<std::vector<raft::Entry>> entries);
   void flushed(const Status& status);
+  void log_rewritten(bool is_complete) { rewrite_.log_rewritten(is_complete); }
   void tidied(const Status& status, std::optional<store::Garbage> worth);
   /// If `status` is an error, puts the store into the failed state and returns true. The data is
   /// then unusable until it is reopened.
@@ -202,6 +210,7 @@ class Store {
   Maintenance maintenance_{data_, ready_, options_.flush_bytes};
   Replicas replicas_{options_, host_, application_, placement_, maintenance_, ready_};
   CatchUp catch_up_;
+  Rewrite rewrite_{data_, maintenance_, ready_};
   landscape::Condition condition_ = landscape::Condition::sound;
   Digests digests_;
   ScrubOrder order_;

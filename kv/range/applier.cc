@@ -171,20 +171,21 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
   }
   Reply reply;
   switch (check.verdict) {
-    case Verdict::apply:
+    case Verdict::apply: {
       if (descriptor_.state != Descriptor::State::kNormal ||
           (command.boundary_ver != descriptor_.epoch.boundary_ver &&
            SKALD_GUARD(Guard::kEpochAtApply))) {
         reply = stale();
         break;
       }
-      if (!command.bytes.empty()) {
-        if (Status s = run_machine(context, command.bytes, result, reply.bytes); !s.ok()) return s;
-      }
+      Result<MachineResult> done = run_machine(context, command.bytes, result);
+      if (!done) return done.error();
+      reply.bytes = std::move(done->reply);
       if (!own && channels_.check(command.channel, command.seq).verdict == Verdict::apply) {
-        channels_.record(command.channel, command.seq, reply.bytes);
+        channels_.record(command.channel, command.seq, done->stored_reply.value_or(reply.bytes));
       }
       break;
+    }
     case Verdict::answered:
       reply.bytes = check.reply;
       break;
@@ -206,8 +207,10 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
   return {};
 }
 
-Status Applier::run_machine(const ApplyContext& context, std::string_view bytes,
-                            ApplyResult& result, std::string& reply) {
+/// Moves the writes and effects into `result`, and returns the rest.
+Result<MachineResult> Applier::run_machine(const ApplyContext& context, std::string_view bytes,
+                                           ApplyResult& result) {
+  if (bytes.empty()) return MachineResult{};
   result.visible = true;
   Result<MachineResult> done = machine_->apply(context, bytes);
   if (!done.ok()) return done.error();
@@ -224,8 +227,7 @@ Status Applier::run_machine(const ApplyContext& context, std::string_view bytes,
   for (auto& [scope, effect] : done->effects) {
     result.effects.push_back({context.index, scope, std::move(effect)});
   }
-  reply = std::move(done->reply);
-  return {};
+  return done;
 }
 
 Status Applier::apply_end_epoch(const ApplyContext& context, const EndEpochCommand& command,
@@ -234,9 +236,9 @@ Status Applier::apply_end_epoch(const ApplyContext& context, const EndEpochComma
   Reply reply;
   // The descriptor tells the caller which keys this confirmation covers.
   reply.descriptors.push_back(descriptor_);
-  if (!command.bytes.empty()) {
-    if (Status s = run_machine(context, command.bytes, result, reply.bytes); !s.ok()) return s;
-  }
+  Result<MachineResult> done = run_machine(context, command.bytes, result);
+  if (!done) return done.error();
+  reply.bytes = std::move(done->reply);
   result.answers.push_back({context.index, context.term, std::move(reply)});
   return {};
 }

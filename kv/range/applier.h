@@ -95,8 +95,8 @@ class Applier {
   Status apply_end_epoch(const ApplyContext& context, const EndEpochCommand& command,
                          ApplyResult& result);
   Status apply_split(const raft::Entry& entry, const SplitCommand& command, ApplyResult& result);
-  Status run_machine(const ApplyContext& context, std::string_view bytes, ApplyResult& result,
-                     std::string& reply);
+  Result<MachineResult> run_machine(const ApplyContext& context, std::string_view bytes,
+                                    ApplyResult& result);
   Reply stale() const;
   void finish(ApplyResult& result);
 

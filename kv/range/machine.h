@@ -17,7 +17,13 @@
 namespace skald::range {
 
 using Effects = std::vector<std::pair<EffectScope, std::string>>;
-using MachineResult = Applied<std::string, std::string>;
+struct MachineResult {
+  std::vector<Write> writes;
+  std::string reply;
+  Effects effects;
+  /// If present, this is stored in place of `reply`, and a retry of the command gets it.
+  std::optional<std::string> stored_reply{};
+};
 
 class Machine {
  public:

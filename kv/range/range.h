@@ -75,6 +75,8 @@ struct HoldLimits {
   std::uint64_t bytes = UINT64_MAX;
   /// Applies when no follower has used that log for timing::kUnusedLogTicks.
   std::uint64_t unused_bytes = UINT64_MAX;
+  /// The entries up to here may hold erased data. They are kept only for followers that answer.
+  raft::Index erased_to = 0;
 };
 
 /// A snapshot that has arrived completely but is not installed yet. It holds the state at `meta`,
@@ -206,6 +208,7 @@ class Range {
   void written(std::uint64_t write_number);
   /// Reports that the data store has flushed everything up to `applied`. May be repeated.
   void flushed(const store::Applied& applied, HoldLimits limits = {});
+  raft::Index first_held_index() const { return view_.first_index(); }
   /// The size of the old entries that are only on disk.
   std::uint64_t held_log_bytes() const { return view_.held_bytes(); }
   void fetched(std::vector<raft::Entry> entries) { view_.fetched(std::move(entries)); }
@@ -347,7 +350,8 @@ class Range {
   bool caught_up(ReplicaId replica) const;
   bool try_voters();
   void maybe_truncate(const store::Applied& applied);
-  void cut_held();
+  bool is_needed(raft::Index index) const;
+  void cut_held(bool cuts_all = false);
   bool advances(ReplicaId replica);
 
   const RangeOptions options_;

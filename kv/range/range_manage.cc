@@ -257,10 +257,23 @@ void Range::maybe_truncate(const store::Applied& applied) {
   if (options_.hold_bytes > 0 && flushed <= view_.last_index()) {
     to = first_within(view_.memory(), to + 1, flushed, options_.raft.inflight_bytes_max) - 1;
   }
+  const raft::Index erased_to = hold_limits_.erased_to;
+  const bool cuts_all = erased_to >= view_.first_index() && erased_to <= flushed &&
+                        !is_needed(std::max({to, erased_to, view_.memory().first_index() - 1}));
+  if (cuts_all) to = std::max(to, erased_to);
   if (to == 0 || to > view_.last_index()) return;
   if (view_.held_bytes() == 0) held_used_ = ticks_;
   view_.move_to_disk(to);
-  cut_held();
+  cut_held(cuts_all);
+}
+
+/// True if a follower that answers lacks this entry.
+bool Range::is_needed(raft::Index index) const {
+  return raft_.leads() && std::ranges::any_of(followers_, [&](const auto& one) {
+           const auto progress = raft_.progress().find(one.first);
+           return progress != raft_.progress().end() && progress->second.match < index &&
+                  ticks_ - one.second.heard < timing::kErasedLogTicks;
+         });
 }
 
 /// True if the follower has taken entries lately, or is taking a snapshot.
@@ -277,7 +290,7 @@ bool Range::advances(ReplicaId replica) {
 /// Deletes old log entries from disk once no follower needs them, or they exceed a limit. A
 /// follower that is receiving a snapshot needs all entries written during the transfer. If they
 /// were deleted, it would need another snapshot, and might never catch up.
-void Range::cut_held() {
+void Range::cut_held(bool cuts_all) {
   if (installing_ || staged_ || raft_.log().installing()) return;
   std::erase_if(followers_, [this](const auto& one) {
     return !raft_.progress().contains(one.first) ||
@@ -296,6 +309,7 @@ void Range::cut_held() {
     if (advances(replica)) held_used_ = std::max(held_used_, follower.moved);
   }
   std::uint64_t most = std::min(options_.hold_bytes, room);
+  if (cuts_all) needed_after = view_.last_index();
   if (ticks_ - held_used_ >= timing::kUnusedLogTicks && SKALD_GUARD(Guard::kUnusedLogCut))
     most = std::min(most, hold_limits_.unused_bytes);
   if (!view_.cut(needed_after, SKALD_GUARD(Guard::kLogHeld) ? most : 0)) return;

@@ -80,9 +80,17 @@ std::vector<std::uint64_t> BlobLedger::take_removable(std::uint64_t flushed) {
     };
     if (one.second > flushed || std::ranges::any_of(readers_, needs_it)) return false;
     removable.push_back(one.first);
+    condemned_.erase(one.first);
     return true;
   });
   return removable;
+}
+
+void BlobLedger::condemn_garbage() {
+  for (const auto& [number, batch] : dead_) condemned_.insert(number);
+  for (const auto& [number, file] : files_) {
+    if (file.live < file.size) condemned_.insert(number);
+  }
 }
 
 std::vector<std::uint64_t> BlobLedger::sparse(std::uint64_t garbage_max) const {
@@ -95,7 +103,7 @@ std::vector<std::uint64_t> BlobLedger::sparse(std::uint64_t garbage_max) const {
   std::ranges::sort(by_share);
   std::vector<std::uint64_t> chosen;
   for (const auto& [share, number] : by_share) {
-    if (garbage <= garbage_max) break;
+    if (garbage <= garbage_max && !condemned_.contains(number)) continue;
     garbage -= files_.at(number).size - files_.at(number).live;
     chosen.push_back(number);
   }

@@ -68,7 +68,10 @@ class BlobLedger {
   /// The files to remove after a flush that began at `flushed` batches.
   std::vector<std::uint64_t> take_removable(std::uint64_t flushed);
 
-  /// The sparsest files, until the others have at most `garbage_max` dead bytes.
+  /// Marks the files that have any dead bytes now. They stay marked until they are removed.
+  void condemn_garbage();
+  bool has_condemned() const { return !condemned_.empty(); }
+  /// The condemned files, and the sparsest, until the others have at most `garbage_max` dead bytes.
   std::vector<std::uint64_t> sparse(std::uint64_t garbage_max) const;
   /// Bytes are counted by the first five bytes of their keys: a space, and a byte of a hash.
   std::uint64_t live_bytes(std::string_view begin, std::string_view end) const;
@@ -85,6 +88,7 @@ class BlobLedger {
   std::uint64_t last_file_ = 0;
   std::uint64_t batches_ = 0;
   std::map<std::uint64_t, std::uint64_t> dead_;  // each file, and the batch in which it died
+  std::set<std::uint64_t> condemned_;
   std::list<Reading> readers_;
 };
 

@@ -54,6 +54,15 @@ class Blobs {
   /// Moves the live values out of sparse files, until the others have at most `garbage_max` dead
   /// bytes. Returns true if it has stopped early, after about a memtable's size.
   Result<bool> collect(std::uint64_t garbage_max);
+  // See BlobLedger.
+  void condemn_garbage() {
+    const std::scoped_lock lock(writing_, mutex_);
+    ledger_.condemn_garbage();
+  }
+  bool has_condemned() const {
+    const std::lock_guard lock(mutex_);
+    return ledger_.has_condemned();
+  }
 
   /// The value in the database, which may be an address.
   Result<std::optional<std::string>> stored(std::string_view key);

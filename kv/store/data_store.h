@@ -14,6 +14,7 @@
 // Thread-safe, except for `reopen` and destruction.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -158,6 +159,13 @@ class DataStore {
 
   /// Compacts a first slice of the interval, and returns the rest, if any.
   Result<std::optional<Garbage>> compact_some(const Garbage& all);
+  /// See Engine::rewrite(). Afterwards, is_rewriting() tells whether more is left.
+  Status rewrite(bool is_first) {
+    const Result<bool> more = engine_->rewrite(is_first);
+    is_rewriting_ = !more || *more;
+    return more ? Status() : more.error();
+  }
+  bool is_rewriting() const { return is_rewriting_; }
   /// Tells the level of a range that the store has or receives.
   void note_level(std::uint32_t level) {
     if (level >= kBlobLevel) engine_->allow_blobs();
@@ -182,6 +190,7 @@ class DataStore {
   Status commit(std::vector<EngineWrite> writes, std::vector<WriteView> views = {});
 
   const std::unique_ptr<Engine> engine_;
+  std::atomic<bool> is_rewriting_ = false;
   // Held for the whole of each write, so that the catalog and the engine change in the same order.
   std::mutex order_;
   mutable std::mutex mutex_;  // guards the members below; locked after `order_`

@@ -51,21 +51,35 @@ std::string unescaped_key(std::string_view text) {
   return key;
 }
 
-/// The ascending keys that divide an interval into slices of about `bytes`. The last one is `end`.
-std::vector<std::string> slice_ends(leveldb::DB& db, std::string_view begin, std::string_view end,
-                                    std::uint64_t bytes) {
+struct TableSpan {
+  std::string first;
+  std::string last;
+  std::uint64_t bytes = 0;
+};
+
+std::vector<TableSpan> tables_of(leveldb::DB& db) {
   std::string text;
   db.GetProperty("leveldb.sstables", &text);
   std::istringstream lines(text);
-  std::map<std::string, std::uint64_t> sizes;  // by a key just behind each table
+  std::vector<TableSpan> all;
   // A table's line is: number:size['first' @ 1 : 1 .. 'last' @ 2 : 1]
   for (std::string line; std::getline(lines, line);) {
-    const std::size_t dots = line.find(" .. '");
+    const std::size_t open = line.find("['"), dots = line.find(" .. '");
     if (dots == std::string::npos) continue;
-    const std::string key =
-        unescaped_key(line.substr(dots + 5, line.rfind("' @ ") - dots - 5)) + '\1';
-    if (key > begin && (end.empty() || key < end))
-      sizes[key] += std::strtoull(line.c_str() + line.find(':') + 1, nullptr, 10);
+    all.push_back({unescaped_key(line.substr(open + 2, line.rfind("' @ ", dots) - open - 2)),
+                   unescaped_key(line.substr(dots + 5, line.rfind("' @ ") - dots - 5)),
+                   std::strtoull(line.c_str() + line.find(':') + 1, nullptr, 10)});
+  }
+  return all;
+}
+
+/// The ascending keys that divide an interval into slices of about `bytes`. The last one is `end`.
+std::vector<std::string> slice_ends(leveldb::DB& db, std::string_view begin, std::string_view end,
+                                    std::uint64_t bytes) {
+  std::map<std::string, std::uint64_t> sizes;  // by a key just behind each table
+  for (const TableSpan& table : tables_of(db)) {
+    const std::string key = table.last + '\1';
+    if (key > begin && (end.empty() || key < end)) sizes[key] += table.bytes;
   }
   std::vector<std::string> ends;
   std::uint64_t sum = 0;
@@ -266,9 +280,14 @@ Status Database::span(std::string_view begin, std::string_view end) {
     if (!last.empty()) --last.back();
     last.append(kSpanBytes, '\xff');
   }
+  std::vector<std::string> keys{std::string(begin), last};
+  // A deletion that lies in no deeper table is dropped on its way down.
+  for (const TableSpan& table : tables_of(*db_)) {
+    if (table.first >= begin && table.first < last) keys.push_back(table.first + '\0');
+  }
   leveldb::WriteBatch batch;
   const std::lock_guard lock(writing_);
-  for (const std::string& key : {std::string(begin), last}) {
+  for (const std::string& key : keys) {
     std::string value;
     const leveldb::Status got = db_->Get(checked_read(), key, &value);
     if (got.IsCorruption()) return explain("read", got);

@@ -110,10 +110,10 @@ class Database {
   Status open_clean();
   void close();
   Status probe();
-  /// Writes a deletion of a nonexistent key at each end of the interval, to force the next
-  /// compaction to rewrite all of it. LevelDB rewrites its deepest level only where a higher level
-  /// overlaps it. Without this trick, deleted records that were flushed straight to the deepest
-  /// level would stay on disk.
+  /// Writes a deletion of a nonexistent key at each end of the interval and in each table, to force
+  /// the next compaction to rewrite all of it. LevelDB rewrites its deepest level only where a
+  /// higher level overlaps it. Without this trick, deleted records that were flushed straight to
+  /// the deepest level would stay on disk.
   Status span(std::string_view begin, std::string_view end);
   Status verify_tables();
 

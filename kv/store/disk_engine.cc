@@ -175,6 +175,22 @@ class DiskEngine final : public Engine {
     }
     return database_.compact(begin, end);
   }
+  Result<bool> rewrite(bool is_first) override {
+    if (Status s = write_back(); !s) return s.error();
+    if (is_first) {
+      blobs_.condemn_garbage();
+      rewrite_from_.emplace();
+    }
+    if (const Result<bool> more = blobs_.collect(UINT64_MAX); !more) return more;
+    if (rewrite_from_) {
+      const std::string end = database_.slice_end(*rewrite_from_, {});
+      if (Status s = database_.compact(*rewrite_from_, end); !s) return s.error();
+      rewrite_from_ = end.empty() ? std::nullopt : std::optional(end);
+    }
+    if (Status s = blobs_.flush(); !s) return s.error();
+    return rewrite_from_ || blobs_.has_condemned();
+  }
+
   std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) override {
     if (!status().ok()) return 0;
     const leveldb::Range range(slice(begin), slice(end));
@@ -260,6 +276,7 @@ class DiskEngine final : public Engine {
   const std::size_t memtable_bytes_;
   const std::size_t cache_bytes_max_;
   std::atomic<std::uint64_t> garbage_max_ = UINT64_MAX;
+  std::optional<std::string> rewrite_from_;  // the first key whose table rewrite() has yet to do
   std::mutex mutex_;  // guards the two caches; never held during a write-back
   WriteCache cache_;
   WriteCache leaving_;  // older than cache_, and being written back. Its writer reads it unlocked.

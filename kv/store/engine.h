@@ -84,6 +84,9 @@ class Engine {
   }
   /// Frees the disk space of deleted keys in [begin, end). Blocks.
   virtual Status compact(std::string_view begin, std::string_view end) = 0;
+  /// Does a piece of the work after which no file has a value that was deleted or replaced before
+  /// the first piece. Returns true if more is left. Blocks. Requires: no older snapshot is open.
+  virtual Result<bool> rewrite(bool /*is_first*/) { return false; }
   /// Bytes on disk in [begin, end), roughly; data that is not flushed yet may be left out.
   virtual std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) = 0;
   /// The size of the record that a write of `key` would turn into garbage on disk. 0 if there is

@@ -97,6 +97,36 @@ BOOST_AUTO_TEST_CASE(little_garbage_stays_unless_the_disk_needs_its_room) {
   BOOST_TEST((world.engine->compact("a", "z").ok() && world.blob_bytes() < 91 * kValueBytes));
 }
 
+BOOST_AUTO_TEST_CASE(after_a_rewrite_no_file_has_a_deleted_value) {
+  World world(1, false);
+  std::vector<std::string> gone;
+  for (std::uint64_t i = 0; i < 8000; ++i) {
+    const std::string key = "key" + std::to_string(world.random.below(6000));
+    if (world.model.contains(key) && i % 40 < 2) gone.push_back(world.model[key].substr(0, 24));
+    std::string& value = world.model[key] = std::string(i % 9 == 0 ? kValueBytes : 900, 'v');
+    for (char& byte : value) byte = static_cast<char>(world.random.below(256));
+    BOOST_REQUIRE(world.engine->apply({{key, value}}).ok());
+  }
+  // Under a snapshot, a value and its deletion sink together to the deepest level.
+  auto snapshot = world.engine->snapshot();
+  for (std::uint64_t i = 0; i < 6000; i += 100) {
+    if (const auto one = world.model.find("key" + std::to_string(i)); one != world.model.end())
+      gone.push_back(one->second.substr(0, 24));
+    BOOST_REQUIRE(world.erase(i).ok());
+  }
+  BOOST_REQUIRE(world.engine->compact("a", "z").ok());
+  snapshot.reset();
+  const auto left = [&] {
+    std::string all;
+    for (const std::string& path : world.files.paths()) all += world.files.content(path);
+    return std::ranges::count_if(gone, [&](const auto& one) { return all.find(one) < all.size(); });
+  };
+  BOOST_TEST(left() > 30);
+  for (bool is_first = true; *world.engine->rewrite(is_first);) is_first = false;
+  BOOST_TEST(left() == 0);
+  BOOST_TEST((world.all() == world.model));
+}
+
 BOOST_AUTO_TEST_CASE(a_snapshot_keeps_its_own_files_and_no_later_ones) {
   World world;
   for (std::uint64_t i = 0; i < 40; ++i) BOOST_REQUIRE(world.put(i).ok());
