@@ -1,8 +1,10 @@
 #include "config/api_token.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "config/accounts.h"
+#include "config/base/duration.h"
 #include "config/base/text.h"
 #include "config/filters.h"
 #include "config/keys.h"
@@ -15,6 +17,7 @@ constexpr std::size_t kNameMax = 64;
 constexpr std::size_t kHashDigits = 64;
 constexpr std::size_t kTopicsBytesMax = 1024;
 constexpr std::string_view kTenantIs = "tenant=";
+constexpr std::string_view kExpiresAt = "expires=";
 constexpr std::string_view kTopicsAre = "topics=";
 
 /// Returns the text before the first space, and removes both from `rest`.
@@ -37,16 +40,26 @@ Status read_restrictions(std::string_view rest, ApiToken& to) {
     to.tenant = take_word(rest).substr(kTenantIs.size());
     if (Status valid = check_token_tenant(to.tenant); !valid) return valid;
   }
+  if (rest.starts_with(kExpiresAt)) {
+    const std::string_view time = take_word(rest).substr(kExpiresAt.size());
+    if (std::from_chars(time.begin(), time.end(), to.expires_s).ptr != time.end() ||
+        to.expires_s == 0 || time.size() > 11)
+      return Error{"expires= takes seconds since 1970"};
+  }
   if (rest.empty()) {
-    if (to.role == Role::publish) to.topics = {"#"};
+    if (has_topics(to.role)) to.topics = {"#"};
     return {};
   }
   // A filter may have spaces, so a misplaced tenant would otherwise pass for a part of one.
-  if (!rest.starts_with(kTopicsAre) || rest.find(" tenant=") != rest.npos)
-    return Error{"only tenant=TENANT and topics=FILTERS may follow the hash, in this order"};
-  if (to.role != Role::publish) return Error{"only the role publish can have topics"};
+  if (!rest.starts_with(kTopicsAre) || rest.find(" tenant=") != rest.npos ||
+      rest.find(" expires=") != rest.npos)
+    return Error{
+        "only tenant=TENANT, expires=SECONDS and topics=FILTERS may follow the hash, in this "
+        "order"};
+  if (!has_topics(to.role)) return Error{"only the roles publish and send can have topics"};
   rest.remove_prefix(kTopicsAre.size());
-  if (rest.find("${") != rest.npos) return Error{"the topics of a token have no placeholders"};
+  if (rest.find("${") != rest.npos || (to.role == Role::send && rest.find("%c") != rest.npos))
+    return Error{"the topics of a token have no placeholders"};
   if (rest.size() > kTopicsBytesMax) return Error{"the topics have more than 1024 bytes"};
   for (std::size_t begin = 0, end = 0; begin <= rest.size(); begin = end + 1) {
     end = std::min(rest.find(',', begin), rest.size());
@@ -69,7 +82,7 @@ Result<ApiToken> read_api_token(std::string_view entry) {
   const auto named = std::ranges::find(kRoleNames, role);
   if (named == kRoleNames.end()) {
     return Error{"the role of \"" + std::string(name) +
-                 "\" must be read, watch, operate or publish"};
+                 "\" must be read, watch, operate, publish or send"};
   }
   const std::string_view hash = take_word(rest);
   if (hash.size() != kHashDigits || !std::ranges::all_of(hash, is_digit)) {
@@ -82,11 +95,18 @@ Result<ApiToken> read_api_token(std::string_view entry) {
   return token;
 }
 
-Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics) {
+Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics,
+                                      const std::string& lasts, std::uint64_t wall_ms) {
   std::string text;
   if (!tenant.empty()) {
     if (const Status valid = check_token_tenant(tenant); !valid) return valid.error();
     text.append(" ").append(kTenantIs).append(tenant);
+  }
+  if (!lasts.empty()) {
+    const std::uint32_t seconds = seconds_in(lasts).value_or(0);
+    if (seconds == 0)
+      return Error{"expires: " + config::quoted(lasts) + " is not a time like 15m, 24h or 90d"};
+    text.append(" ").append(kExpiresAt).append(std::to_string((wall_ms + 999) / 1000 + seconds));
   }
   if (!topics.empty()) text.append(" ").append(kTopicsAre).append(topics);
   return text;

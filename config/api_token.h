@@ -1,6 +1,6 @@
 // Tokens of the HTTP API, as `[admin] tokens` lists them:
 //
-//   NAME ROLE HASH [tenant=TENANT] [topics=FILTER,FILTER...]
+//   NAME ROLE HASH [tenant=TENANT] [expires=SECONDS] [topics=FILTER,FILTER...]
 //
 // The restrictions follow the hash, because 1.0.0 rejects a token with any text there.
 //
@@ -20,10 +20,13 @@
 namespace skald::config {
 
 /// `read` allows queries but shows no payloads, `watch` adds payloads and live messages, and
-/// `operate` adds all commands. `publish` allows only the command of that name.
-enum class Role : std::uint8_t { read, watch, operate, publish };
-inline constexpr std::array<std::string_view, 4> kRoleNames = {"read", "watch", "operate",
-                                                               "publish"};
+/// `operate` adds all commands. `publish` allows only the command of that name, and `send` only
+/// the commands to devices, with their receipts.
+enum class Role : std::uint8_t { read, watch, operate, publish, send };
+inline constexpr std::array<std::string_view, 5> kRoleNames = {"read", "watch", "operate",
+                                                               "publish", "send"};
+
+constexpr bool has_topics(Role role) { return role == Role::publish || role == Role::send; }
 
 constexpr bool includes(Role held, Role needed) {
   return held == needed || held == Role::operate || (held == Role::watch && needed == Role::read);
@@ -34,7 +37,13 @@ struct ApiToken {
   Role role = Role::read;
   std::string hash;      ///< SHA-256 of the token, 64 hexadecimal digits in lower case
   std::string tenant{};  ///< the only tenant that the token reaches; empty: all, and the cluster
-  std::vector<std::string> topics{};  ///< the filters of the role `publish`; empty for other roles
+  std::vector<std::string> topics{};  ///< filters; empty unless has_topics()
+  std::uint64_t expires_s = 0;        ///< since 1970; 0: never
+  bool is_person = false;  ///< it stands for a login through a proxy (mqtt/auth/operator_logins.h)
+
+  bool has_expired(std::uint64_t wall_ms) const {
+    return expires_s != 0 && expires_s <= wall_ms / 1000;
+  }
 };
 
 /// The warning for a token of one tenant while `[admin] public_metrics` is true.
@@ -45,8 +54,10 @@ inline constexpr const char* kMetricsArePublic =
 constexpr std::string_view name_of(Role role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
 Result<ApiToken> read_api_token(std::string_view entry);
-/// Returns the text that follows the hash in an entry. `topics` are separated by commas. Both
-/// arguments may be empty. read_api_token() checks the topics.
-Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics);
+/// Returns the text that follows the hash in an entry. `topics` are separated by commas. Each
+/// argument may be empty. `lasts` is a duration such as 90d, from `wall_ms` on. read_api_token()
+/// checks the topics.
+Result<std::string> restrictions_text(const std::string& tenant, const std::string& topics,
+                                      const std::string& lasts = {}, std::uint64_t wall_ms = 0);
 
 }  // namespace skald::config

@@ -23,9 +23,41 @@ std::string_view host_of(std::string_view url) {
   return url.substr(0, url.find(':'));
 }
 
+void check_logins_of_operators(const Loaded& loaded, std::vector<std::string>& errors) {
+  const AdminOptions& admin = loaded.options.admin;
+  const AuthOptions& auth = loaded.options.auth;
+  const auto fail = [&](const char* key, const char* why) {
+    errors.push_back(origin_of(loaded.origins, "admin", key) + ": [admin] " + key + ": " + why);
+  };
+  const std::string& url = admin.login_jwks_url;
+  const bool has_keys = !(admin.login_key_file + url).empty();
+  if (admin.login_issuer.empty()) {
+    if (has_keys) fail(url.empty() ? "login_key_file" : "login_jwks_url", "needs a login_issuer");
+    return;
+  }
+  if (!has_keys) fail("login_issuer", "needs a login_jwks_url or login_key_file");
+  if (admin.login_audience.empty()) return fail("login_issuer", "needs a login_audience");
+  if (!url.empty() && !url.starts_with(kSecureHttp) &&
+      !(url.starts_with(kPlainHttp) && is_loopback(std::string(host_of(url)))))
+    fail("login_jwks_url", "must begin with https://, unless it is on this machine");
+  const auto may_equal = [](const std::string& of_devices, const std::string& own) {
+    return of_devices.empty() || of_devices == own;
+  };
+  if (!(auth.token_file + auth.token_jwks_url).empty() &&
+      may_equal(auth.token_issuer, admin.login_issuer) &&
+      may_equal(auth.token_audience, admin.login_audience))
+    fail("login_audience",
+         "a device's token could have it; set another one as [auth] token_audience");
+  for (const std::string& one : admin.login_groups) {
+    if (!one.starts_with("read ") && !one.starts_with("watch ") && !one.starts_with("operate "))
+      fail("login_groups", "each is read, watch or operate, a space, and a group");
+  }
+}
+
 }  // namespace
 
 void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
+  check_logins_of_operators(loaded, errors);
   const AuthOptions& auth = loaded.options.auth;
   // Name the key without its value, which may hold a password.
   const auto place = [&loaded](std::string_view key) {

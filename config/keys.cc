@@ -82,7 +82,8 @@ constexpr std::string_view kForeign[] = {"refuse", "replace"};
 constexpr std::string_view kSocketAccess[] = {"everyone", "group"};
 constexpr std::string_view kProtocols[] = {"tcp", "tls", "ws", "wss"};
 constexpr std::string_view kClientCertificate[] = {"no", "optional", "required"};
-constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name", "email", "uri"};
+constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name",
+                                          "email",   "uri",         "fingerprint"};
 constexpr std::string_view kAnonymous[] = {"default", "allow", "always", "unrestricted"};
 constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
 constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
@@ -169,8 +170,12 @@ constexpr Key kKeys[] = {
    "revoked clients; empty = none", {}},
   {"listener", "user_from", in_listener<&Listener::user_from>, 0, 0, "",
    "source of the user name: CONNECT, or the client's certificate (its common name, or the first "
-   "subject alternative name of the chosen kind); a name from a certificate needs no password",
-   kUserFrom},
+   "subject alternative name of the chosen kind); `fingerprint` admits only the certificates of "
+   "stored users, and needs no `client_ca_file`; a certificate replaces the password", kUserFrom},
+  {"listener", "cut_user_names", in_listener<&Listener::cut_user_names>, 0, 1, "",
+   "ignore a user name from its first `?` on, where AWS's SDKs append their version", {}},
+  {"listener", "access_tokens", in_listener<&Listener::access_tokens>, 0, 1, "",
+   "a user name without a password is the access token of a stored user, as in ThingsBoard", {}},
   {"listener", "anonymous", in_listener<&Listener::anonymous>, 0, 0, "",
    "whether this listener accepts clients without a user name; by default `mqtt.allow_anonymous` "
    "decides; \"always\" treats every client as anonymous, whatever name it sends; \"unrestricted\" "
@@ -315,6 +320,9 @@ constexpr Key kKeys[] = {
   {"auth", "http_headers", in<kAuth, &A::http_headers>, 0, 16, "Name: value",
    "headers sent to the HTTP services, such as an API key",
    {}, kReload, Secret::in_header},
+  {"auth", "http_null_is_absent", in<kAuth, &A::http_null_is_absent>, 0, 1, "",
+   "take a null `expire_at`, `acl` or `client_attrs` from `http_url` as absent; a null tenant is "
+   "refused all the same", {}, kReload},
   {"auth", "http_ca_file", in<kAuth, &A::http_ca_file>, 0, kMaxPath, "",
    "CA certificates (PEM) for verifying the HTTP services and `token_jwks_url`; empty = the "
    "system's trust store", {}, kReload},
@@ -338,8 +346,28 @@ constexpr Key kKeys[] = {
   {"admin", "key_file", in<kAdmin, &D::key_file>, 0, kMaxPath, "",
    "PEM file of the private key; empty = in `certificate_file`", {}},
   {"admin", "tokens", in<kAdmin, &D::tokens>, 0, 100, "NAME ROLE HASH",
-   "tokens for the page and the API, as printed by `skald token`; ROLE is read, watch, operate "
-   "or publish; `tenant=TENANT` and `topics=FILTERS` may follow", {}, kReload},
+   "tokens for the page and the API, as printed by `skald token`; ROLE is read, watch, operate, "
+   "publish or send; `tenant=TENANT`, `expires=SECONDS` and `topics=FILTERS` may follow", {},
+   kReload},
+  {"admin", "login_issuer", in<kAdmin, &D::login_issuer>, 0, 1024, "",
+   "issuer (`iss`) of the JSON Web Tokens with which a proxy logs operators in; empty = none", {},
+   kReload},
+  {"admin", "login_audience", in<kAdmin, &D::login_audience>, 0, 1024, "",
+   "their audience (`aud`), which must not be that of devices", {}, kReload},
+  {"admin", "login_key_file", in<kAdmin, &D::login_key_file>, 0, kMaxPath, "",
+   "the issuer's keys, in the formats of `auth.token_file`", {}, kReload},
+  {"admin", "login_jwks_url", in<kAdmin, &D::login_jwks_url>, 0, 4096, "",
+   "address of the issuer's JWK set, like `auth.token_jwks_url`", {}, kReload, Secret::in_url},
+  {"admin", "login_header", in<kAdmin, &D::login_header>, 1, 255, "",
+   "header in which the proxy sends the token", {}, kReload},
+  {"admin", "login_user", in<kAdmin, &D::login_user>, 1, 255, "",
+   "claim with the person's name for the journal, such as `email`", {}, kReload},
+  {"admin", "login_role", in<kAdmin, &D::login_role>, 1, 255, "",
+   "claim with the role read, watch or operate; of a list, the highest counts", {}, kReload},
+  {"admin", "login_groups", in<kAdmin, &D::login_groups>, 0, 100, "ROLE GROUP",
+   "if set, that claim has groups instead, and these give the roles", {}, kReload},
+  {"admin", "login_tenant", in<kAdmin, &D::login_tenant>, 1, 255, "",
+   "claim that confines the person to a tenant, if it is present", {}, kReload},
   {"admin", "public_metrics", in<kAdmin, &D::public_metrics>, 0, 1, "",
    "`/metrics` needs no token; if false, it needs one that may read all tenants", {}},
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",

@@ -83,7 +83,10 @@ class Faults {
 
   void check_clients(const Listener& listener) {
     if (listener.client_certificate != ClientCertificate::no) {
-      if (listener.client_ca_file.empty()) add("client_certificate", "needs a client_ca_file");
+      if (!listener.client_ca_file.empty()) return;
+      if (listener.user_from != UserFrom::fingerprint)
+        add("client_certificate", "needs a client_ca_file, or user_from = \"fingerprint\"");
+      if (!listener.revoked_file.empty()) add("revoked_file", "needs a client_ca_file");
       return;
     }
     constexpr const char* kNotAsked = "has no effect without client_certificate";

@@ -46,8 +46,9 @@ constexpr bool has_websocket(Protocol protocol) {
 
 /// Controls whether a TLS client must present a certificate.
 enum class ClientCertificate : std::uint8_t { no, optional, required };
-/// The source of a client's user name: its CONNECT packet, or a field of its certificate.
-enum class UserFrom : std::uint8_t { connect, common_name, dns_name, email, uri };
+/// The source of a client's user name: its CONNECT packet, a field of its certificate, or the
+/// stored user that has the certificate's fingerprint.
+enum class UserFrom : std::uint8_t { connect, common_name, dns_name, email, uri, fingerprint };
 
 /// Controls whether a listener admits clients that do not log in:
 /// * standard: as `[mqtt] allow_anonymous` says.
@@ -76,6 +77,8 @@ struct Listener {
   std::string client_ca_file;
   std::string revoked_file;
   UserFrom user_from = UserFrom::connect;
+  bool cut_user_names = false;
+  bool access_tokens = false;
   Anonymous anonymous = Anonymous::standard;
   std::string default_role;
   std::string path;
@@ -156,6 +159,7 @@ struct AuthOptions {
   std::uint32_t http_timeout_ms = 3000;
   std::uint32_t http_requests = 32;
   std::uint32_t http_remember_s = 60;
+  bool http_null_is_absent = false;
 
   bool operator==(const AuthOptions&) const = default;
 };
@@ -379,6 +383,15 @@ struct AdminOptions {
   std::string certificate_file;  // empty: plain HTTP only
   std::string key_file;
   std::vector<std::string> tokens;  // "NAME ROLE HASH"; see config/api_token.h
+  std::string login_issuer;         // empty: no person logs in by a JSON Web Token
+  std::string login_audience;
+  std::string login_key_file;
+  std::string login_jwks_url;
+  std::string login_header = "Authorization";
+  std::string login_user = "sub";
+  std::string login_role = "role";
+  std::vector<std::string> login_groups;  // "ROLE GROUP"
+  std::string login_tenant = "tenant";
   bool public_metrics = true;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant

@@ -13,6 +13,7 @@
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/catalog.h"
 #include "actors/operations/descriptor.h"
+#include "actors/operations/edge.h"
 #include "actors/process/logging.h"
 #include "actors/sink/sinks.h"
 #include "actors/state/audit_log.h"
@@ -26,6 +27,7 @@
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/problems/watch.h"
+#include "mqtt/records/notes.h"
 
 namespace skald::actors {
 
@@ -34,6 +36,7 @@ namespace {
 constexpr std::uint64_t kTimeoutUs = 2'000'000;
 // Time after which the actor forgets a question or command that is still unanswered.
 constexpr std::uint64_t kForgetUs = 60'000'000;
+constexpr const char* kByConsole = "skald console on this machine";
 constexpr std::uint64_t kUsPerS = 1'000'000;
 
 /// True if `name` is a well-formed tenant name, or is empty, which means the default tenant.
@@ -70,9 +73,10 @@ void AdminActor::open() {
           enter();
           const Result<admin::Question> question = admin::decode_question(bytes);
           if (lend(requester, question)) return;
-          asked(question, "skald ctl on this machine", [this, requester](const std::string& bytes) {
-            if (socket_) socket_->answer(requester, bytes);
-          });
+          asked(question, "skald ctl on this machine", true,
+                [this, requester](const std::string& bytes) {
+                  if (socket_) socket_->answer(requester, bytes);
+                });
         });
   }
 }
@@ -114,7 +118,8 @@ caf::behavior AdminActor::make_behavior() {
       },
       [this](OperatorCommand& hashed) { use_records(hashed.requester, std::move(hashed.command)); },
       [this](ConsoleAsked& question) {
-        asked(admin::decode_question(question.question), question.by, std::move(question.answer));
+        asked(admin::decode_question(question.question), question.by,
+              std::string_view(question.by) == kByConsole, std::move(question.answer));
       },
       [this](ConsoleOpened& opened) { console_opened(std::move(opened.answer)); },
       [this](const PeerFrames& frames) { hear(frames); },
@@ -173,6 +178,7 @@ void AdminActor::tick() {
 bool AdminActor::lend(std::uint64_t requester, const Result<admin::Question>& question) {
   const auto* open = question ? question->get_if<admin::OpenClient>() : nullptr;
   if (open == nullptr || !node_.state().has_loops() || !may_be_tenant(open->tenant)) return false;
+  if (is_edge()) return false;
   if (open->subscription_id > codec::kMaxVarint) return false;
   const int fd = socket_->hand_over(requester, admin::encode(admin::Done{"speak MQTT"}));
   OwnClient own{fd, auth::own_identity(auth::ClientKind::importer, open->tenant, open->user)};
@@ -184,13 +190,18 @@ bool AdminActor::lend(std::uint64_t requester, const Result<admin::Question>& qu
 
 /// Handles a question from `skald ctl` or `skald console`. `by` names the sender for the audit log.
 /// `answer_bytes` is called with the encoded Answer, now or later.
-void AdminActor::asked(const Result<admin::Question>& question, const char* by,
+void AdminActor::asked(const Result<admin::Question>& question, const char* by, bool by_socket,
                        std::function<void(std::string)> answer_bytes) {
   const std::uint64_t requester =
       add([answer_bytes = std::move(answer_bytes)](admin::Answer answer) {
         answer_bytes(admin::encode(std::move(answer)));
       });
   if (question) requesters_.at(requester).audit = audit_request(*node_.journal, *question, by, {});
+  if (question && by_socket && is_edge()) {
+    if (const Status own = admin::check_concerns_edge(*question, node_.epoch.node); !own)
+      return answer(requester, admin::Refused{own.error().message});
+    requesters_.at(requester).is_local = true;
+  }
   carry_out(requester, question);
 }
 
@@ -362,6 +373,41 @@ void AdminActor::handle(std::uint64_t requester, admin::EndSession& command) {
 }
 
 template <>
+void AdminActor::handle(std::uint64_t requester, admin::EraseData& command) {
+  const auto erased = [this, requester, user = command.user](const admin::Answer& found) {
+    const auto* done = found.get_if<admin::Erased>();
+    if (done == nullptr || done->more || done->dry_run) return answer(requester, found);
+    gather(add([this, requester, found](const admin::Answer&) { answer(requester, found); }),
+           admin::ForgetClients{done->tenant, done->clients, user});
+  };
+  send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+       OperatorCommand{add(erased), command});
+}
+
+/// Looks up the next clients of a command to many, and passes it to the first loop.
+template <class Command>
+void AdminActor::with_next_clients(std::uint64_t requester, Command command) {
+  const auto listed = [this, requester, command](const admin::Answer& found) mutable {
+    const auto sum = admin::expect<admin::ReceiptSum>(found);
+    const Status taken = sum ? command.take(*sum) : sum.error();
+    if (!taken) return answer(requester, admin::Refused{taken.error().message});
+    send(node_.loop_actors.front(), OperatorCommand{requester, std::move(command)});
+  };
+  gather(add(listed), command.next_clients());
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::SendToMany& command) {
+  if (!command.prefix.empty()) return with_next_clients(requester, command);
+  send(node_.loop_actors.front(), OperatorCommand{requester, command});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::CancelForAll& command) {
+  with_next_clients(requester, command);
+}
+
+template <>
 void AdminActor::handle(std::uint64_t requester, admin::SetLimit& command) {
   if (const Status checked = check_limit(command, node_); !checked) {
     return answer(requester, admin::Refused{checked.error().message});
@@ -401,8 +447,7 @@ void AdminActor::handle(std::uint64_t requester, admin::OpenConsole&) {
   console_ = std::make_unique<ConsoleGateway>(
       node_.options.node.data_dir, node_.ctl,
       [self](std::string question, std::function<void(std::string)> answer) {
-        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer),
-                                          "skald console on this machine"});
+        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer), kByConsole});
       },
       [self](admin::Answer answer) { caf::anon_send(self, ConsoleOpened{std::move(answer)}); });
 }
@@ -596,7 +641,10 @@ void AdminActor::add_epochs(const std::vector<LivenessEpoch>& epochs) {
     number = std::max(number, epoch.number);
   }
   if (node_.state().has_loops()) find(status_.self).epoch = node_.epoch.number;
+  const records::TableRef notes = node_.records.newest();
+  status_.rewrites = records::noted(*notes, records::rewrite_key());
   for (admin::NodeInfo& one : status_.nodes) {
+    one.rewritten = records::noted(*notes, records::rewritten_key(one.id));
     one.epoch.value = Clock::wall_time().of(one.epoch.value);
     one.scrubbed_ms = Clock::wall_time().of(one.scrubbed_ms);
   }

@@ -64,14 +64,16 @@ class AdminActor final : public Pinned {
     std::optional<journal::Event> audit{};  // see audit_request()
     std::string tenant{};                   // ApiAsked::tenant
     bool by_http = false;
+    bool is_local = false;  // it may not reach other nodes; see actors/operations/edge.h
   };
 
   void open();
   void tick();
   void close();
   bool lend(std::uint64_t requester, const Result<admin::Question>& question);
-  void asked(const Result<admin::Question>& question, const char* by,
+  void asked(const Result<admin::Question>& question, const char* by, bool by_socket,
              std::function<void(std::string)> answer);
+  bool is_edge() const { return node_.options.node.role == config::NodeRole::edge; }
   void write_journal();
   void forget_requesters(std::uint64_t before_us);
   void mute(std::uint64_t requester, const admin::SomeProblems& which, std::uint32_t seconds);
@@ -80,6 +82,8 @@ class AdminActor final : public Pinned {
   /// Specialised for each question that the admin actor answers itself (admin::Handler::admin).
   template <class Question>
   void handle(std::uint64_t requester, Question& question);
+  template <class Command>
+  void with_next_clients(std::uint64_t requester, Command command);
   void use_records(std::uint64_t requester, admin::Question question);
   void set_role_unless_it_closes(std::uint64_t requester, admin::SetRole role);
   void commit(std::uint64_t requester, records::Changes changes, admin::Answer done);

@@ -47,7 +47,8 @@ void AdminActor::gather(std::uint64_t requester, const admin::Question& question
   const Handler& handler = admin::descriptor_of(question).handler;
   std::set<NodeId> nodes;
   std::size_t actors = actors_for(question).size();
-  if (handler.nodes == Handler::all && !is_peer(requester)) nodes = connected_;
+  const bool is_local = requesters_.contains(requester) && requesters_.at(requester).is_local;
+  if (handler.nodes == Handler::all && !is_peer(requester) && !is_local) nodes = connected_;
   if (const NodeId named = parameter_of(question, "node", NodeId{});
       named && named != node_.epoch.node) {
     if (!connected_.contains(named)) {

@@ -79,7 +79,8 @@ Result<admin::Question> read(const admin::Descriptor& operation, const Request& 
 }
 
 Response forbidden(const config::ApiToken& token, const std::string& why) {
-  return error_response(403, "forbidden", "the token \"" + token.name + "\" " + why);
+  return error_response(403, "forbidden",
+                        (token.is_person ? "\"" : "the token \"") + token.name + "\" " + why);
 }
 
 Response lacks_role(const config::ApiToken& token, config::Role needed) {
@@ -98,6 +99,21 @@ Response unknown_token(const Request& request) {
 
 bool is_get(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }
 
+bool is_bearer(std::string_view header) {
+  return equal_ignoring_case(header.substr(0, kBearer.size()), kBearer);
+}
+std::string_view without_bearer(std::string_view header) {
+  return header.substr(is_bearer(header) ? kBearer.size() : 0);
+}
+
+/// A proxy logs a person in by a cookie, which the browser also sends for the pages of other sites
+/// (cross-site request forgery).
+bool is_from_other_site(const Request& request) {
+  const std::string_view site = request.header("Sec-Fetch-Site"), origin = request.header("Origin");
+  if (!site.empty()) return site != "same-origin" && site != "none";
+  return !origin.empty() && !origin.ends_with("://" + std::string(request.header("Host")));
+}
+
 bool is_within_topics(const config::ApiToken& token, const admin::Question& question) {
   const std::span<const admin::Message> messages = admin::messages_of(question);
   const auto is_within = [&token](const admin::Message& message) {
@@ -112,7 +128,7 @@ bool is_within_topics(const config::ApiToken& token, const admin::Question& ques
 
 /// They run in a tenant, but belong to the operator. A tenant may deal with a sink's dead letters.
 bool changes_sink_or_bridge(const admin::Descriptor& operation, admin::Question& question) {
-  if (operation.role != config::Role::operate) return false;
+  if (operation.role != config::Role::operate && operation.role != config::Role::send) return false;
   const bool shapes_queue = std::string_view(operation.name).ends_with("declare");
   return std::ranges::any_of(operation.parameters(question), [&](const admin::Parameter& one) {
     constexpr std::string_view kNames[] = {"id", "client", "client_id", "name", "dead_letters"};
@@ -205,10 +221,28 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
   }
 }
 
-const config::ApiToken* ApiHandler::token_of(const Request& request) const {
-  const std::string_view header = request.authorization;
-  if (!equal_ignoring_case(header.substr(0, kBearer.size()), kBearer)) return nullptr;
-  return find(hash_of(header.substr(kBearer.size())));
+/// The reply has the token, or a refusal, or neither if the request has no token that is known.
+ApiHandler::Reply ApiHandler::token_of(const Request& request) const {
+  const auto now = [](Response response) { return Reply{std::move(response), {}, nullptr, {}}; };
+  const config::ApiToken* token = is_bearer(request.authorization)
+                                      ? find(hash_of(without_bearer(request.authorization)))
+                                      : nullptr;
+  if (const std::string signed_token(token == nullptr && logins_.is_on()
+                                         ? without_bearer(request.header(logins_.header()))
+                                         : "");
+      auth::TokenRules::looks_like_token(signed_token)) {
+    if (is_from_other_site(request))
+      return now(error_response(403, "forbidden", "a page of another site has sent this"));
+    const std::string hash = hash_of(signed_token);
+    const auth::LoginAnswer answer = logins_.check(signed_token, hash, now_ms_, wall_ms_);
+    if (answer.result == auth::ServiceResult::failed)
+      return now(error_response(503, "busy", answer.why));
+    if (answer.result != auth::ServiceResult::allow) return now(unauthorized(answer.why));
+    token = logins_.find(hash);
+  }
+  if (token == nullptr) return {};
+  return token->has_expired(wall_ms_) ? now(unauthorized("the token has expired"))
+                                      : Reply{{}, {}, nullptr, *token};
 }
 
 /// Returns the token with this hash, or null. To resist timing attacks, it checks all tokens and
@@ -227,7 +261,8 @@ const config::ApiToken* ApiHandler::find(std::string_view hash) const {
 bool ApiHandler::is_in_doubt(const config::ApiToken& token) const {
   return !stored_as_of_.second &&
          (!token.tenant.empty() ||
-          std::ranges::count(tokens_, token.hash, &config::ApiToken::hash) == 0);
+          (!token.is_person &&
+           std::ranges::count(tokens_, token.hash, &config::ApiToken::hash) == 0));
 }
 
 ApiHandler::Reply ApiHandler::identify(const Request& request) const {
@@ -235,24 +270,26 @@ ApiHandler::Reply ApiHandler::identify(const Request& request) const {
   if (request.path.substr(kRoot.size()) == "openapi.json") {
     return now(is_get(request) ? json_response(200, openapi_document()) : wrong_method("GET"));
   }
-  const config::ApiToken* const token = token_of(request);
-  if (token == nullptr && awaits_records_ && !request.authorization.empty())
+  Reply reply = token_of(request);
+  if (reply.response) return reply;
+  const std::optional<config::ApiToken>& token = reply.token;
+  if (!token && awaits_records_ && !request.authorization.empty())
     return now(error_response(503, "no_majority", "this node cannot check stored tokens yet"));
-  if (tokens_.empty() && stored_.empty()) {
+  if (tokens_.empty() && stored_.empty() && !logins_.is_on()) {
     return now(error_response(
         403, "no_tokens",
         "this node has no API tokens. Run `skald ctl token add`; or run `skald token`, add the "
         "line that it prints to the configuration, and reload the node. After a salvage, stored "
         "tokens wait for `skald ctl confirm`"));
   }
-  if (token == nullptr) return now(unknown_token(request));
+  if (!token) return now(unknown_token(request));
   if (!token->tenant.empty() && !is_active_(token->tenant)) {
     return now(
         is_in_doubt(*token)
             ? error_response(503, "no_majority", "this node cannot check the token's tenant now")
             : unauthorized("the token's tenant is disabled, or does not exist"));
   }
-  return {{}, {}, nullptr, *token};
+  return reply;
 }
 
 ApiHandler::Reply ApiHandler::take(const Request& request) const {
@@ -280,7 +317,9 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
   }
   const bool is_confined = !token.tenant.empty();
   if (is_confined && operation->confine == nullptr) return now(beyond_tenant(token));
-  if (!config::includes(token.role, *operation->role))
+  const bool sends = token.role == config::Role::send &&
+                     std::string_view(operation->task) == admin::kReceiptsTask.title;
+  if (!sends && !config::includes(token.role, *operation->role))
     return now(lacks_role(token, *operation->role));
   if (is_in_doubt(token)) {
     if (operation->role != config::Role::read) {
@@ -290,8 +329,7 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     }
     token.role = config::Role::read;
   }
-  const bool has_payloads =
-      operation->role == config::Role::publish || operation->question.is<admin::SendMessage>();
+  const bool has_payloads = config::has_topics(*operation->role);
   if (request.body.size() > kPlainBodyMax && !has_payloads &&
       operation->handler.way != admin::Handler::set_up)
     return now(error_response(413, "too_large", "this operation takes a body of at most 128 KiB"));
@@ -302,27 +340,34 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     return now(forbidden(token, "is that of a tenant, and may not change a sink or a bridge"));
   if (token.role == config::Role::publish && !is_within_topics(token, *question))
     return now(forbidden(token, "may not publish to this topic"));
+  if (sends && !admin::confine_to_topics(*question, token.topics))
+    return now(forbidden(token, "may not use this topic or response topic"));
   return {{}, std::move(*question), operation, std::move(token)};
 }
 
 bool ApiHandler::may_watch(std::string_view hash, std::string_view tenant) const {
-  const config::ApiToken* const token = find(hash);
-  return token != nullptr && config::includes(token->role, config::Role::watch) &&
-         !is_in_doubt(*token) &&
+  const config::ApiToken* const token = logins_.find(hash) ? logins_.find(hash) : find(hash);
+  return token != nullptr && !token->has_expired(wall_ms_) &&
+         config::includes(token->role, config::Role::watch) && !is_in_doubt(*token) &&
          (token->tenant.empty() || (token->tenant == tenant && is_active_(token->tenant)));
 }
 
-std::optional<Response> ApiHandler::refusal_of_metrics(const Request& request) const {
-  const config::ApiToken* const token = token_of(request);
-  if (token == nullptr) return unknown_token(request);
-  if (!token->tenant.empty()) return beyond_tenant(*token);
-  if (!config::includes(token->role, config::Role::read))
-    return lacks_role(*token, config::Role::read);
-  return std::nullopt;
+ApiHandler::Reply ApiHandler::identify_for_metrics(const Request& request) const {
+  Reply reply = token_of(request);
+  if (!reply.token) {
+    if (!reply.response) reply.response = unknown_token(request);
+  } else if (!reply.token->tenant.empty()) {
+    reply.response = beyond_tenant(*reply.token);
+  } else if (!config::includes(reply.token->role, config::Role::read)) {
+    reply.response = lacks_role(*reply.token, config::Role::read);
+  }
+  return reply;
 }
 
 Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl) {
-  if (!config::includes(token.role, config::Role::watch)) drop_payloads(answer.record());
+  // The role `send` reaches no payloads but the answers to commands within its topics.
+  if (!config::includes(token.role, config::Role::watch) && token.role != config::Role::send)
+    drop_payloads(answer.record());
   Response response = is_ctl ? ctl_response_of(std::move(answer)) : response_of(std::move(answer));
   response.headers += token_headers(token);
   return response;

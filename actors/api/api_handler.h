@@ -14,6 +14,7 @@
 #include "actors/http/exchange.h"
 #include "actors/operations/descriptor.h"
 #include "config/api_token.h"
+#include "mqtt/auth/operator_logins.h"
 #include "mqtt/records/table.h"
 
 namespace skald::api {
@@ -50,6 +51,13 @@ class ApiHandler {
   /// tokens and deleted tenants, so stored tokens and tenants' tokens may at most read.
   void set_records(const records::Table& table, bool is_current);
 
+  /// `now_ms` is monotonic. Tokens expire by `wall_ms`.
+  void set_time(std::uint64_t now_ms, std::uint64_t wall_ms) {
+    now_ms_ = now_ms;
+    wall_ms_ = wall_ms;
+  }
+  auth::OperatorLogins& logins() { return logins_; }
+
   /// Checks only the token: the reply has either that, or a response. Requires: the path begins
   /// with kRoot.
   Reply identify(const Request& request) const;
@@ -58,11 +66,11 @@ class ApiHandler {
   /// True if a token with this hash may see the payloads of `tenant`, or of all tenants if that is
   /// empty. Used to recheck open streams after the tokens have changed.
   bool may_watch(std::string_view hash, std::string_view tenant) const;
-  /// Returns the refusal, unless the request's token may read all tenants.
-  std::optional<Response> refusal_of_metrics(const Request& request) const;
+  /// The reply has a refusal, unless the request's token may read all tenants.
+  Reply identify_for_metrics(const Request& request) const;
 
  private:
-  const config::ApiToken* token_of(const Request& request) const;
+  Reply token_of(const Request& request) const;
   const config::ApiToken* find(std::string_view hash) const;
   bool is_in_doubt(const config::ApiToken& token) const;
   Reply take_with(config::ApiToken token, const Request& request) const;
@@ -73,6 +81,9 @@ class ApiHandler {
   std::vector<std::string> revoked_;  // hashes of tokens in files
   // The revision of the records from which stored_ was loaded, and whether they were up to date.
   std::pair<std::uint64_t, bool> stored_as_of_;
+  mutable auth::OperatorLogins logins_;  // remembers the tokens that it has checked
+  std::uint64_t now_ms_ = 0;
+  std::uint64_t wall_ms_ = 0;
   bool awaits_records_ = false;  // it has none, but the cluster may
 };
 

@@ -190,11 +190,12 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
       continue;
     }
     ++known;
-    if (deletes_in_bulk && found->second.text.empty()) wrong = quoted(one.name) + " is empty";
+    if (deletes_in_bulk && found->second.text.empty() && !found->second.list)
+      wrong = quoted(one.name) + " is empty";
     if (found->second.is_null) {
       // An absent payload clears a retained message, and an absent tenant or role widens a right.
       const bool is_harmless = !operation.is_command() || operation.role == config::Role::publish ||
-                               std::string_view(operation.name) == "send";
+                               std::string_view(operation.name).starts_with("send");
       if (one.required || !is_harmless || std::string_view(one.name) == "payload")
         wrong = quoted(one.name) + " must not be null";
       continue;

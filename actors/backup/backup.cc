@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/operations/edge.h"
 #include "actors/operations/overview.h"
 #include "actors/operations/ranges.h"
 #include "actors/process/entropy.h"
@@ -81,7 +82,7 @@ class Backup {
       const auto* status = answer->get_if<admin::ClusterStatus>();
       if (status != nullptr && !status->ranges.empty()) {
         const Status opened = open_more(status->ranges);
-        if (opened) return {};
+        if (opened || opened.error().message == admin::kNotForEdge) return opened;
         why = opened.error();
       }
       if (Steady::now() > give_up) return Error{"not all ranges can be copied: " + why.message};

@@ -71,9 +71,10 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
   std::string question = login.question;
   std::string tenant = login.tenant;
   auto done = [authenticator = caf::actor_cast<caf::actor>(self), &node,
+               null_is_absent = self->state.options.http_null_is_absent,
                login = std::move(login)](const http::Client::Response& response) {
-    const auth::LoginAnswer answer =
-        auth::read_login_answer(response.status, response.body, login.user_name, Clock::wall_ms());
+    const auth::LoginAnswer answer = auth::read_login_answer(
+        response.status, response.body, login.user_name, Clock::wall_ms(), null_is_absent);
     if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
     caf::anon_send(authenticator, LoginResponse{login, answer});
   };

@@ -256,6 +256,10 @@ void LoopActor::ask_stores(broker::Ready& ready) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
          RecordsWanted{std::move(ready.records), address(), {0, admin::Done{}}});
   }
+  if (!ready.renewed_users.empty()) {
+    send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+         RecordsWanted{std::move(ready.renewed_users), {}, {}});
+  }
   if (!ready.retain.empty()) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::retain)],
          RangeRequests{std::move(ready.retain)});

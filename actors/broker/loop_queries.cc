@@ -277,6 +277,13 @@ admin::Part LoopQueries::part(const admin::CountBarred& question, const std::str
 }
 
 template <>
+admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::string&) {
+  broker_.stories()->forget(command.tenant, {command.clients.begin(), command.clients.end()},
+                            command.user);
+  return {admin::Done{}, {}};
+}
+
+template <>
 admin::Part LoopQueries::part(const admin::Kick& command, const std::string& resume) {
   const auth::Account* account = broker_.authority().directory().by_login(command.name);
   const std::string user = account == nullptr
@@ -410,6 +417,40 @@ void LoopQueries::read_history(const admin::ShowHistory& question,
       });
 }
 
+static broker::ReceiptCalls::Message message_of(const std::string& id,
+                                                const admin::DirectMessage& send) {
+  return {id,
+          send.topic,
+          send.payload,
+          static_cast<codec::QoS>(send.qos),
+          static_cast<std::uint32_t>(send.expiry_s),
+          send.response_topic};
+}
+
+/// Returns false unless the command is for many clients.
+bool LoopQueries::call_fleet(const admin::Question& command,
+                             const std::function<void(admin::Answer)>& done) {
+  const auto* send = command.get_if<admin::SendToMany>();
+  const admin::CommandToMany* one = command.get_if<admin::CancelForAll>();
+  if (send != nullptr) one = send;
+  if (one == nullptr) return false;
+  const auto told = [done, all = *one](const Result<broker::FleetCommands::Counts>& counts) {
+    if (!counts) return done(admin::Refused{counts.error().message});
+    const auto [handled, sent, repeated] = *counts;
+    done(admin::SentToMany{sent, repeated, handled - sent - repeated,
+                           all.has_more || handled < all.clients.size(),
+                           handled == 0 ? all.after : all.clients[handled - 1]});
+  };
+  broker::FleetCommands::Order order{one->tenant, one->clients, {one->id}};
+  if (send != nullptr) {
+    order.message = message_of(send->id, *send);
+    order.rate = send->rate;
+  }
+  const Status known = check_tenant_may_exist(one->tenant, node_);
+  known ? broker_.fleet_commands().run(std::move(order), told) : told(known.error());
+  return true;
+}
+
 /// Returns false unless the command is about a receipt.
 bool LoopQueries::call_receipts(const admin::Question& command,
                                 const std::function<void(admin::Answer)>& done) {
@@ -429,13 +470,10 @@ bool LoopQueries::call_receipts(const admin::Question& command,
     told(known.error());
   } else if (send == nullptr) {
     broker_.receipts().ask({client, one->id, cancel != nullptr},
-                           show != nullptr ? 1000 * show->wait_s : 0, told);
+                           show != nullptr ? 1000 * show->wait_s : 0, told, {one->topics, false});
   } else {
-    broker_.receipts().send(
-        client,
-        {send->id, send->topic, send->payload, static_cast<codec::QoS>(send->qos),
-         static_cast<std::uint32_t>(send->expiry_s), send->response_topic},
-        1000 * send->wait_s, told);
+    broker_.receipts().send(client, message_of(send->id, *send), 1000 * send->wait_s, told,
+                            {one->topics, false});
   }
   return true;
 }
@@ -447,7 +485,7 @@ void LoopQueries::execute(const admin::Question& command, std::function<void(adm
     return read_journal(broker_.journal(), *read, done);
   if (const auto* line = command.get_if<admin::ShowTimeline>())
     return read_timeline(broker_.journal(), *line, done);
-  if (call_receipts(command, done)) return;
+  if (call_receipts(command, done) || call_fleet(command, done)) return;
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
   };

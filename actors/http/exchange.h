@@ -3,6 +3,9 @@
 
 #include <memory>
 #include <string>
+#include <vector>
+
+#include "config/base/text.h"
 
 namespace skald::actors::http {
 
@@ -14,6 +17,15 @@ struct Request {
   std::string content_type;
   std::string body;
   std::string from{};  ///< the peer's numeric address
+  std::vector<std::pair<std::string, std::string>> headers{};
+
+  /// Empty if it is missing.
+  std::string_view header(std::string_view name) const {
+    for (const auto& [key, value] : headers) {
+      if (equal_ignoring_case(key, name)) return value;
+    }
+    return {};
+  }
 };
 
 struct Response {

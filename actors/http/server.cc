@@ -104,13 +104,17 @@ struct Server::Connection {
     const auto text = [](auto view) { return std::string(view.data(), view.size()); };
     const std::string target = text(message.target());
     const std::size_t end = std::min(target.find('?'), target.size());
+    std::vector<std::pair<std::string, std::string>> headers;
+    for (const auto& one : message)
+      headers.emplace_back(text(one.name_string()), text(one.value()));
     return {.method = text(message.method_string()),
             .path = target.substr(0, end),
             .query = target.substr(std::min(end + 1, target.size())),
             .authorization = text(message[beast::field::authorization]),
             .content_type = text(message[beast::field::content_type]),
             .body = {},
-            .from = peer.address};
+            .from = peer.address,
+            .headers = std::move(headers)};
   }
 
   static void on_first_byte(evutil_socket_t, short, void* self) noexcept {

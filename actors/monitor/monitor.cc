@@ -101,6 +101,8 @@ caf::behavior Monitor::make_behavior() {
         });
     live_ = std::make_unique<LiveMessages>(loop().base(), *http_);
   }
+  const auto rules = node_.tenant_rules.newest();
+  set_tokens({rules->users, rules->options});
   node_.readings.clear();
   tick();
   return {[this](LoopReport& report) {
@@ -120,7 +122,8 @@ caf::behavior Monitor::make_behavior() {
             heard(loops_.size() + index, stores_[index].symptoms);
           },
           [this](ApiAnswered& one) { answered(one); },
-          [this](const NewRules& rules) { set_tokens(rules.options->admin.tokens); },
+          [this](const NewRules& rules) { set_tokens(rules); },
+          [this](const KeysFetched& fetched) { take_keys(fetched); },
           [this](Stop) {
             close();
             return Stopped{"monitor"};
@@ -130,12 +133,13 @@ caf::behavior Monitor::make_behavior() {
 void Monitor::close() {
   http_.reset();
   live_.reset();
+  key_client_.reset();
   ticker_.reset();
 }
 
 void Monitor::tick() {
   if (http_) http_->tick();
-  follow_stored_tokens();
+  tick_tokens();
   if (live_) live_->tick();
   if (http_) drop_overdue_questions();
   watch();

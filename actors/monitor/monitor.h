@@ -18,6 +18,7 @@
 
 #include "actors/api/api_handler.h"
 #include "actors/api/turns.h"
+#include "actors/http/client.h"
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
@@ -32,6 +33,7 @@
 #include "actors/operations/topics.h"
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
+#include "mqtt/auth/token_uses.h"
 
 namespace skald::actors {
 
@@ -97,7 +99,9 @@ class Monitor final : public Pinned {
   std::optional<http::Response> follow(std::uint64_t number, const admin::FollowTopic& question,
                                        const config::ApiToken& token);
   void follow_stored_tokens();
-  void set_tokens(const std::vector<std::string>& tokens);
+  void set_tokens(const NewRules& rules);
+  void tick_tokens();
+  void take_keys(const KeysFetched& fetched);
   http::Response metrics_or_health(std::string_view path);
   NodeFacts facts(bool ready) const;
   /// Reasons why the node is not ready, one per line; empty when it is ready.
@@ -110,6 +114,10 @@ class Monitor final : public Pinned {
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<LiveMessages> live_;
   api::ApiHandler api_handler_;
+  auth::TokenUses token_uses_;
+  http::Counters key_counters_;
+  std::unique_ptr<http::Client> key_client_;         // for `[admin] login_jwks_url`
+  bool lacks_keys_ = false;                          // its last fetch has failed
   std::map<std::uint64_t, OpenQuestion> questions_;  // open API questions
   api::Turns question_turns_{kQuestionsMax};
   api::Turns publish_turns_{kPublishesMax};

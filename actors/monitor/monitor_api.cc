@@ -27,7 +27,7 @@ std::optional<http::Response> refusal_of_method(const http::Request& request) {
 }
 
 std::string holder_of(const config::ApiToken& token, const http::Request& request) {
-  return "the token \"" + token.name + "\"" +
+  return (token.is_person ? "the person \"" : "the token \"") + token.name + "\"" +
          (token.tenant.empty() ? "" : " of the tenant " + token.tenant) + " from " + request.from;
 }
 
@@ -65,9 +65,10 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
   if (auto file = api::page_response(request.path)) return file;
   if (request.path == "/metrics" && !node_.options.admin.public_metrics) {
     follow_stored_tokens();
-    const auto refusal = api_handler_.refusal_of_metrics(request);
-    note_refusal(request, refusal);
-    if (refusal) return refusal;
+    const api::ApiHandler::Reply reply = api_handler_.identify_for_metrics(request);
+    note_refusal(request, reply.response);
+    if (reply.response) return reply.response;
+    token_uses_.used(*reply.token, Clock::wall_ms());
   }
   return metrics_or_health(request.path);
 }
@@ -77,6 +78,7 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
 std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
   follow_stored_tokens();
   api::ApiHandler::Reply reply = api_handler_.take(request);
+  if (reply.token) token_uses_.used(*reply.token, Clock::wall_ms());
   if (reply.token) http_->trust(number, reply.token->tenant);
   note_refusal(request, reply.response, reply.token);
   if (reply.response) return reply.response;
@@ -170,13 +172,45 @@ void Monitor::follow_stored_tokens() {
   // first. In the opposite order, we could read stale records, then obtain the lease, and wrongly
   // trust them.
   const bool is_current = node_.state().has_loops() && node_.has_lease();
+  api_handler_.set_time(Clock::monotonic_us() / 1000, Clock::wall_ms());
   api_handler_.set_records(*node_.records.newest(), is_current);
   if (live_) live_->end_revoked(api_handler_);
 }
 
-void Monitor::set_tokens(const std::vector<std::string>& tokens) {
-  api_handler_.set_tokens(tokens);
-  if (live_) live_->end_revoked(api_handler_);
+void Monitor::set_tokens(const NewRules& rules) {
+  const config::Options& options = *rules.options;
+  api_handler_.set_tokens(options.admin.tokens);
+  api_handler_.logins().configure(options, rules.users->operator_tokens());
+  const http::Client::Options http{.timeout_ms = options.auth.http_timeout_ms,
+                                   .ca_file = options.auth.http_ca_file};
+  if (key_client_) {
+    key_client_->set_options(http);
+  } else if (!options.admin.login_jwks_url.empty()) {
+    key_client_ = std::make_unique<http::Client>(http, "", key_counters_);
+  }
+  tick_tokens();
+}
+
+void Monitor::tick_tokens() {
+  follow_stored_tokens();
+  if (node_.state().has_loops() && node_.has_lease()) {
+    if (auto notes = token_uses_.take_notes(*node_.records.newest(), node_.level); !notes.empty())
+      send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+           RecordsWanted{std::move(notes), {}, {}});
+  }
+  auth::JwksCache& keys = api_handler_.logins().keys();
+  if (!key_client_ || !keys.take_fetch(Clock::monotonic_us() / 1000)) return;
+  const auto done = [self = address()](const http::Client::Response& response) {
+    caf::anon_send(caf::actor_cast<caf::actor>(self), KeysFetched{response.status, response.body});
+  };
+  key_client_->post({.url = keys.url(), .body = {}, .done = done});
+}
+
+void Monitor::take_keys(const KeysFetched& fetched) {
+  const Status taken =
+      api_handler_.logins().fetched(fetched.status, fetched.body, Clock::monotonic_us() / 1000);
+  if (!std::exchange(lacks_keys_, !taken) && !taken)
+    spdlog::warn("[admin] login_jwks_url: cannot fetch keys: {}", taken.error().message);
 }
 
 }  // namespace skald::actors

@@ -12,6 +12,7 @@
 #include "actors/net/revocation.h"
 #include "actors/net/tls_files.h"
 #include "config/base/free_by.h"
+#include "config/base/hex.h"
 
 namespace skald::actors::net {
 
@@ -104,18 +105,47 @@ Status load_own(const config::Listener& listener, SSL_CTX* context, Certificates
   return {};
 }
 
+/// An OpenSSL verify callback for a listener without authorities. The handshake proves that the
+/// client has the certificate's key, and the login then looks up its fingerprint.
+int check_only_dates(X509_STORE_CTX* check, void*) {
+  const X509* const own = X509_STORE_CTX_get0_cert(check);
+  const int error =
+      X509_cmp_current_time(X509_get0_notBefore(own)) >= 0  ? X509_V_ERR_CERT_NOT_YET_VALID
+      : X509_cmp_current_time(X509_get0_notAfter(own)) <= 0 ? X509_V_ERR_CERT_HAS_EXPIRED
+                                                            : X509_V_OK;
+  X509_STORE_CTX_set_error(check, error);
+  return error == X509_V_OK;
+}
+
+/// The names only help a client to choose among its certificates (RFC 8446 4.2.4). A long list
+/// would overflow the handshake buffer of a small device. Takes ownership of `names`.
+void name_authorities(STACK_OF(X509_NAME) * names, SSL_CTX* context) {
+  constexpr int kNamesBytesMax = 2048;
+  int bytes = 0;
+  for (int i = 0; i < sk_X509_NAME_num(names); ++i)
+    bytes += 2 + i2d_X509_NAME(sk_X509_NAME_value(names, i), nullptr);
+  if (bytes <= kNamesBytesMax) return SSL_CTX_set_client_CA_list(context, names);
+  sk_X509_NAME_pop_free(names, X509_NAME_free);
+}
+
 Status load_clients(const config::Listener& listener, SSL_CTX* context) {
   if (listener.client_certificate == config::ClientCertificate::no) return {};
+  const bool required = listener.client_certificate == config::ClientCertificate::required;
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
+                     &refuse_revoked);
   const std::string& authority = listener.client_ca_file;
+  if (authority.empty() && listener.user_from == config::UserFrom::fingerprint) {
+    SSL_CTX_set_cert_verify_callback(context, &check_only_dates, nullptr);
+    return {};
+  }
   if (Status readable = check_readable("client_ca_file", authority); !readable) return readable;
   STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(authority.c_str());
   if (names == nullptr || SSL_CTX_load_verify_locations(context, authority.c_str(), nullptr) != 1) {
     return tls_failure("client_ca_file", authority, "holds no certificate in PEM format");
   }
-  SSL_CTX_set_client_CA_list(context, names);  // takes ownership of `names`
-  const bool required = listener.client_certificate == config::ClientCertificate::required;
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                     &refuse_revoked);
+  name_authorities(names, context);
+  // A listed intermediate authority is trusted without its root.
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
   if (listener.revoked_file.empty()) return {};
   if (Status loaded = load_revocations(listener.revoked_file, context); !loaded) return loaded;
   // The file must contain an unexpired revocation list from the issuer of the client's certificate.
@@ -193,6 +223,14 @@ std::string common_name_of(const X509* certificate) {
   return at < 0 ? "" : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
 }
 
+std::string fingerprint_of(const X509* certificate) {
+  char digest[SHA256_DIGEST_LENGTH];
+  if (X509_digest(certificate, EVP_sha256(), reinterpret_cast<unsigned char*>(digest), nullptr) !=
+      1)
+    return {};
+  return hex_text(std::string_view(digest, sizeof digest));
+}
+
 std::string user_of(const SSL* connection, config::UserFrom from) {
   const Certificate certificate(SSL_get1_peer_certificate(connection));
   if (!certificate || SSL_get_verify_result(connection) != X509_V_OK) return {};
@@ -207,6 +245,8 @@ std::string user_of(const SSL* connection, config::UserFrom from) {
       return alternative_name(certificate.get(), GEN_EMAIL);
     case config::UserFrom::uri:
       return alternative_name(certificate.get(), GEN_URI);
+    case config::UserFrom::fingerprint:
+      return fingerprint_of(certificate.get());
   }
   return {};
 }

@@ -37,6 +37,9 @@ std::string text_of_name(const X509_NAME* name);
 /// Returns the certificate's common name (CN), or an empty string if it has none.
 std::string common_name_of(const X509* certificate);
 
+/// The SHA-256 of the certificate's DER form, in hexadecimal.
+std::string fingerprint_of(const X509* certificate);
+
 /// The user name in a client's verified certificate. Empty if there is no such certificate, or it
 /// has no name of the wanted kind.
 std::string user_of(const SSL* connection, config::UserFrom from);

@@ -52,23 +52,32 @@ struct Edits {
 
   Status set_user(auth::UserEdit edit, bool generates, Exists exists, Saved& saved) {
     if (generates) {
-      edit.secret = hex_text(random_bytes(kUserSecretBytes));
+      std::optional<std::string>& secret =
+          edit.access_token && edit.access_token->empty() ? edit.access_token : edit.secret;
+      secret = hex_text(random_bytes(kUserSecretBytes));
       const Result<std::string> login = editor.login_of(edit.login);
       if (!login) return login.error();
-      saved.secrets.push_back({*login, *edit.secret});
+      saved.secrets.push_back({*login, *secret});
     }
+    edit.now_ms = now_ms;
     return editor.set_user(edit, exists);
   }
 
-  Answer set_user(const UserFields& q, bool is_new) {
+  Answer set_user(const UserFields& q, bool is_new, const std::string& keep_old = {}) {
     auth::UserEdit edit{.login = q.name, .client_id = wanted_text(q.client_id)};
     if (!q.roles.empty()) edit.roles = q.roles;
     if (!q.hash.empty()) edit.hash = q.hash;
-    const bool generates = q.generate || (is_new && !edit.hash);
-    if (!generates && !edit.hash && !edit.roles && !edit.client_id) {
+    if (!q.certificate.empty()) edit.certificate = q.certificate;
+    if (q.access_token) edit.access_token.emplace();
+    edit.keep_old_s = seconds_in(keep_old).value_or(0);
+    const bool generates =
+        q.generate || q.access_token || ((is_new || !keep_old.empty()) && edit.credentials() == 0);
+    if (!generates && edit.credentials() == 0 && !edit.roles && !edit.client_id) {
       return Refused{"nothing to change: give a password, secret, roles or client id"};
     }
     Saved saved{config::escaped(q.name) + (is_new ? " is added" : " is changed")};
+    if (!keep_old.empty())
+      saved.text += "; its old login stays valid until the new one is used, or for " + keep_old;
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
     if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
     const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, saved);
@@ -91,7 +100,10 @@ struct Edits {
       if (edit && !edit->roles && !q.roles.empty()) edit->roles = q.roles;
       // When generating secrets, require that the user is new. Otherwise a repeated import would
       // replace secrets that devices already use.
-      const Exists exists = q.generate ? Exists::no : Exists::maybe;
+      const Exists exists = !q.keep_old.empty() ? Exists::yes
+                            : q.generate        ? Exists::no
+                                                : Exists::maybe;
+      if (edit) edit->keep_old_s = seconds_in(q.keep_old).value_or(0);
       // A repeated import must not bring a deleted user back with its old password.
       if (edit && !q.generate && editor.is_deleted(edit->login)) {
         saved.left_out.push_back(edit->login);
@@ -108,7 +120,7 @@ struct Edits {
   }
 
   Answer operator()(const AddUser& q) { return set_user(q, true); }
-  Answer operator()(const ChangeUser& q) { return set_user(q, false); }
+  Answer operator()(const ChangeUser& q) { return set_user(q, false, q.keep_old); }
   Answer operator()(const DisableUser& q) {
     return done(editor.set_user({.login = q.name, .disabled = true}, Exists::yes), q.name,
                 "is disabled");
@@ -148,8 +160,8 @@ struct Edits {
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));
-    const Status set =
-        editor.add_token(q.name, q.role, hex_text(auth::digest_of(secret)), q.tenant, q.topics);
+    const Status set = editor.add_token(q.name, q.role, hex_text(auth::digest_of(secret)), q.tenant,
+                                        q.topics, q.expires, wall.of(now_ms));
     if (!set) return Refused{set.error().message};
     std::string text = q.name + " is added, with the role " + q.role;
     if (!q.tenant.empty()) {

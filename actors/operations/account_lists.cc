@@ -10,6 +10,7 @@
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/confinement.h"
+#include "mqtt/records/notes.h"
 
 namespace skald::admin {
 
@@ -70,18 +71,18 @@ Answer list_users(AccountPage question, const Accounts& accounts) {
   for (const auth::Account& one : accounts.users.accounts()) {
     page.add({one.identity->tenant + "/" + one.identity->user, "file", "password"});
   }
-  page.add_stored(accounts, records::Kind::user, [](std::string name, std::string_view value) {
+  page.add_stored(accounts, records::Kind::user, [&](std::string name, std::string_view value) {
     const auth::StoredUser user = auth::StoredUser::decode(value);
     if (user.is_deleted()) return UserInfo{std::move(name), "deleted", "none", true};
-    const char* const login = !user.hash.empty()    ? "password"
-                              : user.digest.empty() ? "none"
-                                                    : "secret";
     return UserInfo{std::move(name),
                     "stored",
-                    login,
+                    user.credential().kind(),
                     user.disabled,
                     std::string(user.roles),
-                    std::string(user.client_id)};
+                    std::string(user.client_id),
+                    {},
+                    std::string(auth::certificate_in(user.fingerprint)),
+                    user.old_until_ms > accounts.now_ms ? accounts.wall.of(user.old_until_ms) : 0};
   });
   Users found = page.take<Users>();
   for (UserInfo& one : found.users) {
@@ -122,10 +123,13 @@ Tenants list_tenants(const AccountPage& question, const Accounts& accounts) {
 
 Tokens list_tokens(const Accounts& accounts) {
   Tokens found;
-  const auto add = [&found](const config::ApiToken& token, const char* source,
-                            std::string_view role) {
+  const auto add = [&](const config::ApiToken& token, const char* source, std::string_view role) {
     TokenInfo row{token.name, source, std::string(role), token.tenant};
-    if (role == config::name_of(config::Role::publish)) {
+    row.expires_ms = 1000 * token.expires_s;
+    row.expired = token.has_expired(accounts.wall.of(accounts.now_ms));
+    row.used_ms = records::noted(*accounts.users.records(), records::token_use_key(token.name));
+    if (role == config::name_of(config::Role::publish) ||
+        role == config::name_of(config::Role::send)) {
       for (const std::string& one : token.topics)
         row.topics.append(row.topics.empty() ? "" : ",").append(one);
     }

@@ -18,6 +18,8 @@ static std::optional<journal::Kind> kind_of(const Question& question) {
   if (!messages_of(question).empty() || question.is<SendMessage>()) return journal::Kind::publish;
   if (const auto* peek = question.get_if<PeekQueue>(); peek != nullptr && peek->from == UINT64_MAX)
     return std::nullopt;  // it reads only the settings, as `declare` does
+  if (const auto* many = question.get_if<SendToMany>(); many != nullptr && !many->after.empty())
+    return journal::Kind::publish;  // only its first page is an entry of its own
   if (question.is<DiffSetUp>()) return std::nullopt;
   const Descriptor& descriptor = descriptor_of(question);
   if (descriptor.role == config::Role::watch || question.is<ListRetained>() ||

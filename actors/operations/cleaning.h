@@ -46,17 +46,29 @@ struct BulkDeletion {
     if (age.empty() || seconds_in(age)) return {};
     return Error{name + (": " + config::quoted(age)) + " is not a time like 90s, 15m, 24h or 7d"};
   }
+  /// Splits "TENANT/USER", unless another tenant is named, and checks the tenant.
+  Status take_tenant_from(std::string& user) {
+    if (tenant.empty())
+      tenant = auth::claims_of_login(user).tenant.value_or(std::string(auth::kDefaultTenant));
+    if (user.starts_with(tenant + "/") && user.erase(0, tenant.size() + 1).empty())
+      return Error{"user: the name after the tenant is missing"};
+    return check_tenant();
+  }
+  static std::string counts_text(
+      std::initializer_list<std::pair<std::uint64_t, const char*>> counts) {
+    std::string text;
+    for (const auto& [count, noun] : counts) {
+      if (count > 0)
+        text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + noun +
+                (count == 1 ? "" : "s");
+    }
+    return text.empty() ? "nothing" : text;
+  }
   static std::string view(const Deleted& answer, const ClusterStatus&) {
-    std::string counts;
-    const auto add = [&counts](std::uint64_t count, const char* noun) {
-      if (count == 0) return;
-      counts +=
-          (counts.empty() ? "" : ", ") + std::to_string(count) + noun + (count == 1 ? "" : "s");
-    };
-    add(answer.sessions, " session");
-    add(answer.messages, " queued message");
-    add(answer.retained, " retained message");
-    return (answer.dry_run ? "would delete " : "deleted ") + (counts.empty() ? "nothing" : counts) +
+    return (answer.dry_run ? "would delete " : "deleted ") +
+           counts_text({{answer.sessions, "session"},
+                        {answer.messages, "queued message"},
+                        {answer.retained, "retained message"}}) +
            " in the tenant " + answer.tenant + (answer.more ? " so far\n" : "\n");
   }
 };
@@ -91,13 +103,8 @@ struct EndSessions : BulkDeletion {
     if (!has_condition()) return Error{"name a prefix, a user, a tenant or a time offline"};
     if (prefix.size() > UINT16_MAX || user.size() > UINT16_MAX)
       return Error{"a prefix or user has at most 65535 bytes"};
-    const std::size_t slash = user.find('/');
-    if (tenant.empty())
-      tenant = slash == user.npos ? std::string(auth::kDefaultTenant) : user.substr(0, slash);
-    if (user.starts_with(tenant + "/") && user.erase(0, tenant.size() + 1).empty())
-      return Error{"user: the name after the tenant is missing"};
     const Status age = check_age("offline", offline);
-    return age ? check_tenant() : age;
+    return age ? take_tenant_from(user) : age;
   }
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/operations/cleaning.h"
+#include "actors/operations/erasure.h"
 #include "actors/operations/operation.h"
 #include "actors/operations/story.h"
 #include "actors/operations/units.h"
@@ -438,8 +439,9 @@ struct OpenClient {
   }
 };
 
-inline constexpr Task<ListClients, ShowClient, ShowQueue, Disconnect, EndSession, EndSessions, Kick,
-                      SubscribeClient, UnsubscribeClient, OpenClient>
+inline constexpr Task<ListClients, ShowClient, ShowQueue, Disconnect, EndSession, EndSessions,
+                      EraseData, ForgetClients, Kick, SubscribeClient, UnsubscribeClient,
+                      OpenClient>
     kClientsTask{"Clients and sessions"};
 
 }  // namespace skald::admin

@@ -56,8 +56,11 @@ struct NodeInfo {
   std::uint64_t scrubbed_ms = 0;  ///< when its last complete scrub began, in ms since 1970; 0: none
   std::uint64_t scrub_percent = 0;  ///< of its files, by their size
   std::string damage{};             ///< empty if none is known
+  /// If below ClusterStatus::rewrites, the node's files may still hold erased data.
+  std::uint64_t rewritten = 0;
   SKALD_RECORD(id, name, address, connected, silent_ms, epoch, leaves, drains, zone, reload_failed,
-               other_files, denies, certificates, edge, scrubs, scrubbed_ms, scrub_percent, damage)
+               other_files, denies, certificates, edge, scrubs, scrubbed_ms, scrub_percent, damage,
+               rewritten)
 };
 
 /// A range, and this node's copy of it.
@@ -138,10 +141,11 @@ struct ClusterStatus {
   std::vector<BottleneckInfo> room{};
   std::vector<ProblemInfo> problems{};  ///< the first ten of the cluster
   bool more_problems = false;
+  std::uint64_t rewrites = 0;  ///< the number of erasures and deleted tenants so far
   SKALD_RECORD(self, version, uptime_s, cluster, waits, nodes, ranges, balancers_off,
                bridge_troubles, may_fail, reload_error, level, supported_level, balancer_settings,
                denied_publishes, denied_subscriptions, role_warnings, expired, expiring, room,
-               problems, more_problems)
+               problems, more_problems, rewrites)
 };
 
 }  // namespace skald::admin

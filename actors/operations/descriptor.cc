@@ -27,7 +27,14 @@ void describe_answer(Descriptor& to) {
     };
   }
   if constexpr (requires { &Q::finish; }) {
-    to.finish = [](Answer& whole, const Question& any) { any.get<Q>().finish(whole.get<A>()); };
+    to.finish = [](Answer& whole, const Question& any) {
+      const auto finish = [&] { return any.get<Q>().finish(whole.get<A>()); };
+      if constexpr (std::is_void_v<decltype(finish())>) {
+        finish();
+      } else if (const Status done = finish(); !done) {
+        whole = Refused{done.error().message};
+      }
+    };
   }
   if constexpr (requires { &A::scope; }) {
     to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };

@@ -10,7 +10,7 @@
 //   void merge(A& whole, A& part) const;
 //                              adds one actor's partial answer, except for its `more` flag. Without
 //                              it, a single actor gives the whole answer
-//   void finish(A& whole) const;
+//   void finish(A& whole) const;   or with a Status, whose error refuses the operation
 //                              changes the merged answer, only on the node that the operator asked
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
@@ -112,8 +112,8 @@ struct OperationInfo {
   /// One line of help. It is empty for questions that the command line does not offer.
   std::string_view help{};
   std::string_view details{};  ///< sentences for the OpenAPI document
-  /// The role that an API token's role must include. Questions that need `operate` or `publish` use
-  /// POST. If unset, the HTTP API does not offer the question.
+  /// The role that an API token's role must include. Questions that need `operate`, `publish` or
+  /// `send` use POST. If unset, the HTTP API does not offer the question.
   std::optional<config::Role> role{};
   Confinement confinement = Confinement::forbidden;
   Handler handler{};
@@ -122,7 +122,9 @@ struct OperationInfo {
 
   /// True if `skald ctl` and `skald console` offer this question as a command.
   bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
-  bool is_command() const { return role == config::Role::operate || role == config::Role::publish; }
+  bool is_command() const {
+    return role == config::Role::operate || (role && config::has_topics(*role));
+  }
   std::string_view method() const { return is_command() ? "POST" : "GET"; }
 };
 

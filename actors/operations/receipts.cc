@@ -1,5 +1,7 @@
 #include "actors/operations/receipts.h"
 
+#include <set>
+
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/keys.h"
@@ -24,7 +26,8 @@ constexpr std::pair<const char*, const char*> kOutcomeWords[] = {
     {"cancelled", "it was taken back unsent"},
     {"session_ended", "the session has ended before it was sent"},
     {"refused", "the client has no matching subscription of QoS 1 or 2"},
-    {"refused", "too many messages wait for the client"}};
+    {"refused", "too many messages wait for the client"},
+    {"refused", "the client is not connected, and has no persistent session"}};
 static_assert(std::size(kOutcomeWords) ==
               1 + static_cast<std::size_t>(highest(inbox::Receipt::Outcome{})));
 
@@ -84,21 +87,31 @@ std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
   return text + (answer.repeated ? "This id was used before, so nothing was sent now.\n" : "");
 }
 
-Parameters SendMessage::parameters() {
-  Parameters all = of_client();
+void DirectMessage::add_parameters(Parameters& all) {
   all.insert(all.end(),
              {{"topic", &topic, "topic", "a topic to which the client has subscribed", kRequired},
               {"payload", &payload, "payload", "text"},
-              {"id", &id, "--id", "your own name for it; a new one if absent"},
+
               {"qos", &qos, "--qos", "1 or 2", !kRequired, {}, {1, 2}},
               {"expiry_s", &expiry_s, "--expiry-s", "after this time it is not sent any more"},
               {"response_topic", &response_topic, "--response-topic",
-               "where the client publishes its answer"},
-              wait_parameter()});
+               "where the client publishes its answer"}});
+}
+
+Parameters SendMessage::parameters() {
+  Parameters all = of_client();
+  add_parameters(all);
+  all.insert(all.end(),
+             {{"id", &id, "--id", "your own name for it; a new one if absent"}, wait_parameter()});
   return all;
 }
 
 Status SendMessage::check() const {
+  const Status message = check_message();
+  return message ? AwaitedReceipt::check() : message;
+}
+
+Status DirectMessage::check_message() const {
   const auto is_name = [](const std::string& text) {
     return topic::check_name(text) == topic::Refusal::none && codec::is_utf8(text);
   };
@@ -107,7 +120,7 @@ Status SendMessage::check() const {
     return Error{"response_topic must be a topic name, without wildcards"};
   if (qos != 1 && qos != 2) return Error{"qos must be 1 or 2, because QoS 0 has no ack"};
   if (expiry_s == 0 || expiry_s > UINT32_MAX) return Error{"expiry_s must be from 1 to 4294967295"};
-  return AwaitedReceipt::check();
+  return {};
 }
 
 Parameters ShowReceipt::parameters() {
@@ -121,6 +134,147 @@ Parameters CancelMessage::parameters() {
   Parameters all = of_client();
   all.push_back({"id", &id, "id", "id of the message", kRequired});
   return all;
+}
+
+// -- one message to many clients
+
+ClientState state_of(std::string client, const inbox::Receipt* receipt) {
+  if (receipt == nullptr) return {std::move(client), "not_sent", "it has no receipt"};
+  const auto [state, reason] = kOutcomeWords[static_cast<std::size_t>(receipt->outcome)];
+  return {std::move(client), receipt->is_untaken() ? "not_sent" : state, reason};
+}
+
+void ReceiptSum::count(const std::string& state, std::uint64_t more_clients) {
+  auto at = std::ranges::lower_bound(states, state, {}, &StateCount::state);
+  if (at == states.end() || at->state != state) at = states.insert(at, {state});
+  at->clients += more_clients;
+}
+
+Parameters ManyReceipts::parameters() {
+  return {tenant_parameter(tenant),
+          {"id", &id, "id", "your name for the message", kRequired},
+          {"after", &after, "--after", "last client id of the previous page"}};
+}
+
+Status ManyReceipts::check() const {
+  if (id.empty() || id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
+    return Error{"a message to many needs an id, of at most 128 bytes of text"};
+  return {};
+}
+
+Parameters ListReceipts::parameters() {
+  Parameters all = ManyReceipts::parameters();
+  all.insert(all.end(),
+             {{"prefix", &prefix, "--prefix",
+               "the clients whose ids begin with this, also those without a receipt"},
+              {"state", &state, "--state", "list these, instead of all that are not acknowledged"},
+              {"topics", &topics, {}, "only receipts within these topic filters"},
+              limit_parameter(limit)});
+  return all;
+}
+
+Status ListReceipts::check() const {
+  const auto is_it = [this](const auto& words) { return state == words.first; };
+  if (state.empty() || state == "not_sent" || std::ranges::any_of(kOutcomeWords, is_it))
+    return ManyReceipts::check();
+  return Error{
+      "the states are acknowledged, queued, unknown, not_sent, refused, expired, cancelled and "
+      "session_ended"};
+}
+
+void ListReceipts::merge(ReceiptSum& whole, ReceiptSum& part) const {
+  for (const StateCount& one : part.states) whole.count(one.state, one.clients);
+  whole.answered += part.answered;
+  whole.beyond_topics += part.beyond_topics;
+  whole.is_cancelled |= part.is_cancelled;
+  whole.more |= join(whole.clients, part.clients, &ClientState::client, rows_of(limit));
+  whole.searched.insert(whole.searched.end(), part.searched.begin(), part.searched.end());
+}
+
+Status ListReceipts::finish(ReceiptSum& whole) const {
+  const std::vector<std::uint64_t> all = std::exchange(whole.searched, {});
+  if (all.size() == 256 && std::set(all.begin(), all.end()).size() == 256) return {};
+  return Error{"a range has no steady leader, so the sum would be wrong; try again"};
+}
+
+std::string ListReceipts::view(const ReceiptSum& answer, const ClusterStatus& status) {
+  if (answer.states.empty()) return "No client has a receipt with this id.\n";
+  Rows sums = {{"STATE", "CLIENTS"}}, rows = {{"CLIENT", "STATE", "REASON"}};
+  for (const StateCount& one : answer.states)
+    sums.push_back({one.state, std::to_string(one.clients)});
+  for (const ClientState& one : answer.clients)
+    rows.push_back({config::escaped(one.client), one.state, one.reason});
+  return table(sums) +
+         (answer.answered == 0 ? "" : "Answers: " + std::to_string(answer.answered) + "\n") +
+         (answer.is_cancelled ? "The command is cancelled.\n" : "") +
+         (answer.clients.empty() ? "" : "\n" + table(rows) + below({}, status, answer.more));
+}
+
+Status CommandToMany::take(const ReceiptSum& sum) {
+  if (sum.beyond_topics > 0) return Error{"this id belongs to messages beyond the token's topics"};
+  if (sum.states.empty()) return Error{"no client has this prefix"};
+  for (const ClientState& one : sum.clients) clients.push_back(one.client);
+  has_more = sum.more;
+  return {};
+}
+
+/// A list from before the cancel may lack clients, so the first request only stops the command.
+Status CancelForAll::take(const ReceiptSum& sum) {
+  if (sum.states.empty()) return Error{"no client has a receipt with this id"};
+  const Status taken = CommandToMany::take(sum);
+  if (!sum.is_cancelled) clients.clear();
+  has_more |= !sum.is_cancelled;
+  return taken;
+}
+
+std::string CommandToMany::view(const SentToMany& answer, const ClusterStatus&) {
+  return "done for " + std::to_string(answer.done) + " clients" +
+         (answer.repeated == 0 ? "" : "; " + std::to_string(answer.repeated) + " had it already") +
+         (answer.refused == 0 ? "" : "; not possible for " + std::to_string(answer.refused)) +
+         (answer.more ? ", so far\n" : "\n");
+}
+
+Parameters SendToMany::parameters() {
+  Parameters all = ManyReceipts::parameters();
+  add_parameters(all);
+  all.insert(all.end(), {{"prefix", &prefix, "--prefix",
+                          "to all clients whose ids begin with this; %c in a topic is the id"},
+                         {"clients", &clients, {}, "or to these client ids"},
+                         {"rate",
+                          &rate,
+                          "--rate",
+                          "at most so many clients a second",
+                          !kRequired,
+                          {},
+                          {1, 100'000}}});
+  return all;
+}
+
+Status SendToMany::check() {
+  if (prefix.empty() == clients.empty()) return Error{"name either a prefix or a list of clients"};
+  if (rate == 0) return Error{"rate must be at least 1"};
+  for (const std::string& one : clients) {
+    if (one.empty() || one.size() > UINT16_MAX || !codec::is_mqtt_string(one) ||
+        one.starts_with(inbox::kWholeFleet))
+      return Error{config::quoted(one.substr(0, 100)) + " is not the id of a device"};
+  }
+  const std::set sorted(clients.begin(), clients.end());
+  clients.assign(sorted.upper_bound(after), sorted.end());
+  const Status message = check_message();
+  return message ? ManyReceipts::check() : message;
+}
+
+bool confine_to_topics(Question& question, const std::vector<std::string>& topics) {
+  const auto confine = [&]<class Q>(Q* one) {
+    if (one == nullptr) return false;
+    one->topics = topics;
+    if constexpr (std::is_base_of_v<DirectMessage, Q>) {
+      return inbox::is_within(topics, one->topic, one->response_topic);
+    }
+    return true;
+  };
+  return
+      [&]<class... Q>(Task<Q...>) { return (confine(question.get_if<Q>()) || ...); }(kReceiptsTask);
 }
 
 }  // namespace skald::admin

@@ -9,6 +9,7 @@
 #include "actors/operations/permissions.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
+#include "config/base/duration.h"
 #include "config/keys.h"
 #include "mqtt/auth/stored_user.h"
 
@@ -45,13 +46,17 @@ inline std::string saved_text(const Saved& answer, const ClusterStatus&) {
 struct UserInfo {
   std::string name;    ///< "tenant/user"
   std::string source;  ///< "file", "stored" or "deleted"
-  std::string login;   ///< "password", "secret" or "none"
+  std::string login;   ///< "password", "secret", "certificate", "access token" or "none"
   bool disabled = false;
   std::string roles{};
   std::string client_id{};
   /// Set if the user has no rules of its own. A listener or source may give it other roles.
   std::string default_roles{};
-  SKALD_RECORD(name, source, login, disabled, roles, client_id, default_roles)
+  std::string certificate{};  ///< its SHA-256
+  /// If the user has not used its new credential yet: when the old one ends, in ms since 1970.
+  std::uint64_t old_until_ms = 0;
+  SKALD_RECORD(name, source, login, disabled, roles, client_id, default_roles, certificate,
+               old_until_ms)
 };
 
 struct Users {
@@ -74,13 +79,26 @@ struct ListUsers : AccountPage {
     Rows rows = {{"USER", "SOURCE", "LOGIN", "STATE", "ROLES", "CLIENT ID"}};
     for (const UserInfo& one : answer.users) {
       rows.push_back(
-          {config::escaped(one.name), one.source, one.login, one.disabled ? "disabled" : "enabled",
+          {config::escaped(one.name), one.source,
+           one.login + (one.old_until_ms == 0
+                            ? ""
+                            : " (old one until " + time_text(one.old_until_ms) + ")"),
+           one.disabled ? "disabled" : "enabled",
            or_dash(one.default_roles.empty() ? one.roles : one.default_roles + " (default)"),
            or_dash(one.client_id)});
     }
     return table(rows) + below({}, status, answer.more);
   }
 };
+
+inline Parameter keep_old_parameter(std::string& keep_old) {
+  return {"keep_old", &keep_old, "--keep-old",
+          "the old secret stays valid until the new one is used, at most this long, such as 30d"};
+}
+inline Status check_keep_old(const std::string& keep_old) {
+  if (keep_old.empty() || seconds_in(keep_old).value_or(0) > 0) return {};
+  return Error{"keep_old: " + config::quoted(keep_old) + " is not a time like 15m, 24h or 30d"};
+}
 
 struct UserFields {
   std::string name{};
@@ -89,6 +107,8 @@ struct UserFields {
   bool generate = false;
   std::string roles{};
   std::string client_id{};
+  std::string certificate{};
+  bool access_token = false;
 
   Parameters parameters() {
     return {
@@ -98,11 +118,18 @@ struct UserFields {
         {"generate", &generate, "--generate", "make a secret; the default for a new user"},
         {"roles", &roles, "--roles", "comma-separated roles; all and none are built in, - is none"},
         {"client_id", &client_id, "--client-id",
-         "the only client id that the user may use; - for any"}};
+         "the only client id that the user may use; - for any"},
+        {"certificate", &certificate, "--certificate",
+         "log in by this certificate: in PEM, or its SHA-256"},
+        {"access_token", &access_token, "--access-token",
+         "make a secret that the client sends as its user name"}};
   }
   Status check() const {
-    if (int{!password.empty()} + int{!hash.empty()} + int{generate} <= 1) return {};
-    return Error{"give only one of password, hash and generate"};
+    if (int{!password.empty()} + int{!hash.empty()} + int{generate} + int{!certificate.empty()} +
+            int{access_token} <=
+        1)
+      return {};
+    return Error{"give only one of password, hash, generate, certificate and access_token"};
   }
 };
 
@@ -126,11 +153,22 @@ struct ChangeUser : UserFields {
       .help = "give a user another secret, password, roles or client id",
       .details =
           "Omitted fields keep their values. A new password or secret closes the user's "
-          "connections.",
+          "connections, unless `keep_old` is set.",
       .role = config::Role::operate,
       .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
+  std::string keep_old{};
+
+  Parameters parameters() {
+    Parameters all = UserFields::parameters();
+    all.push_back(keep_old_parameter(keep_old));
+    return all;
+  }
+  Status check() const {
+    const Status fields = UserFields::check();
+    return fields ? check_keep_old(keep_old) : fields;
+  }
   static constexpr auto view = saved_text;
 };
 
@@ -172,18 +210,23 @@ struct ImportUsers {
   std::string roles{};
   bool generate = false;
   std::uint64_t first_line = 1;
+  std::string keep_old{};
 
   Parameters parameters() {
-    return {secret_parameter({"lines",
-                              &lines,
-                              {},
-                              "one user a line: NAME:HASH, or a JSON object with "
-                              "name, hash, roles, client_id and disabled",
-                              kRequired}),
-            {"roles", &roles, "--roles", "roles for users whose lines name none"},
-            {"generate", &generate, "--generate", "the lines are new names; each gets a secret"},
-            {"first_line", &first_line, {}, "the number of the first line, for errors"}};
+    return {
+        secret_parameter({"lines",
+                          &lines,
+                          {},
+                          "one user a line: NAME:HASH, or a JSON object with "
+                          "name, hash, certificate, access_token, roles, client_id and disabled",
+                          kRequired}),
+        {"roles", &roles, "--roles", "roles for users whose lines name none"},
+        {"generate", &generate, "--generate",
+         "each name gets a secret; it must be new, or with --keep-old exist"},
+        {"first_line", &first_line, {}, "the number of the first line, for errors"},
+        keep_old_parameter(keep_old)};
   }
+  Status check() const { return check_keep_old(keep_old); }
   static constexpr auto view = saved_text;
 };
 
@@ -250,11 +293,14 @@ struct DeleteRole : Named {
 
 struct TokenInfo {
   std::string name;
-  std::string source;    ///< "file" or "stored"
-  std::string role;      ///< the role's name, or "disabled"
-  std::string tenant{};  ///< empty: the token is not confined
-  std::string topics{};  ///< the filters of the role publish, separated by commas
-  SKALD_RECORD(name, source, role, tenant, topics)
+  std::string source;            ///< "file" or "stored"
+  std::string role;              ///< the role's name, or "disabled"
+  std::string tenant{};          ///< empty: the token is not confined
+  std::string topics{};          ///< the filters of the roles publish and send, separated by commas
+  std::uint64_t expires_ms = 0;  ///< since 1970; 0: never
+  bool expired = false;
+  std::uint64_t used_ms = 0;  ///< its last use at any node, to a minute, since 1970; 0: none
+  SKALD_RECORD(name, source, role, tenant, topics, expires_ms, expired, used_ms)
 };
 
 struct Tokens {
@@ -270,9 +316,12 @@ struct ListTokens {
                                        .handler = {Handler::records}};
 
   static std::string view(const Tokens& answer, const ClusterStatus&) {
-    Rows rows = {{"TOKEN", "SOURCE", "ROLE", "TENANT", "TOPICS"}};
+    Rows rows = {
+        {"TOKEN", "SOURCE", "ROLE", "TENANT", "TOPICS", "EXPIRES (UTC)", "LAST USE (UTC)"}};
+    const auto time = [](std::uint64_t ms) { return ms == 0 ? "never" : time_text(ms); };
     for (const TokenInfo& one : answer.tokens)
-      rows.push_back({one.name, one.source, one.role, or_dash(one.tenant), or_dash(one.topics)});
+      rows.push_back({one.name, one.source, one.role, or_dash(one.tenant), or_dash(one.topics),
+                      one.expired ? "expired" : time(one.expires_ms), time(one.used_ms)});
     return table(rows);
   }
 };
@@ -292,13 +341,16 @@ struct AddToken : TokenFields {
 
   std::string tenant{};
   std::string topics{};
+  std::string expires{};
 
   Parameters parameters() {
     return {{"name", &name, "name", "the token's user or purpose, shown in the log", kRequired},
-            {"role", &role, "--role", "read (if absent), watch, operate or publish", !kRequired,
-             "read"},
+            {"role", &role, "--role", "read (if absent), watch, operate, publish or send",
+             !kRequired, "read"},
             {"tenant", &tenant, "--tenant", "confine the token to this tenant"},
-            {"topics", &topics, "--topics", "for the role publish: comma-separated topic filters"}};
+            {"topics", &topics, "--topics",
+             "for the roles publish and send: comma-separated topic filters"},
+            {"expires", &expires, "--expires", "time after which it is refused, such as 90d"}};
   }
   static constexpr auto view = saved_text;
 };
@@ -311,7 +363,7 @@ struct ChangeToken : TokenFields {
 
   Parameters parameters() {
     return {{"name", &name, "name", "its name", kRequired},
-            {"role", &role, "role", "read, watch, operate, publish or disabled", kRequired}};
+            {"role", &role, "role", "read, watch, operate, publish, send or disabled", kRequired}};
   }
 };
 

@@ -129,6 +129,11 @@ struct StepReplica {
 struct LogSynced {
   std::uint64_t commit = 0;
 };
+
+/// Disk thread -> store actor: the result of host::Ready::rewrite_log.
+struct LogRewritten {
+  bool is_complete = false;
+};
 /// Disk thread -> store: the answer to LogWriter::read(), in `found`, or to LogWriter::fetch(), in
 /// `key` and `entries`.
 struct LogRead {
@@ -408,6 +413,7 @@ SKALD_MESSAGE(skald, skald::actors::RangeRequests)
 SKALD_MESSAGE(skald, skald::actors::RangeReplies)
 SKALD_MESSAGE(skald, skald::actors::StepReplica)
 SKALD_MESSAGE(skald, skald::actors::LogSynced)
+SKALD_MESSAGE(skald, skald::actors::LogRewritten)
 SKALD_MESSAGE(skald, skald::actors::LogRead)
 SKALD_MESSAGE(skald, skald::actors::DataFlushed)
 SKALD_MESSAGE(skald, skald::actors::DataTidied)

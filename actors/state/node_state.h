@@ -196,6 +196,8 @@ struct NodeState {
   std::atomic<bool> sheds_clients{false};  // by the cluster actor
   node::State state() const { return lifecycle.load().with_bad_disk(sheds_clients); }
   std::atomic<unsigned> stores_failing{0};  // stores whose data is not open
+  /// By StoreKind; see stores::Node::merge_rewritten().
+  std::array<std::atomic<std::uint64_t>, 4> rewritten{};
 
   // The voter counts of the ranges that this node leads. Published by the cluster actor, which also
   // writes the next two members.

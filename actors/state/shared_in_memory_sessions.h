@@ -27,6 +27,10 @@ class SharedInMemorySessions final : public inbox::InMemorySessions {
     const std::lock_guard lock(mutex_);
     return InMemorySessions::find(name);
   }
+  std::vector<std::string> clients_of(std::string_view tenant, std::string_view user) override {
+    const std::lock_guard lock(mutex_);
+    return InMemorySessions::clients_of(tenant, user);
+  }
   void recorded(std::string_view prefix) override {
     const std::lock_guard lock(mutex_);
     InMemorySessions::recorded(prefix);

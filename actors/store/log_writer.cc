@@ -124,6 +124,15 @@ void LogWriter::fetch(const range::LogFetch& fetch, caf::actor who) {
   });
 }
 
+void LogWriter::rewrite(caf::actor who) {
+  read_in_turn([this, who = std::move(who)] {
+    const bool has_begun =
+        log_->collect_garbage(kEntriesAtOnce) && log_->counters().garbage_entries == 0 &&
+        compact([who](const Status& done) { caf::anon_send(who, LogRewritten{done.ok()}); });
+    if (!has_begun) caf::anon_send(who, LogRewritten{false});
+  });
+}
+
 void LogWriter::read_in_turn(std::function<void()> read) {
   add({.set = {}, .commit = 0, .who = {}, .read = std::move(read)}, Time{});
 }
@@ -286,23 +295,32 @@ void LogWriter::maybe_compact(bool is_idle) {
                                             : is_cut ? truncated
                                                      : busy))
     return;
+  // If it fails, the next write reports that.
+  compact([is_idle](const Status&) {
+    if (is_idle) release_free_memory();  // the compaction has freed a memtable
+  });
+}
+
+/// Returns false if another compaction is running. Otherwise calls `then` on another thread.
+bool LogWriter::compact(std::function<void(const Status&)> then) {
+  const store::LogCounters now = log_->counters();
   noted_ = false;  // makes idle() look again
   {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(compacting_, true)) return;
+    if (std::exchange(compacting_, true)) return false;
   }
   truncated_bytes_ = 0;
   compacted_bytes_ = now.bytes;
   compacted_deletes_ = now.deleted_entries;
-  compactor_.submit([this, is_idle] {
-    static_cast<void>(log_->compact());  // if this fails, the next write reports it
-    if (is_idle) release_free_memory();  // the compaction has freed a memtable
+  compactor_.submit([this, then = std::move(then)] {
+    then(log_->compact());
     {
       const std::lock_guard lock(mutex_);
       compacting_ = false;
     }
     wake_.notify_one();
   });
+  return true;
 }
 
 }  // namespace skald::actors

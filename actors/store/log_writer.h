@@ -58,6 +58,8 @@ class LogWriter {
   /// Sends `who` a LogRead with the log entries that `fetch` selects. Thread-safe.
   void fetch(const range::LogFetch& fetch, caf::actor who);
 
+  /// Does a piece of host::Ready::rewrite_log, and sends `who` a LogRewritten. Thread-safe.
+  void rewrite(caf::actor who);
   store::LogStore& log() { return *log_; }
   /// True while the disk refuses writes.
   bool failing() const { return failing_; }
@@ -85,6 +87,7 @@ class LogWriter {
   void finish(const std::deque<Job>& done);
   void idle();
   void maybe_compact(bool is_idle);
+  bool compact(std::function<void(const Status&)> then);
 
   const std::unique_ptr<store::LogStore> log_;
   LogStats& stats_;

@@ -10,6 +10,7 @@
 #include "actors/process/allocator.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
+#include "actors/store/receipt_queries.h"
 #include "actors/store/replica_actor.h"
 #include "balancers/balancer.h"
 #include "config/base/assert.h"
@@ -47,6 +48,7 @@ caf::behavior StoreActor::make_behavior() {
   store_.start();
   return {[this](RangeRequests& asked) { store_.request(requester(), std::move(asked.requests)); },
           [this](LogSynced synced) { store_.logged(synced.commit); },
+          [this](LogRewritten done) { store_.log_rewritten(done.is_complete); },
           [this](LogRead& read) {
             if (read.found) return store_.reopened(std::move(*read.found));
             read.fetched ? store_.fetched(read.key, std::move(read.entries))
@@ -182,6 +184,9 @@ void StoreActor::query(PartWanted wanted) {
   if (const auto* list = wanted.what->get_if<admin::ListRetained>())
     return send(sender(), PartInfo{wanted.question, wanted.actor,
                                    retained_lists_.answer(wanted.question, *list)});
+  if (const auto* list = wanted.what->get_if<admin::ListReceipts>())
+    return send(sender(), PartInfo{wanted.question, wanted.actor,
+                                   list_receipts(service_, *list, wanted.resume)});
   const auto* copy = wanted.what->get_if<admin::CopyRange>();
   send(sender(), PartInfo{wanted.question, wanted.actor,
                           copy != nullptr ? backups_.answer(*copy)
@@ -279,6 +284,7 @@ void StoreActor::use_disks(stores::Ready& ready) {
       caf::anon_send(self, worth ? DataTidied{{}, *worth} : DataTidied{worth.error(), {}});
     });
   }
+  if (ready.rewrite_log) setup_->log.rewrite(self());
   if (ready.trim_memory) background.submit(release_free_memory);
   if (!ready.to_free.empty()) {
     background.submit([all = std::move(ready.to_free)]() mutable { all.clear(); });

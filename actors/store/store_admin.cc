@@ -79,6 +79,23 @@ admin::Answer skip(host::Store& store, const admin::SkipEntry& command) {
                      ": this node's copy continues without the entry"};
 }
 
+admin::Answer answer_to(const stores::CleanupOrder& order, const stores::CleanupCounts& counts) {
+  if (!order.erasure)
+    return admin::Deleted{order.selection.tenant, order.dry_run,   counts.sessions,
+                          counts.messages,        counts.retained, counts.more};
+  return admin::Erased{order.selection.tenant,
+                       order.dry_run,
+                       counts.sessions,
+                       counts.messages,
+                       counts.retained,
+                       counts.stream_messages,
+                       counts.receipts,
+                       {counts.clients.begin(), counts.clients.end()},
+                       {counts.unsearched.begin(), counts.unsearched.end()},
+                       !counts.more && counts.hits > 0,
+                       counts.more};
+}
+
 /// Returns nullopt unless the command is a bulk deletion.
 std::optional<stores::CleanupOrder> cleanup_order_of(const admin::Question& command) {
   using Order = stores::CleanupOrder;
@@ -94,6 +111,11 @@ std::optional<stores::CleanupOrder> cleanup_order_of(const admin::Question& comm
                  .filter = clear->filter,
                  .older_s = seconds_in(clear->older).value_or(0),
                  .dry_run = clear->dry_run};
+  }
+  if (const auto* erase = command.get_if<admin::EraseData>()) {
+    return Order{.selection = {.tenant = erase->tenant},
+                 .dry_run = erase->dry_run,
+                 .erasure = {{erase->clients, erase->user, erase->filters}}};
   }
   const auto* purge = command.get_if<admin::PurgeTenant>();
   if (purge == nullptr) return std::nullopt;
@@ -149,13 +171,15 @@ void run_command(stores::Service& service, const NodeState& node, const admin::Q
           if (!counts) return done(admin::Refused{counts.error().message});
           // An unknown name is no mistake if it has data: its tenant may have left the files.
           // Nor is a deleted one, because `tenant delete --forget` counts first.
-          if (!counts->more && counts->sessions + counts->messages + counts->retained == 0 &&
+          if (!counts->more &&
+              counts->sessions + counts->messages + counts->retained + counts->stream_messages +
+                      counts->receipts ==
+                  0 &&
               !is_tenant_deleted(order->selection.tenant, node)) {
             const Status known = check_tenant_may_exist(order->selection.tenant, node);
             if (!known) return done(admin::Refused{known.error().message});
           }
-          done(admin::Deleted{order->selection.tenant, order->dry_run, counts->sessions,
-                              counts->messages, counts->retained, counts->more});
+          done(answer_to(*order, *counts));
         });
   }
   if (const auto* raise = command.get_if<admin::RaiseLevel>()) {

@@ -40,6 +40,12 @@ class StoreEnvironment final : public stores::Node {
     }
     return node_.level;
   }
+  std::uint64_t merge_rewritten(std::uint64_t number) override {
+    node_.rewritten[static_cast<std::size_t>(kind_)] = number;
+    for (const StoreKind kind : kStoreKinds)
+      number = std::min<std::uint64_t>(number, node_.rewritten[static_cast<std::size_t>(kind)]);
+    return number;
+  }
   dispatch::NodeReceivers& receivers() override { return node_.receivers; }
   void publish_ended(const std::map<NodeId, EpochNumber>& ended) override {
     node_.ended_epochs.publish(std::make_shared<const std::map<NodeId, EpochNumber>>(ended));

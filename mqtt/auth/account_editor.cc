@@ -10,6 +10,7 @@
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
+#include "mqtt/auth/token_uses.h"
 #include "mqtt/records/state.h"
 #include "mqtt/tenant/share.h"
 
@@ -39,6 +40,17 @@ std::string limits_key(const std::string& tenant) {
                          config::DefinitionId{config::DefinitionKind::tenant, {}, tenant}.path());
 }
 
+/// `text` must outlive the user.
+void give_credential(StoredUser& user, const UserEdit& edit, std::string_view text) {
+  // While there is an old one, the present one has never been used: the device still has the old.
+  if (user.old_until_ms <= edit.now_ms) user.old = user.credential();
+  user.old_until_ms = edit.now_ms + std::uint64_t{1000} * edit.keep_old_s;
+  if (edit.keep_old_s == 0 || user.old.text().empty() || user.old.text() == text) user.end_old();
+  user.hash = edit.hash ? text : "";
+  user.digest = edit.secret ? text : "";
+  user.fingerprint = edit.hash || edit.secret ? "" : text;
+}
+
 Result<UserEdit> parse_user_json(std::string_view line) {
   const Json object = parse_json(line);
   std::size_t known = 0;
@@ -51,14 +63,17 @@ Result<UserEdit> parse_user_json(std::string_view line) {
   UserEdit edit{.login = text("name").value_or(""),
                 .hash = text("hash"),
                 .roles = text("roles"),
-                .client_id = text("client_id")};
+                .client_id = text("client_id"),
+                .certificate = text("certificate"),
+                .access_token = text("access_token")};
   if (const json_t* disabled = member_of(object.get(), "disabled"); json_is_boolean(disabled)) {
     edit.disabled = json_is_true(disabled);
     ++known;
   }
   if (!edit.login.empty() && known == json_object_size(object.get())) return edit;
   return Error{
-      "a JSON object has the text \"name\", and may have the texts \"hash\", \"roles\" and "
+      "a JSON object has the text \"name\", and may have the texts \"hash\", "
+      "\"certificate\", \"access_token\", \"roles\" and "
       "\"client_id\", and \"disabled\": true or false"};
 }
 
@@ -86,10 +101,11 @@ Status AccountEditor::erase(const std::string& key, const char* kind, std::strin
   return {};
 }
 
-Status AccountEditor::needs_level_2(std::string_view feature) const {
-  if (level_ >= 2) return {};
-  return Error{std::string(feature) +
-               " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
+Status AccountEditor::needs_level(std::uint32_t level, std::string_view feature) const {
+  if (level_ >= level) return {};
+  const std::string words = "level " + std::to_string(level);
+  return Error{std::string(feature) + " needs " + words +
+               "; when all nodes are upgraded, run `skald ctl " + words + "`"};
 }
 
 /// A tenant's token may add users or bans while its tenant holds less than four times what is still
@@ -152,6 +168,43 @@ Error AccountEditor::no_such_user(const std::string& login) const {
           : "does not exist");
 }
 
+/// Checks the edit's new credential for the user of this key, and returns its Credential::text().
+Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std::string& key) {
+  constexpr std::size_t kLeastAccessToken =
+      16;  // it has no slow hash, and no name to limit failures by
+  const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
+  if (edit.credentials() > 1)
+    return wrong("can have only one of password, generated secret, certificate and access token");
+  if (edit.certificate || edit.access_token || edit.keep_old_s != 0) {
+    if (Status fits = needs_level(kCredentialLevel, "a certificate, an access token or --keep-old");
+        !fits)
+      return fits.error();
+  }
+  if (edit.secret) return digest_of(*edit.secret);
+  if (edit.access_token && edit.access_token->size() < kLeastAccessToken)
+    return wrong("has an access token of less than 16 characters, which could be guessed");
+  if (edit.certificate || edit.access_token) {
+    const Result<std::string> print = edit.certificate
+                                          ? fingerprint_of_certificate(*edit.certificate)
+                                          : fingerprint_of_access_token(*edit.access_token);
+    if (!print) return wrong("is refused: " + print.error().message);
+    const std::string_view owner = table_.find(records::key_of(Kind::fingerprint, *print));
+    if (users_set_.insert(*print).second && (owner.empty() || owner == key.substr(1))) return print;
+    return wrong("has the certificate or access token of " + (owner.empty() || !only_tenant_.empty()
+                                                                  ? "another user"
+                                                                  : config::escaped(owner)));
+  }
+  if (!edit.hash || edit.hash->empty()) return std::string();
+  const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
+  if (!parsed) return wrong("is refused: " + parsed.error().message);
+  if (Status fits = needs_level(parsed->level(), "this kind of password hash"); !fits)
+    return fits.error();
+  // All tenants share the threads that verify passwords.
+  if (!only_tenant_.empty() && parsed->is_costly())
+    return wrong("has a hash that is too slow for a tenant's token to set");
+  return parsed->text();
+}
+
 Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const Result<Identity> who = identity_of(edit.login);
   if (!who) return who.error();
@@ -164,26 +217,15 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
   if (before && exists == Exists::no) return wrong("exists already");
   if (!before && exists == Exists::yes) return no_such_user(edit.login);
-  if (edit.hash && edit.secret) return wrong("cannot have both a password and a generated secret");
-
-  std::string hash;
-  if (edit.hash && !edit.hash->empty()) {
-    const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
-    if (!parsed) return wrong("is refused: " + parsed.error().message);
-    if (parsed->level() > level_) return needs_level_2("this kind of password hash");
-    // All tenants share the threads that verify passwords.
-    if (!only_tenant_.empty() && parsed->is_costly())
-      return wrong("has a hash that is too slow for a tenant's token to set");
-    hash = parsed->text();
-  }
-  const std::string digest = edit.secret ? digest_of(*edit.secret) : "";
+  const Result<std::string> credential = credential_in(edit, key);
+  if (!credential) return credential.error();
   StoredUser user = before.value_or(StoredUser{});
   if (const auto record = find_user(table_, who->tenant, who->user))
     user.deleted_ms = record->deleted_ms;
-  if (edit.hash || edit.secret) {
-    user.hash = hash;
-    user.digest = digest;
-  }
+  if (edit.credentials() > 0) give_credential(user, edit, *credential);
+  // A login pays for one slow hash only.
+  if (!user.hash.empty() && !user.old.hash.empty())
+    return wrong("cannot have two passwords; with --keep-old, let the new one be generated");
   if (edit.client_id) user.client_id = *edit.client_id;
   user.disabled = edit.disabled.value_or(user.disabled);
   if (Status given = edit.roles ? give_roles(user, *edit.roles) : Status(); !given) return given;
@@ -195,7 +237,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (const std::string listed = listed_user_key(who->tenant, who->user);
       table_.find(listed) == kHidStoredUser)
     replace(listed, std::string(kHadRules));
-  replace(key, user.encode(level_));
+  replace_user(table_, key, user.encode(level_), changes_);
   return {};
 }
 
@@ -215,7 +257,7 @@ Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
       return about("role", role, "cannot be combined with others");
     if (role == kRoleNone || !table_.find(records::key_of(Kind::role, role)).empty()) continue;
     if (role != kRoleAll) return about("role", role, "does not exist; `role set` makes it");
-    if (Status fits = needs_level_2("the role all"); !fits) return fits;
+    if (Status fits = needs_level(2, "the role all"); !fits) return fits;
   }
   user.roles = roles;
   return {};
@@ -227,13 +269,15 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
   const std::string key = stored_user_key(who->tenant, who->user);
   if (forgets) {
     const bool was_listed = erase(listed_user_key(who->tenant, who->user), "user", login).ok();
-    const Status erased = erase(key, "user", login);
-    return was_listed ? Status() : erased;
+    if (table_.find(key).empty())
+      return was_listed ? Status() : about("user", login, "does not exist");
+    replace_user(table_, key, "", changes_);
+    return {};
   }
   // A user that has left the files is refused without a record so far.
   const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
   if (!was_of_files && !users_.stored_user(who->tenant, who->user)) return no_such_user(login);
-  changes_.push_back({key, StoredUser::deleted(now_ms).encode(level_)});
+  replace_user(table_, key, StoredUser::deleted(now_ms).encode(level_), changes_);
   return {};
 }
 
@@ -254,7 +298,7 @@ Status AccountEditor::set_role(const std::string& name, const std::string& rules
   if (Status sound = check_role(name, rules); !sound) return sound;
   const auto parsed = parse_role(rules);
   if (std::ranges::any_of(*parsed, has_level_2_syntax)) {
-    if (Status fits = needs_level_2("a rule with ${...}, client-id, a group or a queue"); !fits)
+    if (Status fits = needs_level(2, "a rule with ${...}, client-id, a group or a queue"); !fits)
       return fits;
   }
   changes_.push_back({records::key_of(Kind::role, name), rules});
@@ -302,7 +346,7 @@ Status AccountEditor::add_tenant(const std::string& name) {
   const std::string key = records::key_of(Kind::tenant, name);
   const std::string_view state = table_.find(key);
   if (awaits_purge(state)) {
-    if (Status level = needs_level_2("purging a deleted tenant, so that it can be added again,");
+    if (Status level = needs_level(2, "purging a deleted tenant, so that it can be added again,");
         !level)
       return level;
     return about("tenant", name,
@@ -331,7 +375,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   const std::string key = records::key_of(Kind::tenant, name);
   if (table_.find(key).empty() || (is_deleted_tenant(table_.find(key)) && !forgets))
     return about("tenant", name, "does not exist");
-  if (Status level = needs_level_2("forgetting a tenant"); forgets && !level) return level;
+  if (Status level = needs_level(2, "forgetting a tenant"); forgets && !level) return level;
   const auto names_it = [&name](const auto& tables) {
     return std::ranges::any_of(tables, [&name](const auto& one) { return one.tenant == name; });
   };
@@ -392,13 +436,19 @@ Status AccountEditor::check_token_name(const std::string& name) const {
 Status AccountEditor::set_token(const std::string& name, const std::string& role,
                                 const std::string& rest) {
   if (role != kTokenDisabled && std::ranges::count(config::kRoleNames, role) == 0) {
-    return Error{"a token's role is read, watch, operate, publish or disabled"};
+    return Error{"a token's role is read, watch, operate, publish, send or disabled"};
   }
   const auto token = role == kTokenDisabled ? restrictions_of(name, role + rest)
                                             : config::read_api_token(name + " " + role + rest);
   if (!token) return token.error();
+  if (token->role == config::Role::send || token->expires_s != 0) {
+    if (Status may =
+            needs_level(kCredentialLevel, "a stored token that expires or has the role send");
+        !may)
+      return may;
+  }
   if (role == config::name_of(config::Role::publish) || rest != " " + token->hash) {
-    if (Status may = needs_level_2("a stored token for one tenant or for publishing"); !may)
+    if (Status may = needs_level(2, "a stored token for one tenant or for publishing"); !may)
       return may;
   }
   replace(records::key_of(Kind::token, name), role + rest);
@@ -407,14 +457,16 @@ Status AccountEditor::set_token(const std::string& name, const std::string& role
 
 Status AccountEditor::add_token(const std::string& name, const std::string& role,
                                 const std::string& hash, const std::string& tenant,
-                                const std::string& topics) {
+                                const std::string& topics, const std::string& lasts,
+                                std::uint64_t wall_ms) {
   if (name.find(' ') != name.npos || !config::read_api_token(name + " read " + hash)) {
     return Error{"a token's name has up to 64 visible ASCII characters, and no spaces"};
   }
   if (Status free = check_token_name(name); !free) return free;
   if (!table_.find(records::key_of(Kind::token, name)).empty())
     return about("token", name, "exists already");
-  const Result<std::string> restrictions = config::restrictions_text(tenant, topics);
+  const Result<std::string> restrictions =
+      config::restrictions_text(tenant, topics, lasts, wall_ms);
   if (!restrictions) return restrictions.error();
   if (!tenant.empty()) {
     if (!is_tenant_active(tenant)) return about("tenant", tenant, "does not exist, or is disabled");
@@ -422,6 +474,7 @@ Status AccountEditor::add_token(const std::string& name, const std::string& role
     const std::string key = records::key_of(Kind::tenant, tenant);
     if (!table_.find(key).empty()) replace(key, std::string(kTenantEnabled));
   }
+  forget_token_use(table_, name, changes_);
   return set_token(name, role, " " + hash + *restrictions);
 }
 
@@ -437,6 +490,7 @@ Status AccountEditor::change_token(const std::string& name, const std::string& r
 Status AccountEditor::delete_token(const std::string& name) {
   if (name.find(' ') != std::string::npos) return about("token", name, "does not exist");
   if (Status free = check_token_name(name); !free) return free;
+  forget_token_use(table_, name, changes_);
   return erase(records::key_of(Kind::token, name), "token", name);
 }
 

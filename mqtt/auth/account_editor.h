@@ -30,10 +30,21 @@ struct UserEdit {
   std::optional<std::string> roles{};   ///< comma-separated; removing the last sets `none`
   std::optional<std::string> client_id{};
   std::optional<bool> disabled{};
+  std::optional<std::string> certificate{};  ///< see fingerprint_of_certificate()
+  std::optional<std::string> access_token{};
+  /// If not 0, the credential that is replaced becomes StoredUser::old, for so long after `now_ms`.
+  std::uint32_t keep_old_s = 0;
+  std::uint64_t now_ms = 0;  ///< node time
+
+  int credentials() const {
+    return hash.has_value() + secret.has_value() + certificate.has_value() +
+           access_token.has_value();
+  }
 };
 
 /// Parses a line of a bulk import: "NAME:HASH", or a JSON object with "name" and optionally "hash",
-/// "roles", "client_id" and "disabled". With `names_only`, a line that is not JSON is just a name.
+/// "certificate", "access_token", "roles", "client_id" and "disabled". With `names_only`, a line
+/// that is not JSON is just a name.
 Result<UserEdit> parse_user_line(std::string_view line, bool names_only);
 
 /// A token's record is its entry (config/api_token.h) without the name. A disabled token has this
@@ -76,9 +87,10 @@ class AccountEditor {
   /// Deletes the tenant and its limits, like delete_user(), and marks it for the cluster to purge
   /// (mqtt/stores/cleanups.h). Fails while the tenant has users.
   Status delete_tenant(const std::string& name, bool forgets = false);
-  /// `tenant` and `topics` restrict the token (config/api_token.h), and may be empty.
+  /// For the last four, see config::restrictions_text().
   Status add_token(const std::string& name, const std::string& role, const std::string& hash,
-                   const std::string& tenant, const std::string& topics);
+                   const std::string& tenant, const std::string& topics,
+                   const std::string& lasts = {}, std::uint64_t wall_ms = 0);
   /// Changes the role. The token keeps its restrictions.
   Status change_token(const std::string& name, const std::string& role);
   Status delete_token(const std::string& name);
@@ -100,10 +112,11 @@ class AccountEditor {
   Result<Identity> identity_of(const std::string& name) const;
   Error no_such_user(const std::string& login) const;
   Status check_share(records::Kind kind);
+  Result<std::string> credential_in(const UserEdit& edit, const std::string& key);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;
-  /// Fails at level 1, and names the command that raises it. `feature` begins the sentence.
-  Status needs_level_2(std::string_view feature) const;
+  /// Fails below that level, and names the command that raises it. `feature` begins the sentence.
+  Status needs_level(std::uint32_t level, std::string_view feature) const;
   Status check_token_name(const std::string& name) const;
   Status set_token(const std::string& name, const std::string& role, const std::string& rest);
   Status erase_tokens_of(const std::string& tenant);
@@ -119,7 +132,7 @@ class AccountEditor {
   records::Changes changes_;
   std::optional<std::size_t> held_;  // only_tenant_'s records, once check_share() has counted them
   bool has_disabled_ = false;
-  std::set<std::string> users_set_;  // keys of the users set so far, to detect duplicates
+  std::set<std::string> users_set_;  // users and fingerprints set so far, to detect duplicates
 };
 
 }  // namespace skald::auth

@@ -12,14 +12,18 @@ void examine_stored(const Directory& directory, const codec::Connect& connect, A
   if (!identity) return;
   const std::optional<StoredUser> user = directory.stored_user(identity->tenant, identity->user);
   if (!user) return;
-  if (user->has_secret(*connect.password)) {
+  Credential credential = user->credential();
+  if (user->old_until_ms != 0 && !credential.has_secret(*connect.password) &&
+      (user->old.has_secret(*connect.password) || !user->old.hash.empty()))
+    credential = user->old;
+  if (credential.has_secret(*connect.password)) {
     result.outcome = Admission::Outcome::admit;
-  } else if (Result<PasswordHash> hash = PasswordHash::parse(user->hash)) {
+  } else if (Result<PasswordHash> hash = PasswordHash::parse(credential.hash)) {
     result.password = std::move(*hash);
   } else {
     return;
   }
-  identity->credential = credential_of(*user);
+  identity->credential = credential_of(credential);
   result.identity = std::make_shared<const Identity>(std::move(*identity));
 }
 
@@ -28,6 +32,14 @@ void examine_stored(const Directory& directory, const codec::Connect& connect, A
 Admission examine(const Directory& directory, const codec::Connect& connect, const Origin& origin,
                   bool asked) {
   Admission result;
+  if (!origin.fingerprint.empty()) {
+    result.identity = directory.by_fingerprint(origin.fingerprint);
+    if (result.identity != nullptr) result.outcome = Admission::Outcome::admit;
+    result.why = certificate_in(origin.fingerprint).empty()
+                     ? "no user has this access token"
+                     : "no user has the certificate with this SHA-256";
+    return result;
+  }
   if (origin.certified_user || origin.anonymous == config::Anonymous::unrestricted) {
     result.identity =
         origin.certified_user

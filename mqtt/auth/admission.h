@@ -23,10 +23,12 @@ struct Admission {
   // For Outcome::verify: the user exists. If false, `password` is a decoy, and the login fails even
   // if it matches.
   bool known = false;
+  const char* why = "";  // for Outcome::refuse: a literal for the log
 };
 
 /// Decides how to authenticate a CONNECT. The first case that applies wins:
-/// * A certificate names the user, or the listener admits everybody: no password is checked.
+/// * A certificate or an access token names the user, or the listener admits everybody: no password
+///   is checked.
 /// * Tokens are configured and the password looks like one: the token is checked.
 /// * An HTTP login service is configured: it is asked. If it leaves the decision to Skald, call
 ///   this again with `asked` set.

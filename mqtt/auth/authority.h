@@ -31,6 +31,8 @@ struct Origin {
   /// The user named by the client's certificate; no password is needed then. An empty string means
   /// that the certificate names no user.
   std::optional<std::string> certified_user{};
+  /// If not empty, the client can only be the user with this StoredUser::fingerprint.
+  std::string fingerprint{};
 };
 
 /// The client id prefix of the node's internal clients, such as bridges. The prefix itself grants

@@ -50,9 +50,7 @@ Result<IdentityRef> make_identity(std::string_view login, std::string_view tenan
   return IdentityRef(std::make_shared<const Identity>(std::move(*identity)));
 }
 
-std::uint64_t credential_of(const StoredUser& user) {
-  return hash_of(user.hash.empty() ? user.digest : user.hash, 0);
-}
+std::uint64_t credential_of(const Credential& credential) { return hash_of(credential.text(), 0); }
 
 Result<DirectoryRef> Directory::make(DirectorySource source, const Directory* before) {
   const std::shared_ptr<Directory> made(new Directory(std::move(source)));
@@ -204,6 +202,23 @@ std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
   const bool counts = found && !found->is_deleted() && by_user(tenant, user) == nullptr &&
                       !has_left_files(tenant, user, true);
   return counts ? found : std::nullopt;
+}
+
+IdentityRef Directory::by_fingerprint(std::string_view fingerprint) const {
+  Claims claims =
+      claims_of_login(records_->find(records::key_of(records::Kind::fingerprint, fingerprint)));
+  const auto user = claims.tenant ? stored_user(*claims.tenant, claims.user) : std::nullopt;
+  if (!user || (user->fingerprint != fingerprint && user->old.fingerprint != fingerprint))
+    return nullptr;
+  return std::make_shared<const Identity>(
+      Identity{*claims.tenant, claims.user, credential_of({.fingerprint = fingerprint})});
+}
+
+std::optional<std::uint64_t> Directory::valid_until_ms(const Identity& identity) const {
+  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  if (!user || user->old_until_ms == 0 || credential_of(user->old) != identity.credential)
+    return std::nullopt;
+  return user->old_until_ms;
 }
 
 bool Directory::has_tenant(std::string_view tenant) const {
@@ -363,7 +378,10 @@ ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
   if (identity && has_null_acl && !has_rights_service()) {
     const Policy policy = policy_of(*identity);
     if (policy.by_default && std::ranges::any_of(policy.sets, &RuleSet::everything))
-      return {ReasonCode::not_authorized, nullptr, "the acl is null, and the user has no rules"};
+      return {ReasonCode::not_authorized, nullptr,
+              identity->credential == kByService
+                  ? "the acl is null, and the user has no rules; see [auth] http_null_is_absent"
+                  : "the acl is null, and the user has no rules"};
   }
   if (identity) return {ReasonCode::success, std::move(identity), "", answer.claims.lasts_ms};
   return {ReasonCode::not_authorized, nullptr,
@@ -384,7 +402,8 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
   const Account* account = by_user(identity.tenant, identity.user);
   if (account != nullptr) return account->identity->credential != identity.credential;
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
-  return !user || credential_of(*user) != identity.credential;
+  return !user ||
+         (credential_of(user->credential()) != identity.credential && !valid_until_ms(identity));
 }
 
 bool Directory::restricts() const {

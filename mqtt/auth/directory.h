@@ -68,8 +68,9 @@ struct DirectorySource {
   bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
   // The rules for checking tokens. If null, tokens are treated as ordinary passwords.
   TokenRulesRef tokens{};
-  bool login_service = false;   // an HTTP service is configured to check logins
-  bool rights_service = false;  // an HTTP service is configured to check topic permissions
+  TokenRulesRef operator_tokens{};  // the same for operator_logins.h
+  bool login_service = false;       // an HTTP service is configured to check logins
+  bool rights_service = false;      // an HTTP service is configured to check topic permissions
   DefaultRoles default_roles{};
   std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
   // The version of this set of users and rules. Rights that were compiled for a different version
@@ -100,6 +101,10 @@ class Directory {
   /// Finds a user that was added at run time. Returns nothing if there is no such user. A user of
   /// the same name in a file takes precedence, and hides the stored user.
   std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
+  /// The identity of the stored user that has this StoredUser::fingerprint; null if there is none.
+  IdentityRef by_fingerprint(std::string_view fingerprint) const;
+  /// If the identity has logged in by its user's old credential: StoredUser::old_until_ms.
+  std::optional<std::uint64_t> valid_until_ms(const Identity& identity) const;
   /// True if an operator has deleted the user or its tenant, and has not added it again (P11).
   bool is_deleted(std::string_view tenant, std::string_view user) const;
   /// True if an operator has disabled or deleted the user or its tenant.
@@ -158,6 +163,7 @@ class Directory {
   /// not `ignore`.
   ConnectVerdict verdict_on(const LoginAnswer& answer) const;
   const TokenRulesRef& tokens() const { return files_->source.tokens; }
+  const TokenRulesRef& operator_tokens() const { return files_->source.operator_tokens; }
   bool has_login_service() const { return files_->source.login_service; }
   bool has_rights_service() const { return files_->source.rights_service; }
   /// True if tokens or an HTTP login service are configured. These can introduce users of any
@@ -240,6 +246,6 @@ Result<IdentityRef> make_identity(std::string_view login, std::string_view tenan
                                   const PasswordHash& password);
 
 /// Returns the Identity::credential of a stored user, which changes with its password or secret.
-std::uint64_t credential_of(const StoredUser& user);
+std::uint64_t credential_of(const Credential& credential);
 
 }  // namespace skald::auth

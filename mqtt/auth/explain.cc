@@ -27,9 +27,17 @@ std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
          " allows it to " + action;
 }
 
+/// The StoredUser::credential() of the user; empty if it is not stored.
+Credential stored_credential(const Directory& users, std::string_view tenant,
+                             std::string_view user) {
+  return users.stored_user(tenant, user).value_or(StoredUser{}).credential();
+}
+
 IdentityRef identity_by(const Directory& users, const std::string& login, std::string_view by) {
   Claims claims = claims_of_login(login);
-  if (by != "password") {
+  const Credential own =
+      stored_credential(users, claims.tenant.value_or(std::string(kDefaultTenant)), claims.user);
+  if (by != "password" && by != own.kind()) {
     claims.credential = by == "certificate" ? kByCertificate
                         : by == "token"     ? kByToken
                                             : kByService;
@@ -70,8 +78,13 @@ Result<IdentityRef> supposed_identity(const Directory& users,
                      ? "there is no such user; - stands for an anonymous client"
                      : "this user cannot log in that way: password, certificate, token or service"};
   }
+  const std::string_view print =
+      stored_credential(users, identity->tenant, identity->user).fingerprint;
   auto listener = std::ranges::find_if(listeners, [&](const config::Listener& one) {
     if (port != 0) return one.port == port;
+    if (identity->credential == 0 && !print.empty())
+      return certificate_in(print).empty() ? one.access_tokens
+                                           : one.user_from == config::UserFrom::fingerprint;
     return one.anonymous != config::Anonymous::unrestricted &&
            (one.user_from != config::UserFrom::connect) == (identity->credential == kByCertificate);
   });
@@ -99,6 +112,10 @@ std::string login_words(const Directory& users, const Identity& identity) {
   if (identity.user.empty()) return "as an anonymous client";
   const bool is_listed = users.by_user(identity.tenant, identity.user) != nullptr ||
                          find_user(*users.records(), identity.tenant, identity.user);
+  const Credential own = stored_credential(users, identity.tenant, identity.user);
+  if (!own.fingerprint.empty() &&
+      (identity.credential == 0 || identity.credential == credential_of(own)))
+    return std::string("by ") + own.kind();
   const std::string by = identity.credential == kByCertificate ? "by certificate"
                          : identity.credential == kByToken     ? "by token"
                          : identity.credential == kByService   ? "by service"
@@ -113,6 +130,9 @@ std::vector<std::string> rule_warnings(std::string_view text) {
   for (std::size_t i = 0; i < std::min(sets.size(), kSetsMax); ++i) {
     for (const auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
       for (const Rule& rule : sets[i].*list) {
+        if (rule.filter.find('*') != std::string::npos)
+          lines.insert("the * in " + rule.filter +
+                       " is no wildcard; write + for one level, or # for the rest");
         const auto hides = [&](const RuleSet& earlier) {
           return std::ranges::any_of(earlier.*list, [&](const Rule& one) {
             // A denial of several actions after an exception for one of them is meant so.

@@ -36,4 +36,12 @@ inline std::string_view text_of(const json_t* value) {
   return {json_string_value(value), json_string_length(value)};
 }
 
+/// True if `value` is this text, or an array that has it.
+inline bool has_text(const json_t* value, std::string_view wanted) {
+  for (std::size_t i = 0; i < json_array_size(value); ++i) {
+    if (text_of(json_array_get(value, i)) == wanted) return true;
+  }
+  return json_is_string(value) && text_of(value) == wanted;
+}
+
 }  // namespace skald::auth

@@ -1,6 +1,7 @@
 #include "mqtt/auth/listed_names.h"
 
 #include "mqtt/auth/account_editor.h"
+#include "mqtt/auth/token_uses.h"
 
 namespace skald::auth {
 namespace {
@@ -32,8 +33,10 @@ void list_tokens(const records::Table& table, const std::vector<std::string>& en
 void end_tokens_of(const records::Table& table, const std::string& tenant,
                    records::Changes& changes) {
   for (const auto& [name, record] : table.all(records::Kind::token)) {
-    if (const auto token = restrictions_of(name, record); token && token->tenant == tenant)
+    if (const auto token = restrictions_of(name, record); token && token->tenant == tenant) {
       changes.push_back({records::key_of(records::Kind::token, name), "", record});
+      forget_token_use(table, name, changes);
+    }
   }
   table.scan(listed_token_key(tenant + "/"), {}, [&changes](std::string_view name, auto) {
     changes.push_back({records::key_of(records::Kind::listed, name), kTokenRevoked});

@@ -42,21 +42,15 @@ class Loader {
     source.access_list = std::move(*list);
   }
 
-  void tokens(const config::AuthOptions& auth) {
-    if (auth.token_file.empty() && auth.token_jwks_url.empty()) return;
-    KeySet keys;
-    if (!auth.token_file.empty()) {
-      const Result<std::string> text = read_(auth.token_file);
-      if (!text) return fail("[auth] token_file", text.error().message);
-      Result<KeySet> read = KeySet::of_file(*text);
-      if (!read) return fail("[auth] token_file", auth.token_file + ": " + read.error().message);
-      keys = std::move(*read);
-    }
-    source.tokens = std::make_shared<const TokenRules>(
-        std::move(keys), TokenRules::Options{.issuer = auth.token_issuer,
-                                             .audience = auth.token_audience,
-                                             .user_claim = auth.token_user,
-                                             .tenant_claim = auth.token_tenant});
+  void tokens(const config::AuthOptions& auth, const config::AdminOptions& admin) {
+    if (!auth.token_file.empty() || !auth.token_jwks_url.empty())
+      source.tokens =
+          token_rules("[auth] token_file", auth.token_file,
+                      {auth.token_issuer, auth.token_audience, auth.token_user, auth.token_tenant});
+    if (!admin.login_issuer.empty())
+      source.operator_tokens = token_rules(
+          "[admin] login_key_file", admin.login_key_file,
+          {admin.login_issuer, admin.login_audience, admin.login_user, admin.login_tenant});
   }
 
   const std::string& errors() const { return errors_; }
@@ -69,6 +63,17 @@ class Loader {
 
   void lines(const std::string& text) { errors_.append(errors_.empty() ? "" : "\n").append(text); }
   void fail(const std::string& place, const std::string& what) { lines(place + ": " + what); }
+
+  TokenRulesRef token_rules(const char* key, const std::string& file, TokenRules::Options options) {
+    Result<KeySet> keys = KeySet();
+    if (!file.empty()) {
+      const Result<std::string> text = read_(file);
+      keys = text ? KeySet::of_file(*text) : text.error();
+      if (!keys) fail(key, (text ? file + ": " : "") + keys.error().message);
+    }
+    return keys ? std::make_shared<const TokenRules>(std::move(*keys), std::move(options))
+                : nullptr;
+  }
 
   void add(const config::UserOptions& user) {
     const std::string place = user.place.text + ": [[user]] ";
@@ -119,9 +124,11 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
                                     const Directory* before) {
   Loader loader(read);
   loader.source.allow_anonymous = options.mqtt.allow_anonymous;
-  loader.source.certified_users = std::any_of(
-      options.listeners.begin(), options.listeners.end(),
-      [](const auto& listener) { return listener.user_from != config::UserFrom::connect; });
+  loader.source.certified_users =
+      std::any_of(options.listeners.begin(), options.listeners.end(), [](const auto& listener) {
+        return listener.user_from != config::UserFrom::connect &&
+               listener.user_from != config::UserFrom::fingerprint;
+      });
   loader.source.anonymous_listeners = std::any_of(
       options.listeners.begin(), options.listeners.end(),
       [](const auto& listener) { return listener.anonymous != config::Anonymous::standard; });
@@ -137,7 +144,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.tenants(options);
   loader.password_file(options.auth.password_file);
   loader.acl_file(options.auth.acl_file);
-  loader.tokens(options.auth);
+  loader.tokens(options.auth, options.admin);
   if (!loader.errors().empty()) return Error{loader.errors()};
   return Directory::make(std::move(loader.source), before);
 }

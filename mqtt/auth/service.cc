@@ -63,7 +63,7 @@ std::string rights_question(const Identity& identity, std::string_view client_id
 }
 
 LoginAnswer read_login_answer(long status, std::string_view body, const std::string& user,
-                              std::uint64_t now_ms) {
+                              std::uint64_t now_ms, bool null_is_absent) {
   const Json answer = parse_json(body);
   const ServiceResult result = result_of(status, answer.get());
   if (result == ServiceResult::failed) {
@@ -73,7 +73,14 @@ LoginAnswer read_login_answer(long status, std::string_view body, const std::str
   if (result != ServiceResult::allow) {
     return {result, "refused by the HTTP service", codec::ReasonCode::bad_user_name_or_password};
   }
-  const json_t* attributes = json_object_get(answer.get(), "client_attrs");
+  const auto claim = [&](const char* name) -> const json_t* {
+    return null_is_absent ? member_of(answer.get(), name) : json_object_get(answer.get(), name);
+  };
+  const json_t* attributes = claim("client_attrs");
+  if (json_is_null(attributes))
+    return {ServiceResult::deny, "client_attrs is null; see [auth] http_null_is_absent"};
+  if (json_is_null(claim("expire_at")))
+    return {ServiceResult::deny, "expire_at is null; see [auth] http_null_is_absent"};
   if (attributes != nullptr && !json_is_object(attributes)) {
     return {ServiceResult::deny, "client_attrs from the HTTP service is not an object"};
   }
@@ -81,8 +88,8 @@ LoginAnswer read_login_answer(long status, std::string_view body, const std::str
   return read_claims(
       {.credential = kByService, .user = user, .rules = is_superuser ? all_rights() : nullptr},
       {.tenant = json_object_get(attributes, "tenant"),
-       .acl = is_superuser ? nullptr : json_object_get(answer.get(), "acl"),
-       .end = json_object_get(answer.get(), "expire_at")},
+       .acl = is_superuser ? nullptr : claim("acl"),
+       .end = claim("expire_at")},
       now_ms);
 }
 

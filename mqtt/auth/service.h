@@ -21,9 +21,10 @@ std::string rights_question(const Identity& identity, std::string_view client_id
                             std::string_view address, const TopicUse& use);
 
 /// Parses the service's response to a login request. `status` is the HTTP status, or 0 if no answer
-/// came. `user` is the user name that the client sent, if any. `now_ms` is wall-clock time.
+/// came. `user` is the user name that the client sent, if any. `now_ms` is wall-clock time. For
+/// `null_is_absent`, see `[auth] http_null_is_absent`.
 LoginAnswer read_login_answer(long status, std::string_view body, const std::string& user,
-                              std::uint64_t now_ms);
+                              std::uint64_t now_ms, bool null_is_absent = false);
 ServiceResult read_rights_answer(long status, std::string_view body);
 
 }  // namespace skald::auth

@@ -10,9 +10,29 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/records/table.h"
+#include "mqtt/records/command.h"
 
 namespace skald::auth {
+
+/// The level for fingerprints, old credentials, and tokens that expire or have the role `send`.
+inline constexpr std::uint32_t kCredentialLevel = 3;
+
+/// The means by which a stored user logs in. At most one field is set; see StoredUser.
+struct Credential {
+  std::string_view hash{};
+  std::string_view digest{};
+  std::string_view fingerprint{};
+
+  /// The field that is set.
+  std::string_view text() const {
+    return !hash.empty() ? hash : !digest.empty() ? digest : fingerprint;
+  }
+  /// For operators: "password", "secret", "certificate", "access token" or "none".
+  const char* kind() const;
+  /// True if `secret` is the generated secret. The digests are compared in constant time.
+  bool has_secret(std::string_view secret) const;
+  void fields(auto& f) { f(hash, digest, fingerprint); }
+};
 
 /// The text fields are views, usually into a records::Table.
 struct StoredUser {
@@ -24,6 +44,18 @@ struct StoredUser {
   /// Node time at which a user of this name was last deleted; 0: never. Delayed messages from
   /// before it are not this user's.
   std::uint64_t deleted_ms = 0;
+  /// Of a certificate or an access token, which come without a user name. A record of
+  /// records::Kind::fingerprint leads from it to "tenant/user".
+  std::string_view fingerprint{};
+  /// Valid beside the present credential until that is used, or until this node time.
+  Credential old{};
+  std::uint64_t old_until_ms = 0;
+
+  Credential credential() const { return {hash, digest, fingerprint}; }
+  void end_old() {
+    old = {};
+    old_until_ms = 0;
+  }
 
   /// The record that a deleted user leaves (P11). To 1.0.0 it is a disabled user without a password
   /// and with a role that cannot exist, so it needs no new level.
@@ -34,11 +66,9 @@ struct StoredUser {
   /// A record that cannot be read gives a user that is disabled.
   static StoredUser decode(std::string_view value);
   std::string encode(std::uint32_t level) const;
-  /// True if `secret` is the user's generated secret. The digests are compared in constant time.
-  bool has_secret(std::string_view secret) const;
   void fields(auto& f) {
     f(disabled, hash, digest, roles, client_id);
-    if (f.since(3)) f(deleted_ms);
+    if (f.since(3)) f(deleted_ms, fingerprint, old, old_until_ms);
   }
 };
 
@@ -46,6 +76,17 @@ std::string stored_user_key(std::string_view tenant, std::string_view user);
 /// Also finds the record of a deleted user.
 std::optional<StoredUser> find_user(const records::Table& table, std::string_view tenant,
                                     std::string_view user);
+/// Appends the changes that give the user of this key a new record, or none if that is empty, and
+/// keep the records of fingerprints in step. They fail if another command comes first.
+void replace_user(const records::Table& table, const std::string& key, std::string record,
+                  records::Changes& changes);
+
+/// StoredUser::fingerprint for a certificate in PEM, or for its SHA-256 in hexadecimal.
+Result<std::string> fingerprint_of_certificate(std::string_view text);
+std::string fingerprint_of_access_token(std::string_view token);
+/// The SHA-256 in hexadecimal, if the fingerprint is that of a certificate.
+std::string_view certificate_in(std::string_view fingerprint);
+
 /// Returns the SHA-256 of a generated secret. Such a secret is random and long, so it needs neither
 /// a salt nor a slow hash.
 std::string digest_of(std::string_view secret);

@@ -14,14 +14,6 @@ constexpr std::uint64_t kSkewMs = 60'000;
 
 LoginAnswer refused(const char* why) { return {ServiceResult::deny, why}; }
 
-bool names_audience(const json_t* audience, std::string_view wanted) {
-  if (json_is_string(audience)) return text_of(audience) == wanted;
-  for (std::size_t i = 0; i < json_array_size(audience); ++i) {
-    if (text_of(json_array_get(audience, i)) == wanted) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 bool TokenRules::looks_like_token(std::string_view password) {
@@ -29,12 +21,16 @@ bool TokenRules::looks_like_token(std::string_view password) {
   return password.starts_with("eyJ") && std::count(password.begin(), password.end(), '.') == 2;
 }
 
-std::string TokenRules::claimed_tenant(std::string_view token) const {
+std::string TokenRules::claims_in(std::string_view token) {
   token.remove_prefix(token.find('.') + 1);
   std::string payload(token.substr(0, token.find('.')));
   std::ranges::replace(payload, '-', '+');
   std::ranges::replace(payload, '_', '/');
-  const Json json = parse_json(from_base64(payload).value_or(""));
+  return from_base64(payload).value_or("");
+}
+
+std::string TokenRules::claimed_tenant(std::string_view token) const {
+  const Json json = parse_json(claims_in(token));
   return std::string(text_of(member_of(json.get(), options_.tenant_claim.c_str())));
 }
 
@@ -61,7 +57,7 @@ LoginAnswer TokenRules::read(std::string_view payload, std::uint64_t now_ms) con
   if (!options_.issuer.empty() && text_of(claim("iss")) != options_.issuer) {
     return refused("the token is from another issuer");
   }
-  if (!options_.audience.empty() && !names_audience(claim("aud"), options_.audience)) {
+  if (!options_.audience.empty() && !has_text(claim("aud"), options_.audience)) {
     return refused("the token is for another audience");
   }
   const std::string user(text_of(claim(options_.user_claim)));

@@ -29,6 +29,8 @@ class TokenRules {
 
   /// True if a password is probably meant as a token.
   static bool looks_like_token(std::string_view password);
+  /// The JSON text of the token's claims, *unverified*.
+  static std::string claims_in(std::string_view token);
   /// The tenant that the token names, *unverified*; empty if it names none. Any thread may call it.
   std::string claimed_tenant(std::string_view token) const;
   /// Verifies the token and reads its claims. The result is `ignore` if the token's key is neither

@@ -111,6 +111,7 @@ void Broker::tick(std::uint64_t now_us) {
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.tick_traces();
   loop_.tick_route_requests();
+  loop_.authority.tick();
   loop_.rights.tick();
   subscriptions_.tick();
   inbox_.tick(now_us);
@@ -122,6 +123,7 @@ void Broker::tick(std::uint64_t now_us) {
   due_.tick();
   appends_.tick();
   receipts_.tick();
+  fleet_commands_.tick();
   histories_.tick();
   sources_.tick();
   attachments_.tick();
@@ -139,7 +141,8 @@ void Broker::tick(std::uint64_t now_us) {
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
   return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() ||
-         inbox_.size() > 0 || !histories_.empty() || !receipts_.empty() || loop_.is_traced();
+         inbox_.size() > 0 || !histories_.empty() || !receipts_.empty() ||
+         !fleet_commands_.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
@@ -236,7 +239,8 @@ void Broker::take_records() {
   // Recheck the connected clients after any change other than adding users. If clients can log in
   // without being listed (by certificate, token or HTTP service), always recheck: a client may
   // already be connected under the name of a new user.
-  review_due_ |= before.admits_unlisted() ||
+  review_due_ |= (before.admits_unlisted() &&
+                  records::version_of(*table) != records::version_of(*before.records())) ||
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
   declared_.follow_sinks();
@@ -262,6 +266,7 @@ void Broker::review_clients() {
       connection->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
       continue;
     }
+    connection->review_expiry();
     connection->session().set_restricted(loop_.rights.restricts(*connection));
     sources_.review(*connection);
   }

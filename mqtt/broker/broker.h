@@ -24,6 +24,7 @@
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/definitions/file_edits.h"
+#include "mqtt/broker/direct/fleet_commands.h"
 #include "mqtt/broker/direct/receipt_calls.h"
 #include "mqtt/broker/idle_mode.h"
 #include "mqtt/broker/loop_state.h"
@@ -176,6 +177,7 @@ class Broker final : public ConnectionHost {
   DeclaredQueues& declared_queues() { return declared_; }
   DeclaredStreams& declared_streams() { return streams_; }
   ReceiptCalls& receipts() { return receipts_; }
+  FleetCommands& fleet_commands() { return fleet_commands_; }
   JournalCalls& journal() { return journal_; }
   /// Publishes the start or end of a problem. Requires: the node has its serve lease.
   void announce(std::string_view tenant, std::string_view topic, std::string_view payload);
@@ -251,6 +253,7 @@ class Broker final : public ConnectionHost {
   Attachments attachments_;
   DirectMessages direct_{loop_, inbox_};
   ReceiptCalls receipts_{loop_, inbox_};
+  FleetCommands fleet_commands_{loop_, receipts_};
   QueueCalls queues_{loop_, inbox_};
   Consumers consumers_{loop_, queues_, departures_};
   PersistentSessions sessions_;

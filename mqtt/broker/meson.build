@@ -15,7 +15,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'queues/due_messages.cc', 'queues/declarations.cc', 'streams/declared_streams.cc',
   'streams/histories.cc', 'streams/restored_streams.cc', 'streams/stream_fetches.cc',
   'streams/stream_reader.cc', 'streams/stream_readers.cc',
-  'direct/direct_messages.cc', 'direct/receipt_calls.cc',
+  'direct/direct_messages.cc', 'direct/receipt_calls.cc', 'direct/fleet_commands.cc',
   'sessions/persistent_sessions.cc', 'sessions/read_ahead.cc', 'sessions/restored_sessions.cc',
   'subscriptions/retained_feeds.cc', 'subscriptions/retained_order.cc',
   'subscriptions/retained_cache.cc',

@@ -170,6 +170,52 @@ bool StateMachine::has_intents(const std::string& tenant) const {
   return false;
 }
 
+void StateMachine::run(Work& work, const Erase& erase) {
+  const Found found = find(erase.name);
+  if (found.result != Result::done) return refuse(work, found.result);
+  if (work.context.level < queue::kErasureLevel || !has_numbers(work))
+    return refuse(work, Result::invalid);
+  if (const auto* blank = std::get_if<queue::Blank>(&erase.what)) {
+    return step_queues(work, [&](queue::Step& step) {
+      queues_.blank(step, found.key, *blank);
+      streams_.blank(step, found.key, *blank);
+    });
+  }
+  if (const auto* receipt = std::get_if<Erase::OfReceipt>(&erase.what))
+    return receipts_.erase_one(work.applied.writes, found.key, receipt->number);
+  if (found.session == nullptr) return;
+  Session& session = *found.session;
+  if (const auto* message = std::get_if<Erase::OfMessage>(&erase.what))
+    return erase_queued(work, session, *message);
+  const auto* const whole = std::get_if<Erase::OfSession>(&erase.what);
+  if (whole != nullptr ? whole->birth != session.birth
+                       : std::get<Erase::OfWill>(erase.what).incarnation != session.incarnation)
+    return;
+  session.will = {};
+  session.will_delay_s = 0;
+  if (whole != nullptr || (!session.online() && session.inbox == nullptr))
+    return discard(work, session);
+  if (!session.online()) table_.set_deadlines(session, 0, session.inbox->end_due_us);
+  put_session(work, session);
+}
+
+/// A client that was sent a message of QoS 2 keeps its packet id until PUBREL, and would take the
+/// next message with that id for a repeat [MQTT-4.3.3-10]. So that flow must go on to its end.
+void StateMachine::erase_queued(Work& work, Session& session, const Erase::OfMessage& message) {
+  if (session.birth != message.birth || session.inbox == nullptr) return;
+  const Traffic& traffic = session.inbox->traffic();
+  if (!traffic.messages.contains(message.seq) || (message.is_qos2 && session.online())) return;
+  // After a crash, all messages count as sent. But no two open ones have the same id.
+  const Seq oldest = std::min(traffic.messages.begin()->first,
+                              traffic.received.empty() ? message.seq : *traffic.received.begin());
+  const bool may_have_it = may_be_sent(session, message.seq);
+  drop_message(work, session, message.seq,
+               may_have_it ? Receipt::Outcome::in_doubt : Receipt::Outcome::cancelled);
+  if (!message.is_qos2 || !may_have_it || message.seq - oldest >= UINT16_MAX) return;
+  session.inbox->edit_traffic().received.insert(message.seq);
+  work.put(received_key(session.key(), message.seq), received_value());
+}
+
 void StateMachine::run(Work& work, const LimitExpiry& limit) {
   if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
   Session* session = find(limit.name).session;

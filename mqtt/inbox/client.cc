@@ -63,6 +63,7 @@ std::size_t weight_of(const Operation& operation) {
         if constexpr (requires { one.operation; }) bytes += weight_of(one.operation);
         if constexpr (requires { one.message; }) bytes += one.message->size_bytes();
         if constexpr (requires { one.id.size(); }) bytes += one.id.size();
+        if constexpr (requires { one.response_topic; }) bytes += one.response_topic.size();
         if constexpr (requires { one.answer; })
           bytes += one.answer ? one.answer->payload.size() : 0;
         if constexpr (requires { one.details; }) bytes += one.details.size();

@@ -21,7 +21,7 @@ bool StateMachine::may_be_sent(const Session& session, Seq seq) {
 void StateMachine::put_receipt(Work& work, std::string_view prefix, Receipt receipt) {
   receipt.changed_ms = work.context.stamp_us / 1000;
   work.put(receipt_key(prefix, receipt_number(receipt.id)),
-           kReceiptFormat.encode(kNoLevel, receipt));
+           kReceiptFormat.encode(work.context.level, receipt));
   receipts_.keep(prefix, usage_of(name_of(prefix).tenant), std::move(receipt));
 }
 
@@ -46,7 +46,7 @@ void StateMachine::answer_with(Work& work, const Found& found, ReceiptAnswer ans
     if (is_queued && may_be_sent(*found.session, one.seq))
       one.outcome = Receipt::Outcome::in_flight;
   }
-  work.list(Result::done).answer = kReceiptFormat.encode(kNoLevel, answer);
+  work.list(Result::done).answer = kReceiptFormat.encode(work.context.level, answer);
 }
 
 void StateMachine::run(Work& work, const SendDirect& send) {
@@ -64,6 +64,16 @@ void StateMachine::run(Work& work, const SendDirect& send) {
       known != nullptr && !known->is_untaken() && SKALD_GUARD(Guard::kIdSendsOnce);
   ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated
                                    : send_direct(work, found, send)};
+  if (send.is_for_many && answer.result > ReceiptAnswer::Result::repeated && send.has_room &&
+      !receipts_.is_full(found.key)) {
+    const auto why = answer.result == ReceiptAnswer::Result::no_client ? Receipt::Outcome::no_client
+                     : answer.result == ReceiptAnswer::Result::full
+                         ? Receipt::Outcome::no_room
+                         : Receipt::Outcome::no_subscription;
+    put_receipt(
+        work, found.key,
+        {send.id, std::string(send.message->topic()), why, 0, work.context.stamp_us / 1000});
+  }
   if (answer.result <= ReceiptAnswer::Result::repeated)
     answer.receipts = {*receipts_.find(found.key, number)};
   answer_with(work, found, std::move(answer));
@@ -85,7 +95,8 @@ ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found,
                   .outcome = is_persistent ? Receipt::Outcome::queued : Receipt::Outcome::in_flight,
                   .created_ms = work.context.stamp_us / 1000,
                   .expiry_ms = message.info().expiry_ms,
-                  .awaits_answer = send.awaits_answer};
+                  .awaits_answer = send.awaits_answer,
+                  .response_topic = send.response_topic};
   if (is_persistent) {
     DirectMatch match{message};
     session->inbox->subscriptions.for_each(
@@ -119,6 +130,10 @@ void StateMachine::run(Work& work, const AskReceipt& ask) {
   if (ask.id.empty())
     return answer_with(work, found, {Answer::done, receipts_.newest(found.key, kListedReceipts)});
   const std::uint64_t number = receipt_number(ask.id);
+  if (ask.cancels && ask.name.client_id == kWholeFleet && work.context.level >= kManyLevel &&
+      !receipts_.is_full(found.key))
+    put_receipt(work, found.key,
+                {ask.id, {}, Receipt::Outcome::cancelled, 0, work.context.stamp_us / 1000});
   const Receipt* receipt = receipts_.find(found.key, number);
   if (receipt == nullptr || receipt->id != ask.id)
     return answer_with(work, found, {Answer::no_receipt});
@@ -128,6 +143,26 @@ void StateMachine::run(Work& work, const AskReceipt& ask) {
   }
   const bool is_late = ask.cancels && receipt->outcome != Receipt::Outcome::cancelled;
   answer_with(work, found, {is_late ? Answer::too_late : Answer::done, {*receipt}});
+}
+
+void StateMachine::visit_receipts(
+    std::uint8_t hash, const std::string& tenant, const std::string& id, bool with_others,
+    absl::FunctionRef<void(std::string_view, const Receipt*)> visit) const {
+  const std::string first = tenant_prefix(hash, tenant);
+  const std::uint64_t number = receipt_number(id);
+  receipts_.each(first, number, [&](std::string_view prefix, Receipt receipt) {
+    const Session* const session = receipt.seq == 0 ? nullptr : find(name_of(prefix)).session;
+    if (session != nullptr && session->inbox != nullptr && may_be_sent(*session, receipt.seq))
+      receipt.outcome = Receipt::Outcome::in_flight;
+    if (receipt.id == id) visit(prefix, &receipt);
+  });
+  const SessionSet& all = table_.sessions();
+  for (auto at = all.upper_bound(SessionOrder::Probe{std::uint64_t{hash} << 56, {}});
+       with_others && at != all.end() && hash_byte(at->hash) == hash; ++at) {
+    const std::string_view prefix = at->session->key();
+    if (prefix.starts_with(first) && receipts_.find(prefix, number) == nullptr)
+      visit(prefix, nullptr);
+  }
 }
 
 void StateMachine::run(Work& work, const ReportDirect& report) {

@@ -81,6 +81,20 @@ std::optional<std::uint64_t> InMemorySessions::find(const Name& name) {
   return found == in_memory_sessions_.end() ? std::nullopt : std::optional(found->second.session);
 }
 
+std::vector<std::string> InMemorySessions::clients_of(std::string_view tenant,
+                                                      std::string_view user) {
+  const std::string own = tenant_prefix(0, tenant).substr(1);
+  std::vector<std::string> ids;
+  const auto add = [&](const auto& one) {
+    if (std::string_view(one.first).substr(1).starts_with(own) &&
+        (user.empty() || one.second.user == user))
+      ids.push_back(name_of(one.first).client_id);
+  };
+  std::ranges::for_each(in_memory_sessions_, add);
+  std::ranges::sort(ids);
+  return ids;
+}
+
 void InMemorySessions::recorded(std::string_view prefix) {
   marks_[hash_of(prefix)].recorded = true;
 }

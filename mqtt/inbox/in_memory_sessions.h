@@ -50,6 +50,8 @@ class InMemorySessions {
 
   /// The Owner::session of the connection that has this client id here, if any.
   virtual std::optional<std::uint64_t> find(const Name& name);
+  /// The client ids of a tenant's sessions here; only those of `user`, unless that is empty.
+  virtual std::vector<std::string> clients_of(std::string_view tenant, std::string_view user);
 
   /// Call these when a range has created or removed a session's record. `prefix` is the session's
   /// inbox_prefix().

@@ -61,6 +61,12 @@ std::string inbox_prefix(const Name& name, std::uint64_t hash) {
   return prefix;
 }
 
+std::string tenant_prefix(std::uint8_t hash, std::string_view tenant) {
+  std::string prefix(1, static_cast<char>(hash));
+  put_ordered(prefix, tenant);
+  return prefix;
+}
+
 Name name_of(std::string_view prefix) {
   Reader reader(prefix);
   reader.u8();

@@ -65,6 +65,8 @@ constexpr std::uint8_t hash_byte(std::uint64_t hash) {
 /// session's commands go.
 std::string inbox_prefix(const Name& name, std::uint64_t hash);
 inline std::string inbox_prefix(const Name& name) { return inbox_prefix(name, name_hash(name)); }
+/// The beginning of all of a tenant's prefixes with this hash byte.
+std::string tenant_prefix(std::uint8_t hash, std::string_view tenant);
 /// The inverse of inbox_prefix(). Requires: `prefix` was made by it.
 Name name_of(std::string_view prefix);
 

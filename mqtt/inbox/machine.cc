@@ -7,6 +7,24 @@
 
 namespace skald::inbox {
 
+/// Replaces the receipts in a reply; see ReceiptAnswer::is_withheld(). False if it has none.
+static bool withhold_receipts(const Command& command, Reply& reply, std::uint32_t level) {
+  bool has_any = false;
+  for (OperationResult& one : reply.results) {
+    if (one.answer.empty()) continue;
+    const Operation& operation = command.operations.at(one.operation);
+    ReceiptAnswer answer;
+    if ((!std::holds_alternative<SendDirect>(operation) &&
+         !std::holds_alternative<AskReceipt>(operation)) ||
+        !kReceiptFormat.read(one.answer, answer) || answer.receipts.empty())
+      continue;
+    answer.receipts = {Receipt{}};
+    one.answer = kReceiptFormat.encode(level, answer);
+    has_any = true;
+  }
+  return has_any;
+}
+
 skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& context,
                                                    std::string_view command) {
   const skald::Result<Command> decoded = decode_command(command);
@@ -14,8 +32,12 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
   StateMachine::Applied applied = machine_.apply(context, *decoded);
   range::Effects effects;
   if (leads_) effects = hold(std::move(applied.effects));
-  return range::MachineResult{std::move(applied.writes), encode_reply(applied.reply, context.level),
+  range::MachineResult result{std::move(applied.writes), encode_reply(applied.reply, context.level),
                               std::move(effects)};
+  if (context.level >= queue::kErasureLevel &&
+      withhold_receipts(*decoded, applied.reply, context.level))
+    result.stored_reply = encode_reply(applied.reply, context.level);
+  return result;
 }
 
 range::Effects Machine::leader_started(std::uint64_t term, std::uint64_t stamp_us) {

@@ -130,9 +130,9 @@ struct StreamAnswer {
 };
 
 /// The variant index is sent, so add new messages only at the end.
-using PeerMessage =
-    std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0, CarriedOut,
-                 PeerBatch, PreviousGone, ClaimsQuestion, StreamQuestion, StreamAnswer>;
+using PeerMessage = std::variant<StateQuestion, StateAnswer, FetchQuestion, FetchAnswer, PassOnQos0,
+                                 CarriedOut, PeerBatch, PreviousGone, ClaimsQuestion,
+                                 StreamQuestion, StreamAnswer, SearchQuestion, SearchAnswer>;
 
 /// Requires: no publication is null.
 std::string encode_peer_message(const PeerMessage& message, std::uint32_t level);

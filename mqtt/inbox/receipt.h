@@ -18,6 +18,10 @@
 namespace skald::inbox {
 
 inline constexpr std::uint32_t kReceiptLevel = 2;
+/// The level of commands to many clients (mqtt/broker/direct/fleet_commands.h).
+inline constexpr std::uint32_t kManyLevel = 3;
+/// No client has this id. Cancelling gives it a receipt, which stops a command to many.
+inline constexpr std::string_view kWholeFleet = "$bridge/";
 
 /// The publisher of all direct messages. No client has a session number of 0.
 inline constexpr mqtt::Publisher kDirectPublisher{{NodeId{~std::uint64_t{1}}, EpochNumber{0}}, 0};
@@ -56,11 +60,12 @@ struct Receipt {
     expired,
     cancelled,
     session_ended,
-    // A transient session has not taken it, so its id may be used again.
+    // The client has not taken it, so its id may be used again.
     no_subscription,
     no_room,
+    no_client,
   };
-  friend constexpr Outcome highest(Outcome) { return Outcome::no_room; }
+  friend constexpr Outcome highest(Outcome) { return Outcome::no_client; }
 
   using Answer = ClientAnswer;  // if nested, clang could not construct it in an optional
 
@@ -73,13 +78,25 @@ struct Receipt {
   mqtt::TimeMs expiry_ms = 0;
   bool awaits_answer = false;
   std::optional<Answer> answer{};
+  std::string response_topic{};  ///< from kManyLevel on
 
   bool is_final() const { return outcome >= Outcome::acknowledged; }
   bool is_untaken() const { return outcome >= Outcome::no_subscription; }
   void fields(auto& f) {
     f(id, topic, outcome, seq, created_ms, changed_ms, expiry_ms, awaits_answer, answer);
+    if (f.since(kManyLevel)) f(response_topic);
   }
 };
+
+/// True if there are no filters, or if they cover the topic and any response topic of a command.
+inline bool is_within(const std::vector<std::string>& filters, std::string_view name,
+                      std::string_view response_topic) {
+  const auto has = [&filters](std::string_view one) {
+    return std::ranges::any_of(filters,
+                               [one](const auto& filter) { return topic::matches(filter, one); });
+  };
+  return filters.empty() || (has(name) && (response_topic.empty() || has(response_topic)));
+}
 
 /// The answer to SendDirect and AskReceipt.
 struct ReceiptAnswer {
@@ -98,6 +115,9 @@ struct ReceiptAnswer {
   Result result = Result::done;
   std::vector<Receipt> receipts{};  ///< the one with the id, or else the newest, without answers
 
+  /// True in the answer to a retried command, whose caller must ask again. A range stores its
+  /// replies without their receipts, because no erasure reaches them there.
+  bool is_withheld() const { return !receipts.empty() && receipts.front().id.empty(); }
   void fields(auto& f) { f(result, receipts); }
 };
 

@@ -39,7 +39,7 @@ std::vector<Receipt> ReceiptTable::newest(std::string_view prefix, std::size_t c
   std::size_t bytes = 0;
   for (auto at = all.begin(); at != end && bytes < kListBytes; ++at) {
     if (auto& answer = found.emplace_back(**at).answer) answer->payload.clear();
-    bytes += (*at)->id.size() + (*at)->topic.size();
+    bytes += (*at)->id.size() + (*at)->topic.size() + (*at)->response_topic.size();
   }
   return found;
 }
@@ -81,10 +81,15 @@ std::optional<mqtt::TimeMs> ReceiptTable::next_due_ms() const {
 void ReceiptTable::erase_due(Writes& writes, mqtt::TimeMs now_ms, std::size_t limit) {
   for (; limit > 0 && next_due_ms().value_or(UINT64_MAX) <= now_ms; --limit) {
     const auto [changed_ms, prefix, number] = *by_age_.begin();
-    const auto client = clients_.find(prefix);
-    erase(writes, client, number);
-    if (client->second.by_number.empty()) clients_.erase(client);
+    erase_one(writes, prefix, number);
   }
+}
+
+void ReceiptTable::erase_one(Writes& writes, std::string_view prefix, std::uint64_t number) {
+  if (find(prefix, number) == nullptr) return;
+  const auto client = clients_.find(prefix);
+  erase(writes, client, number);
+  if (client->second.by_number.empty()) clients_.erase(client);
 }
 
 bool ReceiptTable::erase_of(Writes& writes, std::string_view tenant, mqtt::TimeMs before_ms,

@@ -27,12 +27,20 @@ class ReceiptTable {
   /// What a receipt costs in memory, and on disk.
   static std::size_t bytes_of(std::string_view prefix, const Receipt& receipt) {
     return 2 * sizeof(Receipt) + prefix.size() + receipt.id.size() + receipt.topic.size() +
-           (receipt.answer ? receipt.answer->payload.size() : 0);
+           receipt.response_topic.size() + (receipt.answer ? receipt.answer->payload.size() : 0);
   }
 
   // `prefix` is the client's inbox_prefix(). Pointers are valid until the next change.
   const Receipt* find(std::string_view prefix, std::uint64_t number) const;
   const Receipt* find_queued(std::string_view prefix, Seq seq) const;
+  /// Calls visit(prefix, receipt) for those of this number whose prefixes begin with `first`.
+  void each(std::string_view first, std::uint64_t number, auto visit) const {
+    for (auto at = clients_.lower_bound(first);
+         at != clients_.end() && at->first.starts_with(first); ++at) {
+      if (const auto one = at->second.by_number.find(number); one != at->second.by_number.end())
+        visit(at->first, one->second);
+    }
+  }
   bool is_full(std::string_view prefix) const;
   /// Newest first, and without their answers. The list ends once it has kListBytes.
   std::vector<Receipt> newest(std::string_view prefix, std::size_t count) const;
@@ -46,6 +54,7 @@ class ReceiptTable {
   /// `after` is the last client that is done. Returns true at the end.
   bool erase_of(Writes& writes, std::string_view tenant, mqtt::TimeMs before_ms, std::string& after,
                 std::size_t limit);
+  void erase_one(Writes& writes, std::string_view prefix, std::uint64_t number);
   /// Forgets those outside the boundary.
   void boundary_changed(const range::Boundary& boundary);
 

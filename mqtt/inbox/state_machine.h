@@ -116,6 +116,14 @@ class StateMachine {
     while (next != all.end() && visit(static_cast<const Session&>(*next->session))) ++next;
   }
 
+  /// Calls `visit` with the inbox_prefix() of the tenant's clients that have this hash byte and a
+  /// receipt of this id. `with_others` adds its other sessions, with null.
+  void visit_receipts(std::uint8_t hash, const std::string& tenant, const std::string& id,
+                      bool with_others,
+                      absl::FunctionRef<void(std::string_view, const Receipt*)> visit) const;
+  bool has_receipt(std::string_view prefix, std::string_view id) const {
+    return receipts_.find(prefix, receipt_number(id)) != nullptr;
+  }
   const queue::Machine& queues() const { return queues_; }
   queue::LossesByQueue take_queue_losses() { return queues_.take_losses(); }
   const stream::Machine& streams() const { return streams_; }
@@ -244,6 +252,7 @@ class StateMachine {
   void run(Work& work, const SendDirect& send);
   void run(Work& work, const AskReceipt& ask);
   void run(Work& work, const ReportDirect& report);
+  void run(Work& work, const Erase& erase);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -312,6 +321,7 @@ class StateMachine {
   bool clean_queues(Work& work, const Clean& clean, Cleaned& done);
   bool clean_streams(Work& work, const Clean& clean, Cleaned& done);
   bool clean_receipts(Work& work, const Clean& clean, Cleaned& done);
+  void erase_queued(Work& work, Session& session, const Erase::OfMessage& message);
   void discard(Work& work, Session& session);
   bool has_intents(const std::string& tenant) const;
 

@@ -22,6 +22,7 @@
 #include "config/base/ids.h"
 #include "mqtt/codec/packets.h"
 #include "mqtt/codec/types.h"
+#include "mqtt/inbox/deletion.h"
 #include "mqtt/inbox/end_reason.h"
 #include "mqtt/inbox/name.h"
 #include "mqtt/inbox/receipt.h"
@@ -394,61 +395,6 @@ struct Probe {
   }
 };
 
-/// The level that Clean, LimitExpiry and retain::Clear need.
-inline constexpr std::uint32_t kCleanupLevel = 2;
-/// Equals auth::kOwnClientIds. Cleaning up spares these sessions, unless their tenant is deleted.
-inline constexpr std::string_view kOwnClientIds = "$bridge/";
-
-/// The sessions that a bulk deletion ends. All conditions must hold.
-struct Selection {
-  enum class Cause : std::uint8_t {
-    ended,           // wills are published; connected transient sessions stay
-    tenant_purged,   // likewise, but wills are dropped
-    tenant_deleted,  // wills are dropped, queues undeclared, and connected sessions only counted
-  };
-  friend constexpr Cause highest(Cause) { return Cause::tenant_deleted; }
-
-  Cause cause = Cause::ended;
-  std::string tenant{};
-  std::string prefix{};                      // of the client id
-  std::string user{};                        // empty: any
-  std::optional<std::uint32_t> offline_s{};  // the least time offline
-
-  bool operator==(const Selection&) const = default;
-  void fields(auto& f) { f(cause, tenant, prefix, user, offline_s); }
-};
-
-/// One bounded step of a bulk deletion. Its result has an encoded Cleaned as its answer.
-struct Clean {
-  /// The last session or queue that a step has visited; empty at the start of a range.
-  struct Cursor {
-    std::uint64_t hash = 0;  // with `of_queues`: 0 for queues, 1 for streams, 2 for receipts
-    std::string key{};
-
-    void fields(auto& f) { f(hash, key); }
-  };
-
-  Selection selection;
-  bool of_queues = false;  // it purges queues, streams and receipts instead of ending sessions
-  // Sessions and queues that began at this stamp or later are only counted. So 0 is a dry run.
-  std::uint64_t born_before_us = 0;
-  Cursor after{};
-
-  void fields(auto& f) { f(selection, of_queues, born_before_us, after); }
-};
-
-struct Cleaned {
-  std::uint64_t stamp_us = 0;  // of the command
-  Clean::Cursor after{};
-  std::uint64_t found = 0;     // sessions, or queues and streams
-  std::uint64_t messages = 0;  // in those
-  bool at_end = false;
-  bool is_busy = false;       // the outbox is long, so the next step should wait
-  bool is_unsettled = false;  // with at_end: intents or presence events of the tenant are pending
-
-  void fields(auto& f) { f(stamp_us, after, found, messages, at_end, is_busy, is_unsettled); }
-};
-
 /// Shortens the expiry of an offline session, counted from its disconnect. Proposed by the range.
 struct LimitExpiry {
   Name name;
@@ -488,8 +434,13 @@ struct SendDirect {
   bool has_room = true;  // false: the tenant has none
   queue::Share share{};
   std::optional<Owner> unrecorded{};  // the connection, if its session is in InMemorySessions
+  bool is_for_many = false;           // a refusal leaves a receipt, too, so that the sum has it
+  std::string response_topic{};
 
-  void fields(auto& f) { f(name, id, awaits_answer, has_room, share, unrecorded, message); }
+  void fields(auto& f) {
+    f(name, id, awaits_answer, has_room, share, unrecorded, message);
+    if (f.since(kManyLevel)) f(is_for_many, response_topic);
+  }
 };
 
 struct AskReceipt {
@@ -511,10 +462,10 @@ struct ReportDirect {
 };
 
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation =
-    std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release, Insert, Finish,
-                 Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall, HandOver, SetQuota, Clean,
-                 LimitExpiry, Probe, StreamCall, Advance, SendDirect, AskReceipt, ReportDirect>;
+using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
+                               Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall,
+                               HandOver, SetQuota, Clean, LimitExpiry, Probe, StreamCall, Advance,
+                               SendDirect, AskReceipt, ReportDirect, Erase>;
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {

@@ -45,6 +45,13 @@ Answer Machine::apply(Step& step, const Address& address, const Operation& opera
   return entry->queue.apply(step, operation);
 }
 
+void Machine::blank(Step& step, std::string_view prefix, const Blank& blank) {
+  if (find(prefix) == nullptr) return;
+  Entry& entry = *queues_.at(prefix);
+  touch(entry);
+  entry.queue.blank(step, blank);
+}
+
 void Machine::end_epoch(LivenessEpoch epoch) {
   for (const auto& [prefix, entry] : queues_) {
     if (entry->queue.end_epoch(epoch)) touch(*entry);

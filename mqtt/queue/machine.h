@@ -49,8 +49,9 @@ class Machine {
     std::string_view inbox;  ///< the queue's name in the inbox range; see names.h
   };
 
-  // To apply a command, call any of these three, then end_command().
+  // To apply a command, call any of these four, then end_command().
   Answer apply(Step& step, const Address& address, const Operation& operation);
+  void blank(Step& step, std::string_view prefix, const Blank& blank);
   void end_epoch(LivenessEpoch epoch);
   void tick(std::uint64_t now_ms);
   /// True if end_command() has work to do.

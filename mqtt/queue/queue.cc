@@ -441,6 +441,40 @@ Answer Queue::run(Step&, const MoveBack&) {
   return {.amount = backlog_.waiting()};
 }
 
+void Queue::revoke(Consumer& consumer, std::vector<Claim>::iterator claim) {
+  backlog_.give_back(claim->offset);
+  consumer.revoked = claim->number;
+  consumer.claims.erase(claim);
+  consumer.is_alone = false;
+  consumer.changed = consumer.has_lost_claim = true;
+}
+
+/// Returns false if the message does not wait.
+bool Queue::take_waiting(Offset offset) {
+  if (offset == kNoOffset || !backlog_.has_waiting(offset, offset + 1)) return false;
+  if (!backlog_.segments().take_fresh(offset)) backlog_.take(offset);
+  return true;
+}
+
+void Queue::blank(Step& step, const Blank& blank) {
+  if (blank.birth != header_.birth || blank.blanks != header_.blanks) return;
+  ++header_.blanks;
+  absl::btree_set<Offset> offsets;
+  for (const Blank::Block& block : blank.blocks) {
+    if (!backlog_.segments().has_block(block.number)) continue;
+    put(step.writes, key_of(prefix_, Tag::block, block.number), block.value);
+    offsets.insert(block.offsets.begin(), block.offsets.end());
+  }
+  for (auto& [id, consumer] : consumers_) {
+    for (std::size_t i = 0; i < consumer.claims.size();)
+      offsets.contains(consumer.claims[i].offset) ? revoke(consumer, consumer.claims.begin() + i)
+                                                  : void(++i);
+  }
+  for (const Offset offset : offsets) {
+    if (take_waiting(offset)) backlog_.finish(offset, &Counters::dropped_purged);
+  }
+}
+
 Answer Queue::run(Step& step, const Remove& remove) {
   const Offset offset = remove.offset;
   if (step.level < kRetryLevel) return {.result = Answer::Result::invalid};
@@ -454,16 +488,10 @@ Answer Queue::run(Step& step, const Remove& remove) {
     const bool drops_dead =
         consumer.stage == Stage::dead_letters && remove.to == Remove::To::nowhere;
     if (is_transfer(consumer.stage) && !drops_dead) return {.result = Answer::Result::is_moving};
-    consumer.revoked = claim->number;
-    consumer.claims.erase(claim);
-    consumer.is_alone = false;
-    consumer.changed = consumer.has_lost_claim = true;
+    revoke(consumer, claim);
     answer.amount = drops_dead ? 0 : 1;
-    backlog_.give_back(offset);
   }
-  if (offset == kNoOffset || !backlog_.has_waiting(offset, offset + 1))
-    return {.result = Answer::Result::no_message};
-  if (!backlog_.segments().take_fresh(offset)) backlog_.take(offset);
+  if (!take_waiting(offset)) return {.result = Answer::Result::no_message};
   if (remove.to == Remove::To::nowhere) {
     backlog_.finish(offset, &Counters::dropped_purged);
   } else if (remove.to == Remove::To::dead_letters) {

@@ -47,6 +47,8 @@ class Queue {
   Queue& operator=(const Queue&) = delete;
 
   Answer apply(Step& step, const Operation& operation);
+  /// Also drops the messages, wherever they are on their way.
+  void blank(Step& step, const Blank& blank);
   /// Marks as lost the consumers of this liveness epoch and of the same node's earlier epochs.
   /// Returns true if there were any.
   bool end_epoch(LivenessEpoch epoch);
@@ -99,6 +101,8 @@ class Queue {
   std::uint64_t admit(const Step& step, std::uint32_t timeout_ms);
   void settle_one(const Step& step, const ConsumerId& id, Consumer& consumer, Offset offset,
                   Outcome outcome, std::string_view words);
+  void revoke(Consumer& consumer, std::vector<Claim>::iterator claim);
+  bool take_waiting(Offset offset);
   void enrol(Step& step, const Join& join);
   void try_again(const Step& step, Offset offset, bool has_ended);
   void blame(const Step& step, const Consumer& consumer, const Claim& claim, Leave::Blame blame);

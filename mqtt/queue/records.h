@@ -18,6 +18,7 @@
 
 #include "config/base/coding.h"
 #include "kv/range/state_machine.h"
+#include "mqtt/queue/blank.h"
 #include "mqtt/queue/passed.h"
 #include "mqtt/queue/types.h"
 
@@ -82,11 +83,13 @@ struct Header {
   std::uint64_t turns = 0;  ///< counter from which Consumer::turn is taken
   Admission admission;
   Counters counters;
-  Offset swept = 0;  ///< the end of the furthest drop of parked messages; see segments.cc
+  Offset swept = 0;          ///< the end of the furthest drop of parked messages; see segments.cc
+  std::uint64_t blanks = 0;  ///< the number of applied Blanks
 
   void fields(auto& f) {
     f(birth, route, settings, head, next, turns, admission, counters);
     if (f.since(kParkingLevel)) f(swept);
+    if (f.since(kErasureLevel)) f(blanks);
   }
 };
 

@@ -363,6 +363,13 @@ std::uint8_t Segments::hash_of(Offset offset) const {
   return hash_at(at->second, offset - at->first);
 }
 
+bool Segments::has_block(Offset offset) const {
+  if (segments_.empty() || offset < segments_.begin()->first) return false;
+  const auto& [first, segment] = *find(offset);
+  return offset - first < count_of(segment) &&
+         (flags_at(segment, offset - first) & kBeginsBlock) != 0;
+}
+
 Offset Segments::block_of(Offset offset) const {
   const auto& [first, segment] = *find(offset);
   while (offset > first && (flags_at(segment, offset - first) & kBeginsBlock) == 0) --offset;

@@ -86,6 +86,8 @@ class Segments {
   /// The first `count` fresh offsets, from `from` on.
   std::vector<Offset> first_fresh(std::size_t count, Offset from = 0) const;
 
+  /// True if a block begins at this offset, and is erased with its segment at the latest.
+  bool has_block(Offset offset) const;
   bool delays() const { return delays_; }
 
   std::uint64_t fresh() const { return fresh_; }

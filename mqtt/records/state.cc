@@ -61,15 +61,20 @@ Verdict State::apply(const Command& command, std::vector<range::Write>& writes) 
   if (verdict != Verdict::done) return verdict;
 
   bool revises = false;
+  bool counts = command.changes.empty();
   for (const Change& change : command.changes) {
-    revises |= !change.key.starts_with(key_of(Kind::user)) || !table_.find(change.key).empty();
+    const auto kind = static_cast<Kind>(change.key[0]);
+    const bool adds_user =
+        (kind == Kind::user || kind == Kind::fingerprint) && table_.find(change.key).empty();
+    counts |= kind != Kind::note;
+    revises |= kind != Kind::note && !adds_user;
     set(change.key, change.value);
   }
   if (table_.count(Kind::user) > 0 && !has_had_users(table_)) {
     set(had_users_key(), "yes");
     revises = true;  // anonymous clients may have to be disconnected
   }
-  set(version_key(), bytes_of(version_of(table_) + 1));
+  if (counts) set(version_key(), bytes_of(version_of(table_) + 1));
   if (revises) set(revision_key(), bytes_of(revision_of(table_) + 1));
   has_news_ = true;
   return verdict;

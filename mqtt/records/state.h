@@ -15,7 +15,7 @@
 
 namespace skald::records {
 
-/// Returns a counter that is incremented by every successful command.
+/// Returns a counter that is incremented by every successful command, except for notes.
 std::uint64_t version_of(const Table& table);
 /// Returns a counter that is incremented by every command that might reduce somebody's rights. Only
 /// commands that just add users are exempt, unless they add the very first user.

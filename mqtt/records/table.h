@@ -26,9 +26,11 @@ enum class Kind : std::uint8_t {
   limit,
   setting,
   // From level 3 on:
-  definition,  // mqtt/setup/stored.h
-  origin,      // likewise
-  listed,      // mqtt/auth/listed_names.h
+  definition,   // mqtt/setup/stored.h
+  origin,       // likewise
+  listed,       // mqtt/auth/listed_names.h
+  fingerprint,  // mqtt/auth/stored_user.h
+  note,         // notes.h
 };
 
 struct KindInfo {
@@ -38,7 +40,7 @@ struct KindInfo {
   std::size_t most;
 };
 /// The name and record limit of each kind, indexed by Kind.
-inline constexpr std::array<KindInfo, 11> kKinds = {{{"own", 0},
+inline constexpr std::array<KindInfo, 13> kKinds = {{{"own", 0},
                                                      {"users", 2'000'000},
                                                      {"roles", 100'000},
                                                      {"tenants", 10'000},
@@ -48,7 +50,9 @@ inline constexpr std::array<KindInfo, 11> kKinds = {{{"own", 0},
                                                      {"settings", 1000},
                                                      {"definitions", 1'000'000},
                                                      {"origins", 1'000'000},
-                                                     {"listed", 4'000'000}}};
+                                                     {"listed", 4'000'000},
+                                                     {"fingerprints", 4'000'000},
+                                                     {"notes", 100'000}}};
 
 inline std::string key_of(Kind kind, std::string_view name = {}) {
   return std::string(1, static_cast<char>(kind)).append(name);

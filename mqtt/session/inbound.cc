@@ -11,6 +11,7 @@
 #include "mqtt/session/session.h"
 #include "mqtt/session/session_write.h"
 #include "mqtt/topic/delayed.h"
+#include "mqtt/topic/reserved.h"
 #include "mqtt/topic/streams.h"
 #include "mqtt/trace/event.h"
 
@@ -26,14 +27,6 @@ constexpr std::uint64_t kRateSavedUs = 1'000'000;
 // A client that the broker has paused may save up its rate allowance for this long. The value
 // exceeds the default slow-receiver timeout, so it covers the whole pause.
 constexpr std::uint64_t kRateHeldUs = 10'000'000;
-
-/// Topics that only the broker publishes to.
-bool reserved_topic(std::string_view topic) {
-  return topic.front() == '$' && !topic.starts_with(topic::kBridgeStates) &&
-         (topic.starts_with("$SYS") || topic.starts_with("$share") ||
-          topic.starts_with("$CONTROL") || topic.starts_with(config::kDeadLetters) ||
-          topic::is_stream(topic));
-}
 
 }  // namespace
 
@@ -209,8 +202,8 @@ ReasonCode Session::judge_topic(std::string_view topic) const {
     }
   }
   if (topic.front() != '$') return ReasonCode::success;
-  return reserved_topic(topic::destination_of(topic)) ? ReasonCode::not_authorized
-                                                      : ReasonCode::success;
+  return topic::is_reserved(topic::destination_of(topic)) ? ReasonCode::not_authorized
+                                                          : ReasonCode::success;
 }
 
 /// A will must pass the same checks as a publish of its client [MQTT-3.2.2-13].

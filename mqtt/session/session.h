@@ -120,6 +120,7 @@ class Session {
   // -- contents of the last event -----------------------------------------------------------------
 
   const codec::Connect& connect_packet() const { return *connect_; }
+  codec::Connect& connect_packet() { return *connect_; }
   /// Lets the client connect as if its CONNECT had no will.
   void drop_will() { connect_->will.reset(); }
   /// Returns the CONNECT of a refused client, without its password and will. Null if no CONNECT

@@ -8,6 +8,8 @@
 #include "mqtt/codec/utf8.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/times.h"
+#include "mqtt/topic/delayed.h"
+#include "mqtt/topic/reserved.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::sink {
@@ -37,7 +39,9 @@ Status check_topic_of_row(std::string_view name) {
   if (const topic::Refusal refusal = topic::check_name(name); refusal != topic::Refusal::none)
     return Error{std::string("`topic` cannot be published: ") + topic::to_string(refusal)};
   // A row under $delayed/ would come back as an ordinary message, and could go round for ever.
-  if (name.starts_with('$')) return Error{"`topic` must not begin with $"};
+  if (name.starts_with(topic::kDelayed) || name.starts_with(topic::kCertificates) ||
+      name.starts_with(topic::kBridgeStates) || topic::is_reserved(name))
+    return Error{"`topic` is reserved for the broker"};
   return {};
 }
 

@@ -5,6 +5,8 @@
 
 #include "config/filters.h"
 #include "mqtt/inbox/codec.h"
+#include "mqtt/stores/erasure_match.h"
+#include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/retain_service.h"
 #include "mqtt/topic/topic.h"
 
@@ -85,6 +87,49 @@ void clean_inboxes(Service& service, const CleanupRef& cleanup, const range::Des
       ending_with(service, cleanup, take));
 }
 
+void cannot_search(CleanupCounts& counts, std::string what) {
+  constexpr std::size_t kUnsearchedMax = 100;
+  if (counts.unsearched.size() < kUnsearchedMax) counts.unsearched.insert(std::move(what));
+}
+
+inbox::ErasureTarget target_of(const Cleanup& cleanup) {
+  inbox::ErasureTarget target = cleanup.order.erasure.value_or(inbox::ErasureTarget{});
+  target.clients.assign(cleanup.counts.clients.begin(), cleanup.counts.clients.end());
+  return target;
+}
+
+void take_searched(Cleanup& cleanup, const inbox::SearchAnswer& found) {
+  CleanupCounts& counts = cleanup.counts;
+  counts.clients.insert(found.clients.begin(), found.clients.end());
+  if (cleanup.stages.front() != Cleanup::Stage::find_clients) {
+    counts.hits += found.hits;
+    counts.sessions += found.sessions;
+    counts.messages += found.messages;
+    counts.stream_messages += found.stream_messages;
+    counts.receipts += found.receipts;
+  }
+  for (const std::string& one : found.unsearched) cannot_search(counts, one);
+  cleanup.range_key = found.next.value_or("");
+  if (!found.next) cleanup.stages.pop_front();
+}
+
+void search_inboxes(Service& service, const CleanupRef& cleanup) {
+  using For = inbox::SearchQuestion::For;
+  const CleanupOrder& order = cleanup->order;
+  const Cleanup::Stage stage = cleanup->stages.front();
+  service.sessions()->search({.tenant = order.selection.tenant,
+                              .target = target_of(*cleanup),
+                              .what = !order.erasure                      ? For::blocks
+                                      : stage == Cleanup::Stage::messages ? For::messages
+                                                                          : For::sessions,
+                              .dry_run = order.dry_run || stage == Cleanup::Stage::find_clients,
+                              .from = cleanup->range_key},
+                             [&service, cleanup](const inbox::SearchAnswer& found) {
+                               if (found.is_done) take_searched(*cleanup, found);
+                               hand_back(service, cleanup, found.is_done);
+                             });
+}
+
 void list_retained(Service& service, const CleanupRef& cleanup, RangeId range) {
   const auto take = [&service, cleanup, range](std::string_view) {
     host::Replica* const replica = service.store().replica(range);
@@ -107,14 +152,23 @@ bool is_ordered(const CleanupOrder& order, const mqtt::Publication& message, mqt
           message.info().stamp_ms + order.older_s * std::uint64_t{1000} <= now_ms);
 }
 
-void fill_batch(Cleanup::Retained& retained, const CleanupOrder& order) {
+void fill_batch(Cleanup::Retained& retained, Cleanup& cleanup) {
+  const CleanupOrder& order = cleanup.order;
+  const ErasureMatch match(order.selection.tenant, target_of(cleanup));
+  const auto is_erased = [&](const mqtt::PublicationView& message) {
+    if (match.cannot_judge(message)) cannot_search(cleanup.counts, ErasureMatch::kUnjudged);
+    return match.has(message);
+  };
   std::size_t bytes = 0;
   for (std::size_t left = kRetainedVisits;
        left > 0 && bytes < kClearBytes && retained.batch.size() < retain::kMaxCleared; --left) {
     const mqtt::PublicationRef* next = retained.walk.next();
     retained.at_end = next == nullptr;
     if (retained.at_end) return;
-    if (!is_ordered(order, **next, retained.taken_ms)) continue;
+    if (order.erasure ? !is_erased(mqtt::PublicationView::of(*next))
+                      : !is_ordered(order, **next, retained.taken_ms))
+      continue;
+    cleanup.counts.hits += order.erasure.has_value();
     retained.batch.push_back(retain::Clear::Message::of(**next));
     bytes += retained.batch.back().topic.size();
   }
@@ -128,7 +182,7 @@ void clear_retained(Service& service, const CleanupRef& cleanup, const range::De
     cleanup->stages.pop_front();
     return hand_back(service, cleanup, true);
   }
-  if (retained->batch.empty()) fill_batch(*retained, cleanup->order);
+  if (retained->batch.empty()) fill_batch(*retained, *cleanup);
   if (cleanup->order.dry_run) cleanup->counts.retained += std::exchange(retained->batch, {}).size();
   if (retained->batch.empty()) return hand_back(service, cleanup, true);
   const auto take = [cleanup](std::string_view bytes) {
@@ -146,6 +200,27 @@ void clear_retained(Service& service, const CleanupRef& cleanup, const range::De
 
 }  // namespace
 
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level) {
+  using Stage = Cleanup::Stage;
+  const auto& erasure = order.erasure;
+  const bool is_deleted = order.selection.cause == inbox::Selection::Cause::tenant_deleted;
+  const bool is_purged = order.selection.cause != inbox::Selection::Cause::ended;
+  const bool has_retained = erasure || is_purged || !order.filter.empty();
+  const std::pair<Stage, bool> all[] = {
+      {Stage::find_clients, erasure && !erasure->user.empty()},
+      {Stage::queues, is_purged},
+      {Stage::messages, erasure || (is_deleted && level >= queue::kErasureLevel)},
+      {Stage::sessions, !erasure && order.filter.empty()},
+      {Stage::list_retained, has_retained},
+      {Stage::clear_retained, has_retained},
+      {Stage::end_clients, erasure && !(erasure->user.empty() && erasure->clients.empty())}};
+  std::deque<Stage> stages;
+  for (const auto& [stage, is_wanted] : all) {
+    if (is_wanted) stages.push_back(stage);
+  }
+  return stages;
+}
+
 void step_cleanup(Service& service, const CleanupRef& cleanup) {
   host::Store& store = service.store();
   store.wake();
@@ -155,6 +230,12 @@ void step_cleanup(Service& service, const CleanupRef& cleanup) {
     case Cleanup::Stage::queues:
     case Cleanup::Stage::sessions:
       return clean_inboxes(service, cleanup, *range);
+    case Cleanup::Stage::find_clients:
+    case Cleanup::Stage::messages:
+    case Cleanup::Stage::end_clients:
+      return search_inboxes(service, cleanup);
+    case Cleanup::Stage::files:  // Cleanups does that itself
+      return;
     case Cleanup::Stage::list_retained:
       return list_retained(service, cleanup, range->id);
     case Cleanup::Stage::clear_retained:

@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct CleanupOrder {
   std::string filter{};
   std::uint32_t older_s = 0;  ///< the least age of a retained message
   bool dry_run = false;
+  /// If present, this is erased within the tenant, and the other conditions do not count.
+  std::optional<inbox::ErasureTarget> erasure{};
 
   bool operator==(const CleanupOrder&) const = default;
 };
@@ -37,14 +40,28 @@ struct CleanupCounts {
   std::uint64_t messages = 0;  ///< in these sessions and queues
   std::uint64_t retained = 0;
   bool more = false;  ///< the deletion is not complete
+  // Only for an erasure:
+  std::uint64_t stream_messages = 0;
+  std::uint64_t receipts = 0;
+  std::uint64_t hits = 0;  ///< inbox::SearchAnswer::hits of the last round, with retained messages
+  std::set<std::string> clients{};     ///< those of the target, and of its user's sessions
+  std::set<std::string> unsearched{};  ///< the first few of inbox::SearchAnswer::unsearched
 };
 
 struct Cleanup {
+  /// All that holds a tenant's or a device's data, in the order of stages_of().
   enum class Stage : std::uint8_t {
-    queues,
+    // In the inbox store:
+    find_clients,  ///< of the user that is erased, because messages name only a client id
+    queues,        ///< whole queues and streams, and receipts
+    messages,      ///< single ones, in all kinds of records (erasure_search.h)
     sessions,
+    // In the retain store:
     list_retained,   ///< takes a snapshot of the tenant's retained messages
     clear_retained,  ///< deletes those of the snapshot
+    /// In the inbox store again. It comes late, so that a repeated erasure finds the same clients.
+    end_clients,
+    files,  ///< in the dist store, after the last round: orders all nodes to rewrite them
   };
   struct Retained;
   /// A stamp for each inbox range, by the range's first key. Later commands of that range, and of
@@ -65,6 +82,9 @@ struct Cleanup {
   std::shared_ptr<Retained> retained{};  ///< the snapshot; null if there is no message
 };
 using CleanupRef = std::shared_ptr<Cleanup>;
+
+/// The stages of one round.
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level);
 
 /// Takes one step. Requires: `service` is the store of the first of the stages.
 void step_cleanup(Service& service, const CleanupRef& cleanup);

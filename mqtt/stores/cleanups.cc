@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/cleanup_guards.h"
+#include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_machine.h"
 #include "mqtt/tenant/share.h"
 
@@ -24,6 +26,9 @@ Cleanups::Job& Cleanups::add(const CleanupOrder& order) {
 }
 
 void Cleanups::run(const CleanupOrder& order, Told told) {
+  if (order.erasure && dist_.node().level() < queue::kErasureLevel)
+    return told(
+        Error{"erasing needs level 3; when all nodes are upgraded, run `skald ctl level 3`"});
   if (dist_.node().level() < inbox::kCleanupLevel) {
     return told(Error{
         "deleting in bulk needs level 2; when all nodes are upgraded, run `skald ctl level 2`"});
@@ -44,12 +49,9 @@ void Cleanups::run(const CleanupOrder& order, Told told) {
     return told(Error{"too many deletions are under way; try again"});
   Job& job = is_new ? add(order) : *found;
   if (is_new) {
-    std::deque<Stage>& stages = job.cleanup->stages;
-    const bool is_purge = order.selection.cause == Cause::tenant_purged;
-    if (is_purge) stages.push_back(Stage::queues);
-    if (order.filter.empty()) stages.push_back(Stage::sessions);
-    if (is_purge || !order.filter.empty())
-      stages.insert(stages.end(), {Stage::list_retained, Stage::clear_retained});
+    job.cleanup->stages = stages_of(order, dist_.node().level());
+    if (order.erasure)
+      job.cleanup->counts.clients = {order.erasure->clients.begin(), order.erasure->clients.end()};
     if (!order.dry_run) job.cleanup->born_before[""] = UINT64_MAX;
     job.stepped_us = now_us;
   }
@@ -66,8 +68,15 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
   if (std::exchange(cleanup->is_busy, false)) job.resume_us = now_us + 1;  // with the next tick
   if (cleanup->has_failed || cleanup->stages.empty())
     job.resume_us = now_us + timing::kRequestRetryUs;
+  if (cleanup->stages.empty() && job.order.erasure) end_round_of_erasure(job);
   cleanup->counts.more = !cleanup->stages.empty();
-  if (job.told && now_us >= job.stepped_us + timing::kCleanupTimeoutUs) {
+  std::size_t clients_bytes = 0;
+  for (const std::string& id : cleanup->counts.clients) clients_bytes += id.size();
+  if (job.told && clients_bytes > kClientsBytesMax) {
+    cleanup->stages.clear();
+    std::exchange(job.told, {})(
+        Error{"the client ids have more than 32 KiB; use `end --user`, and erase by --filter"});
+  } else if (job.told && now_us >= job.stepped_us + timing::kCleanupTimeoutUs) {
     cleanup->stages.clear();
     std::exchange(job.told, {})(
         Error{"a range does not answer, so the work is not complete; see `status`, and repeat the "
@@ -80,21 +89,66 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
   if (job.resume_us <= now_us) go_on(job);
 }
 
+void Cleanups::end_round_of_erasure(Job& job) {
+  Cleanup& cleanup = *job.cleanup;
+  const inbox::ErasureTarget& target = *job.order.erasure;
+  if (!target.user.empty() && target.filters.empty() && cleanup.counts.clients.empty())
+    cleanup.counts.unsearched.insert(
+        "all that names only a client id, because the user has no session");
+  if (job.order.dry_run) cleanup.counts.hits = 0;
+  if (job.order.dry_run || job.rounds == kRoundsMax) return;
+  if (++job.rounds == 1 || (cleanup.counts.hits > 0 && job.rounds < kRoundsMax)) {
+    cleanup.counts.hits = 0;
+    cleanup.stages = stages_of(job.order, dist_.node().level());
+  } else {
+    job.rounds = kRoundsMax;
+    cleanup.stages = {Stage::files};
+  }
+}
+
+/// Commits the changes with a new order to rewrite. It also drops the notes of nodes that have
+/// left.
+void Cleanups::order_rewrite(records::Changes changes, RecordWriter::Done done) {
+  const records::TableRef table = dist_.node().users().records;
+  const range::Descriptor* const dist = dist_.store().placement().known().find("");
+  if (!table || dist == nullptr) return done(Error{"the records are not current"});
+  const std::string key = records::rewrite_key();
+  changes.push_back(records::note(key, records::noted(*table, key) + 1));
+  changes.back().expected = table->find(key);
+  std::set<std::string> members;
+  for (const range::Replica& one : dist->replicas)
+    members.insert(records::rewritten_key(node_of(one.store)));
+  table->scan(records::rewritten_key(), {}, [&](std::string_view name, auto) {
+    if (std::string own = records::key_of(records::Kind::note, name); !members.contains(own))
+      changes.push_back({std::move(own)});
+    return true;
+  });
+  writer_.write(std::move(changes), std::move(done));
+}
+
 void Cleanups::go_on(Job& job) {
   if (job.is_waiting || dist_.node().now_us() < job.resume_us) return;
   if (job.mark.empty() ? !job.told : !is_marked(job)) return;
   job.is_waiting = true;
   const Cleanup& last = *job.cleanup;
+  if (!last.stages.empty() && last.stages.front() == Stage::files) {
+    return order_rewrite({}, [this, cleanup = job.cleanup](const Status& status) {
+      cleanup->has_failed = !status;
+      if (status) cleanup->stages.clear();
+      stepped(cleanup);
+    });
+  }
   if (!last.stages.empty()) {
-    const bool is_inbox = last.stages.front() <= Stage::sessions;
+    const bool is_inbox =
+        last.stages.front() <= Stage::sessions || last.stages.front() == Stage::end_clients;
     dist_.ready().cleanups.emplace_back(is_inbox ? StoreKind::inbox : StoreKind::retain,
                                         job.cleanup);
     return;
   }
   // A node may go on admitting the tenant's clients until its serve lease ends.
   const bool is_empty = job.round_us >= job.marked_us + timing::kServeLeaseUs &&
-                        last.counts.sessions + last.counts.queues == 0 && !last.retained &&
-                        !last.is_unsettled;
+                        last.counts.sessions + last.counts.queues + last.counts.hits == 0 &&
+                        !last.retained && !last.is_unsettled;
   is_empty || !SKALD_GUARD(cleanup::Guard::kPurgedWhole) ? finish_purge(job) : begin_round(job);
 }
 
@@ -179,8 +233,9 @@ void Cleanups::begin_round(Job& job) {
     if (!next.stamps.empty()) next.born_before = std::exchange(next.stamps, {});
     next.counts = {};
     next.is_unsettled = false;
-    // The list comes last, because the ends of sessions change presence states.
-    next.stages = {Stage::clear_retained, Stage::queues, Stage::sessions, Stage::list_retained};
+    // A round clears the retained messages that the round before has listed.
+    next.stages = stages_of(job.order, dist_.node().level());
+    std::ranges::rotate(next.stages, std::ranges::find(next.stages, Stage::clear_retained));
     go_on(job);
   };
   dist_.store().request_here({leader()->id(), range::ReadRequest{}}, confirmed);
@@ -198,12 +253,14 @@ void Cleanups::finish_purge(Job& job) {
       job.mark.ends_with(auth::kTenantForgets) ? "" : auth::kTenantPurged;
   changes.push_back({records::key_of(records::Kind::tenant, tenant),
                      is_last ? std::string(purged) : job.mark, job.mark});
-  writer_.write(std::move(changes), [this, &job, is_last](const Status& status) {
+  const auto done = [this, &job, is_last](const Status& status) {
     job.is_waiting = false;
     if (status && is_last)
       dist_.store().notice(Notice::Level::info,
                            "the deleted tenant " + job.order.selection.tenant + " is purged");
-  });
+  };
+  is_last&& dist_.node().level() >= records::kNoteLevel ? order_rewrite(std::move(changes), done)
+                                                        : writer_.write(std::move(changes), done);
 }
 
 }  // namespace skald::stores

@@ -5,6 +5,8 @@
 // tenant's mark by a linearizable read, and then deletes only things that existed in the round
 // before. So a deposed leader or a delayed command cannot harm the next tenant of that name. The
 // mark is the only stored state: a new leader begins again.
+//
+// An erasure goes in rounds, too, because messages move between queues while it searches.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +27,10 @@ class Cleanups {
   static constexpr std::size_t kJobsMax = 32;
   /// Deleted tenants that are purged at once. The others wait.
   static constexpr std::size_t kPurgesMax = 8;
+  /// An erasure ends after so many rounds, even if the last one has found something.
+  static constexpr std::uint32_t kRoundsMax = 5;
+  /// It fails if its client ids have more bytes, because each step carries them all.
+  static constexpr std::size_t kClientsBytesMax = 32 << 10;
   /// The text of an error is shown to the operator.
   using Told = std::function<void(Result<CleanupCounts>)>;
 
@@ -52,6 +58,7 @@ class Cleanups {
     Told told{};
     std::uint64_t asked_us = 0;
     std::uint64_t stepped_us = 0;  // the time of the last step that succeeded
+    std::uint32_t rounds = 0;      // of an erasure; kRoundsMax once it has ended the last one
     // For a deleted tenant:
     std::string mark{};  // the value of its record
     std::uint64_t marked_us = 0;
@@ -60,6 +67,8 @@ class Cleanups {
 
   Job& add(const CleanupOrder& order);
   void go_on(Job& job);
+  void end_round_of_erasure(Job& job);
+  void order_rewrite(records::Changes changes, RecordWriter::Done done);
   bool is_over(const Job& job);
   host::Replica* leader();
   const records::Table* led_records();

@@ -56,6 +56,13 @@ void InboxPeers::ask(const broker::FetchMessages& wanted) {
                            wanted.max_bytes});
 }
 
+void InboxPeers::search(inbox::SearchQuestion question, Searched done) {
+  const NodeId at = placement_.leader_elsewhere(question.from);
+  if (!at) return search_here(service_, question, std::move(done));
+  question.id = last_question_ + 1;
+  put({0, {}, at, store_.now_ms(), std::move(done)}, std::move(question));
+}
+
 void InboxPeers::put(const Question& question, const inbox::PeerMessage& message) {
   questions_.emplace(++last_question_, question);
   send(question.at, message);
@@ -78,7 +85,9 @@ void InboxPeers::lose(NodeId node, std::uint64_t before_ms) {
       ++one;
       continue;
     }
-    if (question.from) {
+    if (question.searched) {
+      question.searched({});
+    } else if (question.from) {
       broker::MessagesFetched none{
           .session = question.session, .messages = {}, .next = *question.from};
       none.failed = true;
@@ -215,6 +224,18 @@ void InboxPeers::hear_one(NodeId from, inbox::FetchAnswer& answer) {
                             .next = answer.next,
                             .at_tail = answer.at_tail,
                             .failed = answer.failed});
+}
+
+void InboxPeers::hear_one(NodeId from, const inbox::SearchQuestion& question) {
+  search_here(service_, question, [this, from, id = question.id](inbox::SearchAnswer answer) {
+    answer.id = id;
+    send(from, std::move(answer));
+  });
+}
+
+void InboxPeers::hear_one(NodeId from, inbox::SearchAnswer& answer) {
+  if (const auto question = take(answer.id, from); question && question->searched)
+    question->searched(std::move(answer));
 }
 
 void InboxPeers::hear_one(NodeId, const inbox::PassOnQos0& pass) {

@@ -19,6 +19,7 @@
 #include "config/problems/symptoms.h"
 #include "mqtt/broker/messages.h"
 #include "mqtt/inbox/peer_messages.h"
+#include "mqtt/stores/erasure_search.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/stream_reads.h"
 
@@ -47,6 +48,9 @@ class InboxPeers {
   void intents_done(const broker::IntentsDone& done);
   void previous_gone(broker::Evicted evicted);
 
+  /// Has the range's leader take a step of an erasure.
+  void search(inbox::SearchQuestion question, Searched done);
+
   // -- from other nodes
 
   void hear(NodeId from, inbox::PeerMessage& message);
@@ -69,6 +73,7 @@ class InboxPeers {
     std::optional<inbox::Seq> from;  // first seq to fetch; absent in a query for the session state
     NodeId at{};
     std::uint64_t since_ms = 0;
+    Searched searched{};  // set for a search, which has no session
   };
 
   void put(const Question& question, const inbox::PeerMessage& message);
@@ -88,6 +93,8 @@ class InboxPeers {
   void hear_one(NodeId from, inbox::PeerBatch& batch);
   void hear_one(NodeId from, inbox::PreviousGone& gone);
   void hear_one(NodeId from, const inbox::ClaimsQuestion& question);
+  void hear_one(NodeId from, const inbox::SearchQuestion& question);
+  void hear_one(NodeId from, inbox::SearchAnswer& answer);
   void hear_one(NodeId, inbox::StreamQuestion& question) { streams_.hear(std::move(question)); }
   void hear_one(NodeId, inbox::StreamAnswer& answer) { streams_.hear(std::move(answer)); }
 

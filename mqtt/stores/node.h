@@ -32,6 +32,9 @@ class Node : public host::Environment {
   /// level reported on this node so far.
   virtual std::uint32_t merge_level(std::uint32_t level) = 0;
   std::uint32_t level() { return merge_level(1); }
+  /// Reports the result of this store's host::Store::rewrite(), and returns the least of all
+  /// stores.
+  virtual std::uint64_t merge_rewritten(std::uint64_t number) = 0;
   virtual tenant::StorageBudgets& budgets() = 0;
 
   // -- for dist

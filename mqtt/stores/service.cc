@@ -8,6 +8,7 @@
 #include "kv/timing.h"
 #include "mqtt/broker/guards.h"
 #include "mqtt/inbox/keys.h"
+#include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_service.h"
 #include "mqtt/stores/retain_service.h"
@@ -55,9 +56,23 @@ void Service::on_tick() {
   if (const bool now = store_.maintenance().is_behind(); now != std::exchange(is_behind_, now))
     node_.budgets().count_stores_behind(now ? 1 : -1);
   levels_.tick();
+  rewrite_files();
   if (ends_.empty()) return;
   for (const EpochEnds::EndRequest& end : ends_.tick(node_.now_us(), store_.placement().known()))
     ask(end);
+}
+
+/// Follows the cluster's order. The dist store notes when all stores of the node have done so.
+void Service::rewrite_files() {
+  const records::TableRef table = node_.users().records;
+  const std::uint64_t ordered = table ? records::noted(*table, records::rewrite_key()) : 0;
+  if (ordered == 0) return;
+  const std::string key = records::rewritten_key(epoch_.node);
+  const std::uint64_t noted = records::noted(*table, key);
+  if (noted >= ordered) return;
+  const std::uint64_t done = node_.merge_rewritten(store_.rewrite(ordered));
+  if (done <= noted || record_writer() == nullptr || std::exchange(is_noting_, true)) return;
+  record_writer()->write({records::note(key, done)}, [this](const Status&) { is_noting_ = false; });
 }
 
 void Service::ask(const EpochEnds::EndRequest& end) {

@@ -85,10 +85,12 @@ class Service : protected host::Application {
 
  private:
   void ask(const EpochEnds::EndRequest& end);
+  void rewrite_files();
 
   const StoreKind kind_;
   Node& node_;
   LivenessEpoch epoch_;
+  bool is_noting_ = false;  // see rewrite_files()
   bool has_served_ = false;
   bool is_behind_ = false;  // as told to the budgets
   absl::flat_hash_set<std::string> changed_tenants_;

@@ -12,6 +12,13 @@ constexpr std::size_t kPageBytes = kPageEntries * kEntryBytes;
 /// Smaller blocks are left to the store, which compresses several together.
 constexpr std::size_t kCompressFromBytes = 1024;
 
+/// Writes a record whose key does not exist.
+void add(Step& step, std::string key, std::string value) {
+  step.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), true});
+}
+
+}  // namespace
+
 /// The store rewrites a block several times, because each partition grows at another key. If the
 /// block is compressed already, those rewrites are few and cheap.
 std::string block_value(Block block) {
@@ -22,13 +29,6 @@ std::string block_value(Block block) {
   if (block.is_compressed) block.messages = compressed;
   return kFormat.encode(kNoLevel, block);
 }
-
-/// Writes a record whose key does not exist.
-void add(Step& step, std::string key, std::string value) {
-  step.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), true});
-}
-
-}  // namespace
 
 void Log::append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys) {
   if (open().messages >= kChunkMessages || open().blocks >= kChunkBlocks) close(step);

@@ -16,6 +16,9 @@ namespace skald::stream {
 
 using queue::Step;
 
+/// The record of a block that is not compressed yet.
+std::string block_value(Block block);
+
 class Log {
  public:
   /// A chunk is closed when it has this many.

@@ -33,6 +33,9 @@ class Machine {
   // Both answer `invalid` if the address is not that of a partition.
   queue::Answer append(Step& step, const Address& address, const queue::Append& append);
   Answer apply(Step& step, const Address& address, const Operation& operation);
+  void blank(Step& step, std::string_view prefix, const queue::Blank& blank) {
+    if (find(prefix) != nullptr) entries_.at(prefix)->partition.blank(step, blank);
+  }
   void tick(Step& step);
   /// The time at which the leader must propose a Tick, with the Trims that are due.
   std::optional<std::uint64_t> next_due_ms() const;

@@ -99,6 +99,16 @@ Answer::Result Partition::decide(Step& step, const Operation& operation) {
   return Result::changed;
 }
 
+void Partition::blank(Step& step, const queue::Blank& blank) {
+  if (blank.birth != declaration().birth || blank.blanks != header_.blanks) return;
+  ++header_.blanks;
+  for (const queue::Blank::Block& block : blank.blocks) {
+    if (block.number >= front().block && block.number < log_.open().end_block())
+      queue::put(step.writes, record_key(prefix_, Tag::block, block.number), block.value);
+  }
+  write_header(step);
+}
+
 void Partition::follow(Step& step, const Declaration& next) {
   if (step.level >= kTrimLevel && next.settings.limits != declaration().settings.limits)
     header_.resized_at = log_.end();

@@ -32,6 +32,7 @@ class Partition {
 
   queue::Answer append(Step& step, const queue::Append& append, queue::RecentNumbers& recent);
   Answer apply(Step& step, const Operation& operation);
+  void blank(Step& step, const queue::Blank& blank);
   /// Takes a newer version of its stream.
   void follow(Step& step, const Declaration& next);
   /// Erases what is due, while the command has room for it. Returns false if no record is left.

@@ -127,16 +127,11 @@ class Reading {
       std::iota(blocks.begin(), blocks.end(), first);
       return blocks;
     }
-    Reader entries(&chunk == &log_.open()
-                       ? log_.open_entries(first)
-                       : record(Tag::index, chunk.first + chunk.bucket_of(key_->indexed())));
-    while (!entries.rest().empty()) {
-      const std::uint32_t key = entries.be32();
-      const std::uint64_t number = chunk.first_block + entries.be16();
-      if (key == key_->indexed() && number >= first && number < end &&
-          (blocks.empty() || blocks.back() != number))
-        blocks.push_back(number);
-    }
+    blocks = blocks_with(key_->indexed(), chunk,
+                         &chunk == &log_.open()
+                             ? log_.open_entries(first)
+                             : record(Tag::index, chunk.first + chunk.bucket_of(key_->indexed())));
+    std::erase_if(blocks, [&](std::uint64_t one) { return one < first || one >= end; });
     return blocks;
   }
 
@@ -147,7 +142,7 @@ class Reading {
     for (Offset offset = one.first; offset < one.first + one.count; ++offset) {
       const std::string_view rest = reader.rest();
       if (!mqtt::read_publication(reader, message)) break;
-      if (offset >= from_.offset && offset < to_.offset &&
+      if (offset >= from_.offset && offset < to_.offset && !queue::is_placeholder(message) &&
           (takes_all_ || topic::matches(fetch_.filter, message.topic)))
         matches_.push_back(
             {offset, message.info.stamp_ms, rest.substr(0, rest.size() - reader.rest().size())});
@@ -201,6 +196,17 @@ class Reading {
 };
 
 }  // namespace
+
+std::vector<std::uint64_t> blocks_with(std::uint32_t key, const Chunk& chunk,
+                                       std::string_view entries) {
+  std::vector<std::uint64_t> blocks;
+  for (Reader in(entries); !in.rest().empty();) {
+    const bool has_key = in.be32() == key;
+    const std::uint64_t number = chunk.first_block + in.be16();
+    if (has_key && (blocks.empty() || blocks.back() != number)) blocks.push_back(number);
+  }
+  return blocks;
+}
 
 bool uncompress(Block& block, std::string& buffer) {
   if (!block.is_compressed) return true;

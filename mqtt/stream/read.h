@@ -22,6 +22,10 @@ using Get = absl::FunctionRef<std::optional<std::string>(const std::string& key)
 /// Adds its cost to `cost_bytes`: the size of the records read, and a little for each.
 Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes);
 
+/// The blocks of a chunk for which these of its entries name the key (Key::indexed()), in order.
+std::vector<std::uint64_t> blocks_with(std::uint32_t key, const Chunk& chunk,
+                                       std::string_view entries);
+
 /// If the block is compressed, makes it point to its messages in `buffer`. False if that fails.
 bool uncompress(Block& block, std::string& buffer);
 

@@ -99,6 +99,7 @@ struct Header {
   /// The offsets that the last restore has skipped, because lost messages may have had them.
   Offset gap_from = 0;
   Offset gap_to = 0;
+  std::uint64_t blanks = 0;  ///< the number of applied queue::Blanks
 
   /// Takes a newer version. `end` is the end of the partition's log.
   void follow(const Declaration& next, Offset end, std::uint64_t now_ms) {
@@ -110,7 +111,7 @@ struct Header {
   }
   void fields(auto& f) {
     f(declaration, kept_from, changed_ms, refused, dropped);
-    if (f.since(kTrimLevel)) f(resized_at, cut, gap_from, gap_to);
+    if (f.since(kTrimLevel)) f(resized_at, cut, gap_from, gap_to, blanks);
   }
 };
 

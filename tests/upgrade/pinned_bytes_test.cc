@@ -523,8 +523,7 @@ void pin_receipts() {
   const Receipt receipt{"id", "a/b", outcome, 201, 202, 203, 204, flag(1), maybe(2, answer)};
   pin("receipt.key", receipt_key("prefix", receipt_number("id")));
   pin("receipt.answer",
-      kReceiptFormat.encode(kNoLevel,
-                            ReceiptAnswer{up_to(ReceiptAnswer::Result::too_late), {receipt}}));
+      kReceiptFormat.encode(2, ReceiptAnswer{up_to(ReceiptAnswer::Result::too_late), {receipt}}));
 }
 
 void pin_routes() {

@@ -17,11 +17,15 @@
 #include "actors/operations/recovery.h"
 #include "actors/operations/views.h"
 #include "config/base/units.h"
+#include "config/file.h"
 #include "config/keys.h"
+#include "tools/skald/erase.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
+#include "tools/skald/recover.h"
 #include "tools/skald/remove.h"
 #include "tools/skald/scrub.h"
+#include "tools/skald/send_many.h"
 #include "tools/skald/set_up.h"
 #include "tools/skald/trace.h"
 
@@ -65,9 +69,10 @@ struct Command {
   std::string subject{};  // the client or topic to trace
   std::uint64_t seconds = 60;
   bool asks_password = false;
-  std::string file{};  // file of users to import
+  std::string file{};  // of users to import, or of clients to send to
   auth::EmqxOptions emqx{};
   admin::EndSessions sessions{};  // for `end` without a client id
+  admin::SendToMany many{};       // for `send` with --prefix or --list
 };
 
 CLI::Option* add_list(CLI::App& line, const std::string& word,
@@ -141,19 +146,11 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
   return {};
 }
 
-/// Asks for confirmation on the terminal, unless --yes is given. Fails if there is neither a
-/// terminal nor --yes.
-Status confirm(const Command& command, const std::string& what) {
-  if (!command.yes) return confirm_at_terminal(what);
-  std::fputs(what.c_str(), stderr);
-  return {};
-}
-
 /// Asks only at a terminal, because scripts for 1.0.0 have no --yes.
 Status confirm_single_copy(const Command& command) {
   if (isatty(STDIN_FILENO) == 0) return {};
   return confirm(
-      command,
+      command.yes,
       "This leaves one copy of the data that votes. If it is lost, so are the latest writes.\n");
 }
 
@@ -268,47 +265,8 @@ void add_words(Command& command, admin::RecoverRange&) {
   command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
 }
 
-/// Recovers the ranges that have lost their quorum. All surviving nodes must answer, because each
-/// range continues from its most up-to-date replica.
 int perform(const Command& command, admin::RecoverRange&, const Invocation& call) {
-  const admin::ClusterStatus& status = call.status;
-  if (admin::is_losing_quorum(status)) {
-    return call.fail("nodes have only just gone, and may come back; try again in 3 s");
-  }
-  admin::ClusterStatus lost = status;
-  lost.ranges = admin::ranges_without_quorum(status);
-  if (lost.ranges.empty()) {
-    std::string text = "every range that this node knows can elect a leader";
-    for (const std::string& wait : status.waits) text += "\n" + wait;
-    return call.fail(text);
-  }
-  const auto copies = admin::expect<admin::Copies>(call.ask(admin::ListCopies{}));
-  if (!copies) return call.fail(copies.error().message);
-  if (const std::vector<NodeId>& silent = copies->scope.silent; !silent.empty()) {
-    return call.fail(
-        "the node " + admin::name_of(status, silent.front()) +
-        " does not answer, and may have newer data than this one. Try again, or stop it");
-  }
-  const auto chosen = admin::copies_to_go_on(lost.ranges, copies->copies);
-  if (chosen.empty())
-    return call.fail("these ranges are already recovered, or no copy of them is left");
-  const Status sure = confirm(
-      command,
-      admin::ranges_text(lost) + "\n" + admin::nodes_text(status) +
-          "\nMost voters of these ranges are gone. Each range can continue from its most complete "
-          "copy\n"
-          "on the nodes that are still connected.\n"
-          "What is lost: every acknowledged change that had not reached these nodes.\n"
-          "That may bring back deleted users and tokens, and undo bans: check them afterwards.\n"
-          "Only do this if the lost nodes cannot be started again. If some nodes run but are\n"
-          "unreachable, connect or stop them first. Otherwise the cluster splits in two.\n"
-          "Afterwards add new nodes and `remove` the lost ones: until then a range may have only "
-          "one copy.\n"
-          "A range without a surviving copy cannot be recovered; `status` reports it.\n");
-  if (!sure) return call.fail(sure.error().message);
-  int code = 0;
-  for (const admin::RecoverRange& one : chosen) code |= call.show(one);
-  return code;
+  return recover_ranges(command.yes, call);
 }
 
 void add_words(Command& command, admin::SkipEntry&) {
@@ -329,7 +287,7 @@ int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
       "\nIt can continue without that entry. What is lost: the change that the entry holds.\n"
       "A later release may be able to apply it.\n";
   if (!others.empty()) what += "Do the same on the other nodes with a copy:" + others + "\n";
-  if (const Status sure = confirm(command, what); !sure) return call.fail(sure.error().message);
+  if (const Status sure = confirm(command.yes, what); !sure) return call.fail(sure.error().message);
   return call.show(admin::SkipEntry{range.store, range.id, range.applied + 1});
 }
 
@@ -419,8 +377,8 @@ void add_words(Command& command, Question&) {
 template <DropsMessages Question>
 int perform(const Command& command, Question& question, const Invocation& call) {
   if (command.yes) return call.show(question);
-  const Status sure =
-      confirm(command, "The messages in " + config::escaped(question.name) + " will be lost.\n");
+  const Status sure = confirm(
+      command.yes, "The messages in " + config::escaped(question.name) + " will be lost.\n");
   return sure ? call.show(question) : call.fail(sure.error().message);
 }
 
@@ -455,30 +413,21 @@ int perform(const Command& command, admin::ShowHistory& history, const Invocatio
   }
 }
 
-/// Repeats a bulk deletion until it is complete. Its progress goes to standard error.
-Result<admin::Deleted> ask_to_the_end(const admin::Question& question, const Invocation& call) {
-  for (;;) {
-    auto done = admin::expect<admin::Deleted>(call.ask(question));
-    if (!done || !done->more) return done;
-    std::fputs(admin::BulkDeletion::view(*done, call.status).c_str(), stderr);
-  }
-}
-
 /// `besides` tells what else will be lost.
 template <class Question>
 Status count_and_confirm(const Command& command, Question trial, const Invocation& call,
                          const char* besides = "") {
   if (command.yes || std::exchange(trial.dry_run, true)) return {};
-  const auto found = ask_to_the_end(trial, call);
+  const auto found = call.ask_to_the_end(trial);
   if (!found) return found.error();
-  return confirm(command, "This " + Question::view(*found, call.status) + besides);
+  return confirm(command.yes, "This " + Question::view(*found, call.status) + besides);
 }
 
 template <class Question>
 int delete_in_bulk(const Command& command, const Question& question, const Invocation& call) {
   if (const Status sure = count_and_confirm(command, question, call); !sure)
     return call.fail(sure.error().message);
-  const auto done = ask_to_the_end(question, call);
+  const auto done = call.ask_to_the_end(question);
   if (!done) return call.fail(done.error().message);
   return print(call.json ? admin::json_of(admin::Answer(*done))
                          : Question::view(*done, call.status));
@@ -519,7 +468,59 @@ int perform(const Command& command, admin::PurgeTenant& purge, const Invocation&
   return delete_in_bulk(command, purge, call);
 }
 
+void add_words(Command& command, admin::EraseData&) {
+  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+  command.line.add_flag("--no-wait", command.no_wait, "return before the files are rewritten");
+}
+
+int perform(const Command& command, admin::EraseData& erase, const Invocation& call) {
+  return erase_data(erase, command.yes, !command.no_wait, call);
+}
+
+void add_words(Command& command, admin::SendMessage&) {
+  CLI::App& line = command.line;
+  line.description("send a message to one client, or to many, with receipts");
+  line.get_option("client")->description("client id; leave it out with --prefix or --list");
+  line.get_option("payload")->required(false);
+  for (const admin::Parameter& one : command.many.parameters()) {
+    if (one.word == "--prefix" || one.word == "--rate") add_parameter(command, one);
+  }
+  line.add_option("--list", command.file, "to the client ids in this file, one in each line")
+      ->excludes("--prefix");
+  line.get_option("--wait")->excludes("--prefix")->excludes("--list");
+}
+
+int perform(const Command& command, admin::SendMessage& send, const Invocation& call) {
+  const bool is_for_many = command.line.count("--prefix") + command.line.count("--list") > 0;
+  if (is_for_many == (command.line.count("payload") > 0))
+    return call.fail("write CLIENT TOPIC PAYLOAD; or TOPIC PAYLOAD with --prefix or --list");
+  if (!is_for_many) return call.show(send);
+  admin::SendToMany many = command.many;
+  static_cast<admin::DirectMessage&>(many) = send;
+  many.payload = std::exchange(many.topic, send.client.id);  // the words have moved up
+  many.tenant = send.client.tenant;
+  many.id = send.id;
+  return send_to_many(many, command.file, call);
+}
+
+int perform(const Command&, admin::ListReceipts& list, const Invocation& call) {
+  return show_receipts(list, call);
+}
+
+void add_words(Command& command, admin::CancelMessage&) {
+  command.line.get_option("id")->required(false);
+  command.line.add_option("--all", command.many.id, "stop the message of this id for all clients")
+      ->excludes(command.line.get_option("client")->required(false));
+}
+
+int perform(const Command& command, admin::CancelMessage& cancel, const Invocation& call) {
+  if (command.line.count("--all") > 0)
+    return cancel_for_all({{{cancel.client.tenant, command.many.id}}}, call);
+  return cancel.id.empty() ? call.fail("write CLIENT ID, or --all ID") : call.show(cancel);
+}
+
 void add_words(Command& command, admin::DeleteTenant&) {
+  command.line.add_flag("--no-wait", command.no_wait, "return before the files are rewritten");
   command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
 }
 
@@ -544,7 +545,8 @@ int perform(const Command& command, admin::DeleteTenant& tenant, const Invocatio
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     const auto found = admin::expect<admin::Tenants>(call.ask(list));
     if (!found) return call.fail(found.error().message);
-    if (std::ranges::none_of(found->tenants, is_purging)) return 0;
+    if (std::ranges::none_of(found->tenants, is_purging))
+      return command.no_wait || call.status.level < 3 ? 0 : wait_for_rewrites(call);
     if (polls % 25 == 0) std::fputs("still purging; that goes on if you stop waiting\n", stderr);
   }
 }
@@ -582,10 +584,18 @@ void add_words(Command& command, Question&) {
       .add_flag("--ask-password", command.asks_password,
                 "ask for a password, or read it from standard input")
       ->excludes("--generate");
+  command.line.get_option("--certificate")
+      ->description("log in by this certificate: a PEM file, or its SHA-256");
 }
 
 template <std::derived_from<admin::UserFields> Question>
 int perform(const Command& command, Question& user, const Invocation& call) {
+  if (!user.certificate.empty() && !auth::fingerprint_of_certificate(user.certificate)) {
+    const Result<std::string> text = config::read_account_file(user.certificate);
+    const Result<std::string> print = text ? auth::fingerprint_of_certificate(*text) : text;
+    if (!print) return call.fail("--certificate: " + print.error().message);
+    user.certificate = auth::certificate_in(*print);  // the file may hold the private key, too
+  }
   if (!command.asks_password) return call.show(user);
   const Result<std::string> hash = ask_for_hash();
   if (!hash) return call.fail(hash.error().message);
@@ -676,6 +686,13 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
     if constexpr (requires { add_words(*command, one); }) add_words(*command, one);
   });
   const auto run = [command](const Invocation& call) {
+    // A node of 1.1.0 would ignore these, and so cut a device off, or make a token that lasts.
+    for (const std::string word : {"--keep-old", "--certificate", "--access-token", "--expires"}) {
+      const CLI::Option* const option = command->line.get_option_no_throw(word);
+      if (option != nullptr && option->count() > 0 && call.status.self &&
+          call.status.supported_level < 3)
+        return call.fail("the node's release does not know " + word + "; upgrade it");
+    }
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;
@@ -730,7 +747,9 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
       one.help = "make the message that blocks it a dead letter";
       sink->action = "skip";
     }
-    if (one.is_typed() && !one.question.is<admin::EndSessions>()) add_command(to, one, arguments);
+    const bool is_an_option =
+        one.question.is<admin::EndSessions>() || one.answer.is<admin::SentToMany>();
+    if (one.is_typed() && !is_an_option) add_command(to, one, arguments);
   }
   add_shorthands(to, arguments);
 }

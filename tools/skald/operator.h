@@ -4,6 +4,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <functional>
 #include <string>
 
@@ -25,6 +26,15 @@ struct Invocation {
   /// Sends the question to the node, and prints the answer.
   int show(admin::Question question) const;
   int fail(const std::string& reason) const;
+  /// Repeats a bulk deletion until it is complete. Its progress goes to standard error.
+  template <class Question>
+  Result<typename Question::Answer> ask_to_the_end(const Question& question) const {
+    for (;;) {
+      auto done = admin::expect<typename Question::Answer>(ask(question));
+      if (!done || !done->more) return done;
+      std::fputs(Question::view(*done, status).c_str(), stderr);
+    }
+  }
 };
 
 struct OperatorArguments {

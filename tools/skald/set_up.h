@@ -8,6 +8,12 @@ namespace skald::tools {
 
 /// Prints `what`, and asks for confirmation on the terminal. Fails if there is none.
 Status confirm_at_terminal(const std::string& what);
+/// With --yes, it only prints.
+inline Status confirm(bool yes, const std::string& what) {
+  if (!yes) return confirm_at_terminal(what);
+  std::fputs(what.c_str(), stderr);
+  return {};
+}
 /// Asks the node. If it needs `yes` (admin::Refused::kNeedsYes), so does this, and sets it.
 Result<admin::Answer> ask_with_consent(admin::Question& question, const Invocation& call);
 

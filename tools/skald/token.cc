@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "actors/api/token_hash.h"
+#include "actors/process/clock.h"
 #include "config/api_token.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
@@ -25,12 +26,14 @@ CLI::App* add_token_command(CLI::App& app, TokenArguments& arguments) {
   token
       ->add_option("--role", arguments.role,
                    "read: queries without payloads; watch: adds payloads and live messages; "
-                   "operate: adds commands; publish: only publishes")
-      ->check(CLI::IsMember({"read", "watch", "operate", "publish"}))
+                   "operate: adds commands; publish: only publishes; "
+                   "send: only commands to devices")
+      ->check(CLI::IsMember({"read", "watch", "operate", "publish", "send"}))
       ->capture_default_str();
   token->add_option("--tenant", arguments.tenant, "confine the token to this tenant");
   token->add_option("--topics", arguments.topics,
-                    "for the role publish: comma-separated topic filters");
+                    "for the roles publish and send: comma-separated topic filters");
+  token->add_option("--expires", arguments.expires, "time after which it is refused, such as 90d");
   token->add_option("name", arguments.name, "the token's user or purpose, shown in the log")
       ->required();
   return token;
@@ -55,7 +58,8 @@ int run_token(const TokenArguments& arguments) {
                stderr);
     return 1;
   }
-  const auto restrictions = config::restrictions_text(arguments.tenant, arguments.topics);
+  const auto restrictions = config::restrictions_text(arguments.tenant, arguments.topics,
+                                                      arguments.expires, actors::Clock::wall_ms());
   if (restrictions) entry += *restrictions;
   const Result<config::ApiToken> token =
       restrictions ? config::read_api_token(entry) : restrictions.error();

@@ -10,6 +10,7 @@ struct TokenArguments {
   std::string name;
   std::string role = "read";
   std::string tenant;
+  std::string expires;
   std::string topics;
 };
 

@@ -42,7 +42,8 @@ std::uint64_t LoopAuthority::on_connect(const codec::Connect& connect, const aut
                                         OnConnect done) {
   const std::uint64_t token = ++last_token_;
   if (connect.authentication_method) {
-    if (*connect.authentication_method != auth::kScram || !directory().has_accounts()) {
+    if (*connect.authentication_method != auth::kScram || !directory().has_accounts() ||
+        !origin.fingerprint.empty()) {
       done({ReasonCode::bad_authentication_method, nullptr, "authentication method not supported"});
       return 0;
     }
@@ -70,7 +71,7 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
   }
   if (admission.outcome == Outcome::refuse) {
     ++loop_.ready.failed_logins;
-    done({.reason = admission.reason, .identity = nullptr});
+    done({.reason = admission.reason, .identity = nullptr, .why = admission.why});
     return false;
   }
   Waiting& waiting = waiting_[token];
@@ -160,6 +161,27 @@ void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identit
   login.paced = !login.tenant.empty() && login.question.empty() &&
                 (identity == nullptr || identity->tenant == login.tenant);
   loop_.ready.logins.push_back(std::move(login));
+}
+
+bool LoopAuthority::must_end_old_credential(const auth::Identity& identity) {
+  constexpr std::size_t kRenewedMax = 256;
+  const auto user = directory().stored_user(identity.tenant, identity.user);
+  if (!user || user->old_until_ms <= loop_.now_ms ||
+      auth::credential_of(user->credential()) != identity.credential)
+    return false;
+  const std::string key = auth::stored_user_key(identity.tenant, identity.user);
+  if (renewed_.size() < kRenewedMax) renewed_[key] = directory().records()->find(key);
+  return true;
+}
+
+void LoopAuthority::tick() {
+  const records::Table& table = *directory().records();
+  for (const auto& [key, record] : std::exchange(renewed_, {})) {
+    if (table.find(key) != record) continue;
+    auth::StoredUser user = auth::StoredUser::decode(record);
+    user.end_old();
+    auth::replace_user(table, key, user.encode(auth::kCredentialLevel), loop_.ready.renewed_users);
+  }
 }
 
 void LoopAuthority::forget(std::uint64_t question) {

@@ -8,6 +8,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -35,6 +36,11 @@ class LoopAuthority final : public auth::Authority {
 
   void on_verdict(const CredentialVerdict& verdict);
   void on_login_verdict(const LoginVerdict& result);
+  /// True if the client is the first to use its user's new credential. The next tick then ends the
+  /// old one. Let the client wait for that, because otherwise a crash could leave it valid.
+  bool must_end_old_credential(const auth::Identity& identity);
+  void tick();
+
   void set_directory(auth::DirectoryRef directory) { directory_ = std::move(directory); }
   const auth::Directory& directory() const { return *directory_; }
 
@@ -66,6 +72,8 @@ class LoopAuthority final : public auth::Authority {
   auth::DirectoryRef directory_;
   auth::ScramLibrary scram_;
   absl::flat_hash_map<std::uint64_t, Waiting> waiting_;
+  // The records that wait for that tick, by key: at most 256. Other clients try again.
+  std::map<std::string, std::string> renewed_;
   std::uint64_t last_token_ = 0;
 };
 

@@ -121,6 +121,8 @@ class Connection : public TimingWheel::Timer {
   /// Closes the connection and returns true if operators have banned or disabled the client. Before
   /// the login, only its address is checked.
   bool close_if_barred();
+  /// Lets the connection end with its credential, if that has become the user's old one.
+  void review_expiry();
   /// True if input is buffered: part of a packet, or whole packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   session::Session& session() { return session_; }

@@ -50,12 +50,15 @@ void Connection::on_connect() {
 
 void Connection::log_in() {
   if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
+  auth::Origin origin{.address = {}, .anonymous = peer_.anonymous};
+  transport_.introduce(peer_, origin.certified_user);
+  origin.address = peer_.address;
+  origin.loopback = peer_.loopback;
+  peer_.dialect.translate(session_.connect_packet(), origin);
   if (host_.parts.drain.is_on()) {
     return refuse(codec::ReasonCode::use_another_server, End::server_busy, host_.parts.drain.why());
   }
   if (close_if_revoked()) return;  // a reload may have revoked the certificate during the handshake
-  std::optional<std::string> certified_user;
-  transport_.introduce(peer_, certified_user);
   // Load the newest users and bans. This must come after the serve lease was checked, because only
   // a valid lease guarantees that this node's copy is up to date.
   host_.new_burst();
@@ -64,10 +67,6 @@ void Connection::log_in() {
                   "an operator has yet to confirm the salvaged users");
   }
   if (close_if_barred()) return;
-  const auth::Origin origin{.address = peer_.address,
-                            .loopback = peer_.loopback,
-                            .anonymous = peer_.anonymous,
-                            .certified_user = std::move(certified_user)};
   // The callback is never called after forget_question().
   question_ = loop().authority.on_connect(
       session_.connect_packet(), origin,
@@ -93,6 +92,16 @@ bool Connection::close_if_barred() {
   return why != nullptr;
 }
 
+void Connection::review_expiry() {
+  const std::uint64_t credential = identity()->credential;
+  if (credential == auth::kByToken || credential == auth::kByService) return;
+  const std::uint64_t until_ms =
+      loop().authority.directory().valid_until_ms(*identity()).value_or(kNever);
+  if (std::exchange(expires_ms_, until_ms) != until_ms && phase_ == Phase::open &&
+      session_.state() == Session::State::connected)
+    connections().wheel().add(*this, loop().now_ms);
+}
+
 void Connection::forget_question() {
   std::uint64_t none = 0;
   for (std::uint64_t* open : {&question_, exchange_ ? &exchange_->question : &none}) {
@@ -114,7 +123,15 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
   access_.rights = nullptr;  // drop the rights of an earlier try
   if (close_if_barred()) return;
-  expires_ms_ = verdict.lasts_ms == 0 ? kNever : loop().now_ms + verdict.lasts_ms;
+  expires_ms_ = verdict.lasts_ms != 0
+                    ? loop().now_ms + verdict.lasts_ms
+                    : loop().authority.directory().valid_until_ms(*identity()).value_or(kNever);
+  if (expires_ms_ <= loop().now_ms)
+    return refuse(codec::ReasonCode::bad_user_name_or_password, End::bad_credentials,
+                  "the time of --keep-old is over");
+  if (loop().authority.must_end_old_credential(*identity()))
+    return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
+                  "the end of the user's old credential is not stored yet");
   if (const codec::ReasonCode reason = host_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");
     return;

@@ -7,6 +7,7 @@
 
 #include "config/options.h"
 #include "mqtt/auth/identity.h"
+#include "mqtt/auth/login_dialect.h"
 
 namespace skald::dist {
 class InboxMatches;
@@ -21,6 +22,7 @@ struct Peer {
   bool loopback = false;
   // The listener's rule for clients that send no credentials.
   config::Anonymous anonymous = config::Anonymous::standard;
+  auth::LoginDialect dialect{};
   std::string_view default_role{};  // the listener's; its options last as long as the node
   /// The identity of a client that the node itself runs, such as a bridge; it needs no login. Null
   /// for a network client.

@@ -50,9 +50,11 @@ std::string receipt_failure(const ReceiptAnswer& answer, const inbox::Name& name
 std::uint64_t ReceiptCalls::begin(Call call) {
   std::string why;
   if (!loop_.node.shared.leases().may_act()) {
-    why = "this node does not reach its cluster; `status` tells why";
+    why = "this node does not reach its cluster; `status` tells why; try again";
   } else if (inbox_.level_for(call.client) < inbox::kReceiptLevel) {
     why = std::string("a receipt needs") + Declarations::kRaiseLevel;
+  } else if (call.caller.is_for_many && inbox_.level_for(call.client) < inbox::kManyLevel) {
+    why = "a command to many needs level 3; when all nodes are upgraded, run `skald ctl level 3`";
   } else if (std::size_t& open = open_by_tenant_[call.client.tenant]; open < kOpenMax) {
     ++open;
     return open_.emplace(++last_number_, std::move(call)).first->first;
@@ -76,14 +78,14 @@ void ReceiptCalls::submit(std::uint64_t number, inbox::Operation operation, Rese
                 std::move(room)});
 }
 
-void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms,
-                        Done done) {
+void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done,
+                        Caller caller) {
   if (message.id.empty()) {
     const std::uint64_t node = Random(loop_.node.epoch.node.value ^ loop_.now_ms).next();
     message.id = hex_id(Random(node + last_number_).next());
   }
   const std::uint64_t number =
-      begin({client, message.id, std::move(done), loop_.now_ms + wait_ms, true});
+      begin({client, message.id, std::move(done), caller, loop_.now_ms + wait_ms, true});
   if (number == 0) return;
   const bool awaits_answer = !message.response_topic.empty();
   inbox::SendDirect send{
@@ -98,10 +100,14 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
           awaits_answer ? request_properties(message.response_topic, message.id) : "",
           message.payload),
       awaits_answer};
+  send.is_for_many = caller.is_for_many;
+  send.response_topic = message.response_topic;
   const tenant::Amount more =
       tenant::kDiskByte * tenant::key_bytes(client.client_id) +
       tenant::kResidentByte *
-          inbox::ReceiptTable::bytes_of(client.client_id, {message.id, message.topic});
+          inbox::ReceiptTable::bytes_of(
+              client.client_id,
+              {.id = message.id, .topic = message.topic, .response_topic = message.response_topic});
   Grant grant;
   const Verdict verdict =
       loop_.accounts.admit({.publication = mqtt::PublicationView::of(send.message),
@@ -126,9 +132,15 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
   submit(number, std::move(send), std::move(grant.reservation));
 }
 
-void ReceiptCalls::ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done) {
-  if (const std::uint64_t number =
-          begin({question.name, question.id, std::move(done), loop_.now_ms + wait_ms}))
+void ReceiptCalls::ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done, Caller caller) {
+  if (!caller.topics.empty() &&
+      std::exchange(question.cancels, false)) {  // look at its topic first
+    done = [this, question, done](Result<ReceiptAnswer> seen) {
+      seen ? ask({question.name, question.id, true}, 0, done) : done(std::move(seen));
+    };
+  }
+  if (const std::uint64_t number = begin(
+          {question.name, question.id, std::move(done), std::move(caller), loop_.now_ms + wait_ms}))
     submit(number, std::move(question));
 }
 
@@ -143,6 +155,19 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
         Error{"the client's range has refused the request; try another id, or a smaller message"});
   ReceiptAnswer answer;
   SKALD_ASSERT(inbox::kReceiptFormat.read(result.answer, answer).ok());
+  if (answer.result == ReceiptAnswer::Result::done)
+    answer.result = std::exchange(call.withheld, {});
+  if (answer.is_withheld()) {
+    call.withheld = answer.result;
+    return ask_again(number, call);
+  }
+  const auto is_hidden = [&call](const Receipt& one) {
+    return !inbox::is_within(call.caller.topics, one.topic, one.response_topic);
+  };
+  if (std::erase_if(answer.receipts, is_hidden) > 0 && !call.id.empty())
+    return finish(number, Error{"this id belongs to a message beyond the token's topics"});
+  if (call.caller.is_for_many && answer.result != ReceiptAnswer::Result::no_room)
+    return finish(number, std::move(answer));
   call.is_repeated |= answer.result == ReceiptAnswer::Result::repeated;
   const Receipt* const receipt =
       answer.receipts.empty() || call.id.empty() ? nullptr : &answer.receipts.front();
@@ -176,7 +201,7 @@ void ReceiptCalls::tick() {
     if (!call.is_asked) {
       ask_again(number, call);
     } else if (loop_.now_ms >= call.until_ms + kTimeoutMs) {
-      const std::string advice = call.sends
+      const std::string advice = call.sends && !call.caller.is_for_many
                                      ? "the message may still be sent; send it again with the id " +
                                            config::quoted(call.id)
                                      : "try again";

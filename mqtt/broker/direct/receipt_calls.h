@@ -37,11 +37,17 @@ class ReceiptCalls {
   /// The result is `done` or `repeated`. Any other becomes an Error with words for the operator.
   using Done = std::function<void(Result<inbox::ReceiptAnswer>)>;
 
+  struct Caller {
+    std::vector<std::string> topics;  ///< if any, other receipts count as absent (inbox::is_within)
+    bool is_for_many;  ///< it gets the first result as it is, unless the tenant has no room
+  };
+
   ReceiptCalls(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
 
   // `done` is called when the receipt is final and has any awaited answer, or after `wait_ms`.
-  void send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done);
-  void ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done);
+  void send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done,
+            Caller caller = {});
+  void ask(inbox::AskReceipt question, mqtt::TimeMs wait_ms, Done done, Caller caller = {});
 
   void tick();
   bool empty() const { return open_.empty(); }
@@ -51,12 +57,14 @@ class ReceiptCalls {
     inbox::Name client;
     std::string id;
     Done done;
+    Caller caller;
     mqtt::TimeMs until_ms = 0;
     bool sends = false;
     bool is_repeated = false;
     bool is_asked = true;
     std::uint32_t asks = 0;
-    RefusalRef refusal{};  // why the tenant has no room for the message
+    inbox::ReceiptAnswer::Result withheld{};  // the result of an answer that lacked its receipts
+    RefusalRef refusal{};                     // why the tenant has no room for the message
   };
 
   /// Returns the number of the call; 0 if it has been refused.

@@ -86,6 +86,24 @@ void Stories::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
   });
 }
 
+void Stories::forget(const std::string& tenant, const std::set<std::string>& ids,
+                     const std::string& user) {
+  for (const bool refused : {false, true}) {
+    const auto found = holders_.find({tenant, refused});
+    if (found == holders_.end()) continue;
+    Holder& holder = found->second;
+    holder.clients.remove_if([&](Client& one) {
+      if (!ids.contains(one.id) &&
+          (user.empty() || std::ranges::count(one.episodes, user, &Episode::user) == 0))
+        return false;
+      charge(holder, one, 0);
+      holder.by_id.erase(one.id);
+      return true;
+    });
+    if (holder.clients.empty()) holders_.erase(found);
+  }
+}
+
 std::vector<Episode> Stories::of(std::string_view tenant, std::string_view client_id) const {
   std::vector<Episode> found;
   for (const bool refused : {false, true}) {

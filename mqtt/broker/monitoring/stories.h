@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <list>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -53,6 +54,8 @@ class Stories {
   bool is_on() const { return bytes_max_ > 0; }
   void add(std::string_view tenant, std::string_view client_id, Episode episode);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
+  /// Forgets these clients, and those that have had this user, unless it is empty.
+  void forget(const std::string& tenant, const std::set<std::string>& ids, const std::string& user);
   std::vector<Episode> of(std::string_view tenant, std::string_view client_id) const;
   /// Calls visit(tenant, client id, its newest Episode) for the clients of `tenant`, or of all if
   /// that is empty. A client with both connections and refusals is visited twice.

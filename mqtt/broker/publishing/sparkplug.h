@@ -6,11 +6,12 @@
 #include <string>
 
 #include "mqtt/publication.h"
+#include "mqtt/topic/reserved.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 
-inline constexpr std::string_view kCertificates = "$sparkplug/certificates/";
+using topic::kCertificates;
 
 inline bool is_birth(std::string_view topic) {
   return topic::matches("spBv1.0/+/NBIRTH/+", topic) ||

@@ -91,6 +91,7 @@ class Model {
   void run(const HandOver&) { SKALD_ASSERT(false); }
   // See receipts_test.cc.
   void run(const SendDirect&) { SKALD_ASSERT(false); }
+  void run(const Erase&) { SKALD_ASSERT(false); }
   void run(const AskReceipt&) { SKALD_ASSERT(false); }
   void run(const ReportDirect&) { SKALD_ASSERT(false); }
 

@@ -7,6 +7,7 @@
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/authorizer.h"
 #include "mqtt/auth/explain.h"
+#include "mqtt/auth/login_dialect.h"
 #include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/records/state.h"
 
@@ -19,12 +20,19 @@ const Texts kTenants = {"shop", "home"};
 const Texts kRoles = {"a", "b", "a,b", "b,all", "all", "none"};
 const Texts kFilters = {"#", "t/#", "t/%u", "t/${clientid}", "u", "$queue/#", "$share/g/t/#"};
 
+const Texts kCertificates = {std::string(64, 'a'), std::string(64, 'b')};
+const Texts kAccessTokens = {"the first access token", "the second access token"};
+
 /// What clients try, each with the answer: true if it is allowed.
 using Answers = std::map<std::string, bool>;
 
 class World {
  public:
-  explicit World(std::uint64_t seed) : random_(seed), level_(random_.one_in(4) ? 1 : 2) {
+  explicit World(std::uint64_t seed)
+      : random_(seed),
+        level_(random_.one_in(4)   ? 1
+               : random_.one_in(3) ? 2
+                                   : 3) {
     source_.allow_anonymous = random_.one_in(3);
     source_.users_meant = true;
     source_.certified_users = random_.one_in(2);
@@ -53,12 +61,7 @@ class World {
         case 3:
           return editor.set_role(pick({"a", "b"}), rules());
         default:
-          return editor.set_user({.login = pick(kLogins),
-                                  .secret = "secret",
-                                  .roles = maybe(kRoles, 1),
-                                  .client_id = maybe({"ann"}),
-                                  .disabled = random_.one_in(5)},
-                                 AccountEditor::Exists::maybe);
+          return editor.set_user(some_user(), AccountEditor::Exists::maybe);
       }
     });
   }
@@ -92,7 +95,20 @@ class World {
     const auto given =
         std::make_shared<const GivenRules>(GivenRules{{{.publish = {{"u"}}}}, false});
     std::map<std::string, IdentityRef> all;
+    const auto in_dialect = [&](std::string name, std::optional<std::string> password,
+                                std::optional<std::string> certificate = {}) {
+      codec::Connect connect;
+      connect.user_name = name;
+      connect.password = password;
+      Origin origin{.address = {}, .loopback = true, .certified_user = certificate};
+      LoginDialect{true, true, true}.translate(connect, origin);
+      return examine(*now, connect, origin, true).identity;
+    };
+    for (const std::string& one : kCertificates)
+      all["fingerprint " + one] = in_dialect("?SDK", {}, one);
+    for (const std::string& one : kAccessTokens) all[one] = in_dialect(one, {});
     for (const std::string& login : kLogins) {
+      all[login + " by a cut name"] = in_dialect(login + "?SDK", "next");
       codec::Connect connect;
       connect.user_name = login;
       connect.password = "secret";
@@ -151,6 +167,18 @@ class World {
   std::string maybe(const Texts& texts, std::uint64_t of_four = 3) {
     return random_.below(4) < of_four ? "" : pick(texts);
   }
+  UserEdit some_user() {
+    UserEdit user{.login = pick(kLogins),
+                  .roles = maybe(kRoles, 1),
+                  .client_id = maybe({"ann"}),
+                  .disabled = random_.one_in(5)};
+    const std::uint64_t kind = level_ < kCredentialLevel ? 0 : random_.below(3);
+    if (kind == 0) user.secret = pick({"secret", "secret", "next"});
+    if (kind == 1) user.certificate = pick(kCertificates);
+    if (kind == 2) user.access_token = pick(kAccessTokens);
+    user.keep_old_s = level_ >= kCredentialLevel && random_.one_in(2);
+    return user;
+  }
   std::string rules() {
     std::string text = maybe({"allow client-id %u\n"});
     for (int i = 0; i < 2; ++i) {
@@ -188,6 +216,7 @@ class World {
 
 BOOST_AUTO_TEST_CASE(no_deletion_turns_a_refusal_into_a_permission) {
   const Texts kinds = {"user", "tenant", "role", "last role", "user of a file"};
+  const Texts new_ways = {"fingerprint " + kCertificates[0], kAccessTokens[0], "ann by a cut name"};
   std::map<std::string, int> deletions;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     World world(seed);
@@ -198,6 +227,7 @@ BOOST_AUTO_TEST_CASE(no_deletion_turns_a_refusal_into_a_permission) {
       const std::string what = world.pick(kinds);
       if (!world.take_away(what)) continue;
       ++deletions[what];
+      for (const std::string& way : new_ways) deletions[way] += connected.contains(way);
       for (const Answers& after : {world.ask(connected, &before), world.ask(world.log_in())}) {
         for (const auto& [attempt, is_allowed] : after) {
           if (is_allowed && !before[attempt])
@@ -206,6 +236,7 @@ BOOST_AUTO_TEST_CASE(no_deletion_turns_a_refusal_into_a_permission) {
       }
     }
   }
+  for (const std::string& way : new_ways) BOOST_TEST(deletions[way] >= 30, way);
   for (const std::string& kind : kinds)
     BOOST_TEST(deletions[kind] >= 30, kind << ": " << deletions[kind]);
 }

@@ -61,6 +61,34 @@ BOOST_AUTO_TEST_CASE(the_key_reaches_to_the_last_plus_or_one_level_into_the_hash
              layout.key_of("$SYS/brokers/node1/clients/id/connected").hash);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_second_erasure_does_not_bring_back_what_the_first_has_taken, OneStream) {
+  level = queue::kErasureLevel;
+  declare();
+  append({"s/a", "s/b", "s/c"});
+  const auto without = [this](std::string_view name) {
+    Block block;
+    BOOST_REQUIRE(kFormat.read(records.at(record_key(kPrefix, Tag::block, 0)), block).ok());
+    std::string messages(block.messages);
+    mqtt::PublicationView one;
+    for (Reader in(messages); mqtt::read_publication(in, one);) {
+      if (one.topic == name) queue::make_placeholder(messages, one);
+    }
+    block.messages = messages;
+    return queue::Blank{
+        partition().declaration().birth, partition().header().blanks, {{0, block_value(block)}}};
+  };
+  const auto apply = [this](const queue::Blank& blank) {
+    command([&](Step& step) { machine.blank(step, kPrefix, blank); });
+    BOOST_REQUIRE(rebuild());
+    return all();
+  };
+  const Offsets before = all();
+  const queue::Blank late = without("s/b");
+  BOOST_TEST(apply(without("s/a")) == Offsets({before[1], before[2]}));
+  BOOST_TEST(apply(late) == Offsets({before[1], before[2]}));
+  BOOST_TEST(apply(without("s/b")) == Offsets({before[2]}));
+}
+
 BOOST_AUTO_TEST_CASE(keys_spread_evenly_over_the_partitions) {
   const Layout layout{1, 8, 2};
   std::vector<int> counts(8);

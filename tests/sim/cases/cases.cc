@@ -244,6 +244,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(long_names_leave_room_for_another_tenant, 619),
     SKALD_CASE(large_wills_filters_and_clears_keep_a_pace, 659),
     SKALD_CASE(a_client_that_returns_during_a_bulk_end_keeps_its_session, 660),
+    SKALD_CASE(an_erasure_goes_on_across_a_split_and_a_crash, 0),
     SKALD_CASE(a_bulk_end_closes_connections_on_other_nodes, 661),
     SKALD_CASE(a_session_that_is_ended_while_it_subscribes_leaves_no_route, 667),
     SKALD_CASE(a_deleted_tenant_is_purged_although_its_purger_dies, 662),

@@ -225,6 +225,7 @@ Violation a_changing_filter_neither_loses_nor_doubles();
 
 // cleanup_cases.cc
 Violation a_client_that_returns_during_a_bulk_end_keeps_its_session();
+Violation an_erasure_goes_on_across_a_split_and_a_crash();
 Violation a_bulk_end_closes_connections_on_other_nodes();
 Violation a_session_that_is_ended_while_it_subscribes_leaves_no_route();
 Violation a_deleted_tenant_is_purged_although_its_purger_dies();

@@ -4,6 +4,7 @@
 
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/retain_service.h"
@@ -164,6 +165,32 @@ Violation a_deleted_tenant_is_purged_across_splits_and_restarts() {
     for (const auto& one : world.cluster.nodes) one->start();
     world.pass(5 * kSecond);
   });
+}
+
+Violation an_erasure_goes_on_across_a_split_and_a_crash() {
+  for (Micros delay = 0; delay < 3 * kSecond; delay = 3 * delay + 10 * kMillisecond) {
+    Attic world;
+    world.declare("jobs");
+    world.join("gone").disconnect();
+    world.join("stays").disconnect();
+    world.retain();
+    if (Violation found = Attic::holds(world.node, "2 1 1 1 1", "I1"); !found.none()) return found;
+    world.begin({.selection = {.tenant = "default"}, .erasure = {{.clients = {"gone", "writer"}}}});
+    world.pass(delay);
+    for (const auto& one : world.cluster.nodes)
+      one->split_inbox(std::uint64_t{0x40} << 56, RangeId{77});
+    world.cluster.nodes[2]->crash();
+    world.pass(20 * kSecond);
+    world.cluster.nodes[2]->start();
+    world.pass(30 * kSecond);
+    const auto& notes = world.node.records();
+    for (const auto& one : world.cluster.nodes) {
+      if (Violation found = Attic::holds(*one, "1 1 0 0 1", "P9"); !found.none()) return found;
+      if (records::noted(notes, records::rewritten_key(one->id())) == 0)
+        return {"P9", "a node has not rewritten its files"};
+    }
+  }
+  return {};
 }
 
 /// Guard 664: a step of a deposed leader arrives after the tenant was added again.

@@ -183,6 +183,11 @@ void MqttNode::carry_out(Loop& loop) {
           });
         });
   }
+  if (!ready.renewed_users.empty()) {
+    call_store(StoreKind::dist, [changes = ready.renewed_users](stores::Service& dist) {
+      dist.record_writer()->write(changes, [](const Status&) {});
+    });
+  }
   if (ready.feed) tell(loop.index, &broker::Broker::feed);
   if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {
     after(inbox::InsertThrottle::kTickUs, [this, &loop] {

@@ -93,6 +93,7 @@ void MqttNode::start() {
   wall_base_ = machine_base_ - (machine_ms() - clock_.at_start(machine_ms())) * 1000;
   epoch_ = {id_, EpochNumber{0}};
   level_ = 1;
+  rewritten_.clear();
   file_outcome = nullptr;
   refusal.clear();
   health_ = {.damage = directory_.lacks_log ? "the log is damaged" : ""};

@@ -430,6 +430,7 @@ class MqttNode final : private broker::Shared {
   records::TableRef records_;
   std::uint64_t records_version_ = 0;
   std::uint32_t level_ = 1;
+  std::map<StoreKind, std::uint64_t> rewritten_;
   Micros epoch_until_ = 0;
   host::DiskHealth health_;
   bool is_verifying_ = false;

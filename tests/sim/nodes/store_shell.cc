@@ -292,6 +292,7 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
       worth ? store().tidied({}, *worth) : store().tidied(worth.error(), {});
     });
   }
+  if (ready.rewrite_log) in_background([this](stores::Service&) { store().log_rewritten(true); });
   if (!ready.reopen) return;
   process_->flushed = {};
   if (!store().reopen()) return;

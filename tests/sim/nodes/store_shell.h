@@ -99,6 +99,11 @@ class MqttNode::StoreShell final : private stores::Node {
   std::uint32_t merge_level(std::uint32_t level) override {
     return node_.level_ = std::max(node_.level_, level);
   }
+  std::uint64_t merge_rewritten(std::uint64_t number) override {
+    node_.rewritten_[kind_] = number;
+    for (const StoreKind kind : kStoreKinds) number = std::min(number, node_.rewritten_[kind]);
+    return number;
+  }
   dispatch::NodeReceivers& receivers() override { return *node_.receivers_; }
   void publish_ended(const std::map<NodeId, EpochNumber>& ended) override { node_.ended_ = ended; }
   void publish_records(records::TableRef table) override {

@@ -173,6 +173,9 @@ def keep(api):
     check(api.call("send", client="pager", topic="home/c", payload="x", id="c").receipts, "sent")
     check(api.call("receipt", client_query="pager", id="c").receipts, "its receipt")
     check(api.call("cancel", client="pager", id="c").receipts, "cancelled")
+    check(api.call("send_many", clients=["pager"], topic="home/c", id="m").done, "to many")
+    check(api.call("receipts", id="m").states, "their sum")
+    api.call("cancel_all", id="m")
 
 
 def watch(api):
@@ -198,6 +201,7 @@ def steer(api, cluster):
         api.command(name, id="reader", filter_="more/#")
     api.command("disconnect", id="reader")
     api.command("end", id="pager")
+    api.call("erase", clients=["pager"], dry_run=True)
     api.call("end_sessions", offline="7d")
     api.call("clear", filter_="home/#", older="7d")
     api.call("tenant_purge", name="default", dry_run=True)

@@ -122,9 +122,9 @@ class RsaKey:
         return subprocess.run([have("openssl"), *arguments], input=text.encode(), check=True,
                               capture_output=True).stdout
 
-    def token(self, **head):
+    def token(self, claims=None, **head):
         head = json.dumps({"alg": "RS256", "kid": self.name, **head})
-        text = encode(head.encode()) + "." + encode(b'{"sub":"bob"}')
+        text = encode(head.encode()) + "." + encode(json.dumps(claims or {"sub": "bob"}).encode())
         return text + "." + encode(self.openssl("dgst", "-sha256", "-sign", self.file, text=text))
 
 

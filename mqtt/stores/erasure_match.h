@@ -1,0 +1,72 @@
+// Decides whether a stored message belongs to the target of an erasure. A plain value.
+#pragma once
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "config/base/json_writer.h"
+#include "config/filters.h"
+#include "mqtt/inbox/deletion.h"
+#include "mqtt/queue/envelope.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/topic/delayed.h"
+#include "mqtt/topic/reserved.h"
+
+namespace skald::stores {
+
+class ErasureMatch {
+ public:
+  ErasureMatch(const std::string& tenant, const inbox::ErasureTarget& target)
+      : user_(target.user),
+        clients_(target.clients.begin(), target.clients.end()),
+        filters_(target.filters),
+        delayed_(queue::publisher_of_delayed(tenant)) {
+    for (const std::string& id : target.clients) {
+      authors_.insert(mqtt::persistent_epoch(tenant, id));
+      std::string head = "{";  // see mqtt/broker/presence/messages.cc
+      json_writer::Members(head).text("clientid", id);
+      presence_heads_.insert(std::move(head));
+    }
+    for (const std::string& filter : target.filters)
+      filters_.push_back(std::string(topic::kCertificates) + filter);
+  }
+
+  const std::vector<std::string>& filters() const { return filters_; }
+  bool has_topic(std::string_view name) const {
+    return std::ranges::any_of(filters_, [name = topic::destination_of(name)](const auto& one) {
+      return topic::matches(one, name);
+    });
+  }
+  bool has_client(std::string_view id, std::string_view user = {}) const {
+    return clients_.contains(id) || (!user.empty() && user == user_);
+  }
+  bool has(const mqtt::PublicationView& message) const {
+    if (queue::is_placeholder(message)) return false;
+    if (has_topic(message.topic) || authors_.contains(message.info.publisher.epoch)) return true;
+    if (config::names_presence(message.topic))
+      return presence_heads_.contains(
+          message.payload.substr(0, message.payload.find(",\"username\"")));
+    std::string_view properties = message.properties;
+    queue::Envelope envelope;
+    return queue::take_envelope(properties, envelope) &&
+           has_client(envelope.client_id, envelope.user);
+  }
+  /// True if only a filter could find the message, and there is none.
+  bool cannot_judge(const mqtt::PublicationView& message) const {
+    return filters_.empty() && message.info.publisher == delayed_ &&
+           !queue::is_placeholder(message);
+  }
+  static constexpr const char* kUnjudged = "delayed messages that have fallen due";
+
+ private:
+  std::string user_;
+  std::set<std::string, std::less<>> clients_;
+  std::vector<std::string> filters_;
+  mqtt::Publisher delayed_;
+  std::set<LivenessEpoch> authors_;
+  std::set<std::string, std::less<>> presence_heads_;
+};
+
+}  // namespace skald::stores

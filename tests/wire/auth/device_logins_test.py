@@ -1,0 +1,228 @@
+"""The logins of devices that were made for a cloud, and the change of their secrets."""
+import json
+import pathlib
+import ssl
+import subprocess
+
+from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.auth.auth_service_test import Service
+from tests.wire.auth.auth_test import Guarded, quiet
+from tests.wire.auth.stored_users_test import NOT_AUTHORIZED, WRONG, add, reason
+from tests.wire.certificates import Authority
+from tests.wire.harness import brokers, folder, main, memory, slow
+from tools.testbed import Cluster, Node, WireError, check, equal, until
+from tools.testbed.packets import connect
+
+OWN = brokers(None)
+COMMON_NAME = "AWS IoT Certificate"
+LOGIN_EXPIRED = 0xA0
+
+
+def node_with(place, listener, more=""):
+    """Its data directory is in `data`."""
+    config = pathlib.Path(place, "node.toml")
+    config.write_text(f'[node]\ndata_dir = "{place}/data"\n[auth]\nmax_failures_address = 0\n'
+                      f"[[listener]]\nport = 0\n{listener}\n{more}", encoding="utf-8")
+    node = Node(arguments=("--config", str(config)))
+    node.data = f"{place}/data"
+    return node
+
+
+def tls_listener(authority, user_from="fingerprint"):
+    own, key = authority.sign("server")
+    return (f'protocol = "tls"\ncertificate_file = "{own}"\nkey_file = "{key}"\n'
+            f'client_certificate = "required"\nuser_from = "{user_from}"\n')
+
+
+def show(node, pair, name=""):
+    """The client, if it gets in with this certificate and key."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(*pair)
+    client = node.socket()
+    try:
+        client.socket = context.wrap_socket(client.socket)
+        return client if client.ask(connect(name, user_name="?SDK=x")).reason == 0 else None
+    except (OSError, WireError):
+        return None
+
+
+def import_users(data, users, *options, fails=False):
+    file = pathlib.Path(data + ".jsonl")
+    file.write_text("".join(json.dumps(one) + "\n" for one in users), encoding="utf-8")
+    return ctl(data, "user", "import", str(file), *options, fails=fails)
+
+
+def pem_of(pair):
+    return pathlib.Path(pair[0]).read_text(encoding="ascii")
+
+
+@OWN
+def test_a_stored_user_is_known_by_its_certificate():
+    with folder() as place, node_with(place, tls_listener(Authority(place))) as node:
+        cloud = Authority(place, "cloud")
+        one, two, third, stranger = (cloud.sign(COMMON_NAME) for _ in range(4))
+        ctl(node.data, "tenant", "add", "shop")
+        import_users(node.data, [{"name": "one", "certificate": pem_of(one)},
+                                 {"name": "shop/two", "certificate": pem_of(two)}])
+        first, second = show(node, one, "a"), show(node, two, "b")
+        equal([(row["name"]["tenant"], row["user"])
+               for row in ask(node.data, "clients")["clients"]],
+              [("default", "one"), ("shop", "two")])
+        check(not show(node, stranger), "a certificate that is not listed")
+        node.wait_for_log("no user has the certificate.* u'[0-9a-f]{64}'")
+        check("of shop/two" in ctl(node.data, "user", "add", "x", "--certificate", two[0],
+                                   fails=True), "a certificate has one user")
+        expired = cloud.sign(COMMON_NAME, days=-1)
+        ctl(node.data, "user", "add", "old", "--certificate", expired[0])
+        check(not show(node, expired), "an expired one")
+
+        ctl(node.data, "user", "change", "one", "--certificate", third[0], "--keep-old", "1h")
+        check(show(node, one) and show(node, third) and not show(node, one), "until the new one")
+        first.expect_end(NOT_AUTHORIZED)
+        ctl(node.data, "user", "delete", "shop/two")
+        second.expect_end(NOT_AUTHORIZED)
+        ctl(node.data, "user", "add", "shop/two")
+        check(not show(node, two), "the next user of that name does not inherit it")
+        for name, pair in (("heir", one), ("other", two)):
+            ctl(node.data, "user", "add", name, "--certificate", pair[0])
+            check(show(node, pair), "both are free again")
+
+
+@OWN
+def test_an_intermediate_is_trusted_and_a_long_list_is_left_out():
+    def is_named(node):
+        return "No client certificate CA names" not in subprocess.run(
+            ["openssl", "s_client", "-connect", f"127.0.0.1:{node.port}"], text=True, timeout=60,
+            stdin=subprocess.DEVNULL, capture_output=True, check=False).stdout
+
+    with folder() as place:
+        root = Authority(place)
+        own, sibling = Authority(place, "own", root), Authority(place, "sibling", root)
+        listed = pathlib.Path(place, "listed.pem")
+        listener = tls_listener(root, "common_name") + f'client_ca_file = "{listed}"'
+        for others in (0, 30):
+            listed.write_text("".join(pem_of([one.file]) for one in [own] + [
+                Authority(place, f"{number:060}") for number in range(others)]), encoding="ascii")
+            with node_with(place, listener) as node:
+                equal([bool(show(node, one.sign("meter"))) for one in (own, root, sibling)],
+                      [True, False, False])
+                equal(is_named(node), others == 0)
+
+
+@OWN
+def test_names_of_aws_and_tokens_of_thingsboard():
+    given = "A1_TEST_TOKEN_OF_20c"
+    with folder() as place:
+        with node_with(place, 'cut_user_names = true\naccess_tokens = true\n'
+                              'anonymous = "allow"') as node:
+            secret, made = add(node.data, "bob"), add(node.data, "pump", "--access-token")
+            import_users(node.data, [{"name": "valve", "access_token": given}])
+            import_users(node.data, [{"name": "weak", "access_token": "1234"}], fails=True)
+            equal([reason(node, *one) for one in (
+                ("bob?SDK=Python&Version=1", secret), ("?SDK=Python",), (made,), (given, ""),
+                ("bob?x", "wrong"), ("pump", made), ("bob",), (secret,))],
+                [0] * 4 + [WRONG] * 2 + [NOT_AUTHORIZED] * 2)
+            ctl(node.data, "user", "disable", "valve")
+            equal(reason(node, given, client="v"), NOT_AUTHORIZED)
+            check(given not in ctl(node.data, "client", "v"), "its story")
+        check(not node.logged(f"{given}|{made}|{secret}"), "no token is logged")
+        with node_with(place, "") as node:
+            equal([reason(node, "bob?SDK=Python", secret), reason(node, made)], [WRONG] * 2)
+
+
+@OWN
+def test_a_rule_publishes_under_aws_and_a_star_is_warned_of():
+    rule = ("[[sink]]\nname = 'r'\nfilter = 'in'\ntype = 'mqtt'\n"
+            "select = \"SELECT '$aws/events/x' AS topic, payload FROM messages\"")
+    with folder() as place, node_with(place, "", rule) as node:
+        reader = node.subscriber("$aws/#")
+        ctl(node.data, "publish", "in", "up")
+        equal(reader.next().payload, b"up")
+        check("no wildcard" in ctl(node.data, "role", "set", "r", "allow all a/*"), "a warning")
+
+
+@OWN
+def test_nulls_of_a_login_service_count_as_absent_by_an_option():
+    def answer(question):
+        name = question["username"]
+        return {"result": "allow", **({"client_attrs": {name: None}} if name == "tenant"
+                                      else {name: None})}
+    with Service(answer) as service, Guarded(service.config()) as broker:
+        for name in ("expire_at", "acl", "client_attrs"):
+            broker.refused(NOT_AUTHORIZED, name)
+            broker.wait_for_log(f"{name} is null.*http_null_is_absent")
+        broker.reload(service.config("http_null_is_absent = true"))
+        for name in ("expire_at", "acl", "client_attrs"):
+            broker.user(name)
+        broker.refused(NOT_AUTHORIZED, "tenant")
+
+
+def renew(data, name, *words):
+    return ask(data, "user", "change", name, *words)["secrets"][0]["secret"]
+
+
+@slow
+@OWN
+def test_an_old_secret_ends_with_its_time_or_with_a_plain_change():
+    with folder() as place, node_with(place, "") as node:
+        old = add(node.data, "bob")
+        bob = node.client(user_name="bob", password=old)
+        lost, new = (renew(node.data, "bob", "--keep-old", "1h") for _ in range(2))
+        quiet(bob)
+        equal([reason(node, "bob", one) for one in (lost, old)], [WRONG, 0], "after a repeat")
+        check("old one until" in ctl(node.data, "users"), "the list")
+        new = renew(node.data, "bob", "--keep-old", "1s")
+        bob.expect_end(LOGIN_EXPIRED)
+        equal([reason(node, "bob", one) for one in (old, new)], [WRONG, 0])
+        renew(node.data, "bob", "--keep-old", "1h")
+        renew(node.data, "bob", "--generate")
+        equal(reason(node, "bob", new), WRONG)
+
+
+@slow
+@OWN
+@memory(400)
+def test_500_devices_change_their_secrets_with_a_kill():
+    def secrets(*options):
+        lines = import_users(cluster.data(1), [{"name": f"d{n}"} for n in range(500)],
+                             "--generate", *options)
+        return dict(line.split(":") for line in lines.splitlines())
+
+    def knock(known, names):
+        links = {name: cluster.nodes[cluster.live()[n % len(cluster.live())]].socket()
+                 for n, name in enumerate(names)}
+        for name, link in links.items():
+            link.send(connect(name, user_name=name, password=known[name]))
+        return links
+
+    def admitted(links):
+        return {name for name, link in links.items() if (link.receive(READY) or b"none")[3] == 0}
+
+    with Cluster(start=False) as cluster:
+        env = {"auth.max_failures_address": 0}
+        cluster.start_all(env=env)
+        until(lambda: cluster.has_voters(3), "three voters", READY)
+        old = secrets()
+        links = knock(old, old)
+        equal(admitted(links), set(old))
+        new = secrets("--keep-old", "1d")
+        for link in links.values():
+            link.exchange(b"\xc0\0", b"\xd0\0")
+        names = list(old)
+        changed = admitted(knock(new, names[:200]))
+        under_way = knock(new, names[200:400])
+        cluster.kill(0)
+        changed |= admitted(under_way)
+        cluster.start(0, env=env).wait_until_it_serves(READY)
+        equal(admitted(knock(old, names[400:])), set(names[400:]), "those that were not told yet")
+        until(lambda: changed.update(admitted(knock(new, set(names) - changed)))
+              or len(changed) == 500, "none is locked out", READY)
+        for node in cluster.nodes:
+            node.forget_clients()
+        equal(admitted(knock(old, names)), set(), "old secrets that work")
+        print("500 of 500 have logged in with their new secrets, and 0 old ones work")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))

@@ -1,0 +1,75 @@
+#include "tools/skald/erase.h"
+
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+#include "actors/operations/overview.h"
+#include "tools/skald/set_up.h"
+
+namespace skald::tools {
+
+int wait_for_rewrites(const Invocation& call) {
+  std::FILE* const out = call.json ? stderr : stdout;
+  std::optional<std::uint64_t> order;
+  for (unsigned polls = 1;; ++polls) {
+    const auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    if (!status) return call.fail(status.error().message + "; the nodes go on with their files");
+    if (!order) order = status->rewrites;
+    std::string working, away;
+    for (const admin::NodeInfo& node : status->nodes) {
+      const bool can = node.connected && node.epoch && node.damage.empty();
+      if (node.rewritten < *order) (can ? working : away) += " " + admin::name_of(*status, node.id);
+    }
+    if (working.empty()) {
+      const std::string text =
+          *order == 0 ? "The nodes now take it out of their files."
+          : away.empty()
+              ? "The files of all nodes are rewritten."
+              : "The files are rewritten, except on nodes that are away or damaged:" + away +
+                    ". They do it when they are back.";
+      std::fprintf(out,
+                   "%s\nEarlier backups, subscribers, and the targets of sinks and bridges keep "
+                   "their copies.\n",
+                   config::escaped(text).c_str());
+      return 0;
+    }
+    if (polls % 25 == 0)
+      std::fprintf(
+          stderr,
+          "still rewriting files, after any running backup:%s; that goes on if you stop waiting\n",
+          config::escaped(working).c_str());
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invocation& call) {
+  if (!yes && !command.dry_run) {
+    admin::EraseData trial = command;
+    trial.dry_run = true;
+    const auto found = call.ask_to_the_end(trial);
+    const Status sure =
+        found ? confirm_at_terminal("This " + admin::EraseData::view(*found, call.status))
+              : found.error();
+    if (!sure) return call.fail(sure.error().message);
+  }
+  const auto done = call.ask_to_the_end(command);
+  if (!done) return call.fail(done.error().message);
+  std::fputs((call.json ? admin::json_of(admin::Answer(*done))
+                        : admin::EraseData::view(*done, call.status))
+                 .c_str(),
+             stdout);
+  std::fflush(stdout);
+  int code = waits && !command.dry_run ? wait_for_rewrites(call) : 0;
+  std::fflush(stdout);
+  if (!done->unsearched.empty())
+    code = call.fail(
+        "some data names no author, and was not searched; add the device's topics with --filter");
+  if (done->some_remain)
+    code = call.fail(
+        "some data has come anew or cannot go yet: the device may still log in or publish, or a "
+        "connected subscriber has not acknowledged QoS 2. Stop that, and repeat the command");
+  return code;
+}
+
+}  // namespace skald::tools

@@ -1,0 +1,78 @@
+#include "tools/skald/send_many.h"
+
+#include <chrono>
+#include <cstdio>
+#include <set>
+#include <thread>
+
+#include "config/file.h"
+#include "mqtt/auth/stored_user.h"
+
+namespace skald::tools {
+
+namespace {
+
+/// Outlasts an election. These operations may be repeated, and their refusals say when that helps.
+template <class Question>
+Result<typename Question::Answer> ask_patiently(const Question& question, const Invocation& call) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  for (;;) {
+    auto answer = admin::expect<typename Question::Answer>(call.ask(question));
+    if (answer || !answer.error().message.ends_with("try again") ||
+        std::chrono::steady_clock::now() > deadline)
+      return answer;
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
+/// Asks for all pages, with a part of `list` in each, and then shows the receipts.
+int page_through(auto command, const std::set<std::string>& list, const Invocation& call) {
+  constexpr std::size_t kListBytes = 16 << 10;
+  for (admin::SentToMany all{.more = true}; all.more;) {
+    command.clients.clear();
+    auto next = list.upper_bound(command.after);
+    for (std::size_t bytes = 0; next != list.end() && bytes < kListBytes; ++next)
+      bytes += command.clients.emplace_back(*next).size();
+    const auto page = ask_patiently(command, call);
+    if (!page)
+      return call.fail(page.error().message +
+                       (command.after.empty() ? "" : "\n`receipts` tells how far it has come."));
+    all = {all.done + page->done, all.repeated + page->repeated, all.refused + page->refused,
+           page->more || next != list.end()};
+    command.after = page->next;
+    if (!all.more || !command.after.empty())
+      std::fputs(admin::CommandToMany::view(all, call.status).c_str(), stderr);
+  }
+  return show_receipts({{command.tenant, command.id}, command.next_clients().prefix, {}, 10}, call);
+}
+
+}  // namespace
+
+int show_receipts(const admin::ListReceipts& question, const Invocation& call) {
+  const auto sum = ask_patiently(question, call);
+  if (!sum) return call.fail(sum.error().message);
+  std::fputs((call.json ? admin::json_of(admin::Answer(*sum))
+                        : admin::ListReceipts::view(*sum, call.status))
+                 .c_str(),
+             stdout);
+  return 0;
+}
+
+int send_to_many(admin::SendToMany command, const std::string& list, const Invocation& call) {
+  std::set<std::string> clients;
+  if (!list.empty()) {
+    const Result<std::string> text = config::read_account_file(list);
+    if (!text) return call.fail(text.error().message);
+    for (const std::string_view id : auth::pieces_of(*text, '\n')) clients.emplace(id);
+    if (clients.empty()) return call.fail(list + " names no client");
+    command.clients.assign(clients.begin(), clients.end());
+    if (const Status sound = command.check(); !sound) return call.fail(sound.error().message);
+  }
+  return page_through(std::move(command), clients, call);
+}
+
+int cancel_for_all(admin::CancelForAll command, const Invocation& call) {
+  return page_through(std::move(command), {}, call);
+}
+
+}  // namespace skald::tools
