@@ -124,6 +124,7 @@ void Broker::tick(std::uint64_t now_us) {
   receipts_.tick();
   histories_.tick();
   sources_.tick();
+  sink_calls_.tick();
   attachments_.tick();
   stalled_.tick();
   overdue_.tick();
@@ -421,6 +422,8 @@ void Broker::session_over(Connection& connection) {
 // -- publications
 
 void Broker::publish(Connection& from, mqtt::PublicationView& publication) {
+  if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
+    return sink_calls_.receive(from, publication);
   client_publishes_.receive(from, publication);
 }
 

@@ -41,6 +41,7 @@
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/queues/queue_intents.h"
+#include "mqtt/broker/queues/sink_calls.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/inbox_calls.h"
@@ -253,6 +254,7 @@ class Broker final : public ConnectionHost {
   ReceiptCalls receipts_{loop_, inbox_};
   QueueCalls queues_{loop_, inbox_};
   Consumers consumers_{loop_, queues_, departures_};
+  SinkCalls sink_calls_{loop_, queues_, consumers_, feeds_};
   PersistentSessions sessions_;
   OpenPublishes open_{loop_, departures_, sessions_};
   NodeDeliveries nodes_{loop_, open_};

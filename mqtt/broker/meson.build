@@ -7,7 +7,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'monitoring/denials.cc', 'monitoring/sampler.cc', 'monitoring/traffic.cc',
   'monitoring/stories.cc', 'monitoring/refused_clients.cc', 'streams/journal_calls.cc',
-  'connections/message_sources.cc', 'queues/inherited_jobs.cc',
+  'connections/message_sources.cc', 'queues/inherited_jobs.cc', 'queues/sink_calls.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',
   'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
   'queues/consumer.cc', 'queues/consumers.cc', 'queues/queue_appends.cc',

@@ -34,6 +34,8 @@ std::size_t weight_of(const queue::Operation& operation) {
         if constexpr (requires { one.words; }) {
           for (const auto& [claim, words] : one.words) bytes += 2 * kNumberBytes + words.size();
         }
+        if constexpr (requires { one.key; }) bytes += one.key.size() + one.value.size();
+        if constexpr (requires { one.after; }) bytes += one.after.size();
         if constexpr (requires { one.block; }) {
           bytes += one.block.size() + 2 * kNumberBytes * one.heads.size() +
                    kOperationBytes * one.once.size();

@@ -173,7 +173,7 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
     return tag >= static_cast<std::uint8_t>(first) && tag <= static_cast<std::uint8_t>(last);
   };
   const bool known = is_within(Tag::session, Tag::receipt) ||
-                     is_within(queue::Tag::header, queue::Tag::block) ||
+                     is_within(queue::Tag::header, queue::Tag::state) ||
                      is_within(stream::Tag::header, stream::Tag::block);
   if (!reader.ok() || !known || hash_byte(parsed.hash) != first) return damaged();
   parsed.tag = static_cast<Tag>(tag);

@@ -29,14 +29,15 @@ class Assignment {
         consumers_(consumers),
         parks_(parks) {}
 
-  void run(bool only_given_up) {
-    if (!only_given_up) assign_to_members();
+  void run(Served served) {
+    if (served != Served::none) assign_to_members(served);
     assign_given_up();
   }
 
  private:
-  void assign_to_members() {
+  void assign_to_members(Served served) {
     find_takers();
+    if (served == Served::one) keep_one_taker();
     if (settings_.ordered && SKALD_GUARD(Guard::kOneHolder)) find_holders();
     for_returned([this](Offset offset) {
       assign_parked(offset);
@@ -180,6 +181,17 @@ class Assignment {
     }
     if (backlog_.segments().parked() == 0) return;
     for (Taker* taker : with_room_) taker->next_parked = next_parked(*taker->consumer, 0);
+  }
+
+  void keep_one_taker() {
+    if (with_room_.empty()) return;
+    const auto served =
+        std::ranges::find_if(takers_, [](const Taker& one) { return one.consumer->last != 0; });
+    const Taker* const kept = served != takers_.end() ? &*served : with_room_.front();
+    for (Taker* taker : with_room_) {
+      if (taker != kept) taker->room = 0;
+    }
+    std::erase_if(with_room_, [](const Taker* one) { return one->room == 0; });
   }
 
   /// For an ordered queue, finds the consumer that holds each topic hash. While a consumer has an
@@ -371,9 +383,9 @@ class Assignment {
 }  // namespace
 
 void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
-            bool only_given_up) {
+            Served served) {
   if (backlog.waiting() > 0)
-    Assignment(header, backlog, consumers, level >= kParkingLevel).run(only_given_up);
+    Assignment(header, backlog, consumers, level >= kParkingLevel).run(served);
 }
 
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {

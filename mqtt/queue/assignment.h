@@ -27,9 +27,18 @@ inline constexpr std::size_t kLookAhead = 16'384;
 /// many tries, and for its last one.
 inline constexpr std::uint32_t kAloneFrom = 3;
 
-/// `level` is Step::level. With `only_given_up`, members get nothing.
+/// The consumers of members that get messages.
+enum class Served : std::uint8_t {
+  all,
+  /// Once a consumer has had a message, no other gets any until it is gone. So the messages of all
+  /// topics keep their order, and nobody else changes a sink's state.
+  one,
+  none,
+};
+
+/// `level` is Step::level.
 void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
-            bool only_given_up = false);
+            Served served = Served::all);
 
 /// Takes the place of assign() in the queue of delayed messages: gives those that are due to the
 /// consumer of Stage::releases, the earliest first.

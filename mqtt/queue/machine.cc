@@ -97,13 +97,15 @@ void Machine::index(Entry& entry) {
                    segments.bytes(),
                    queue.header().counters,
                    segments.present() * tenant::key_bytes(queue.prefix()),
-                   queue.backlog().histories()};
+                   queue.backlog().histories(),
+                   queue.state().bytes()};
   Usage& usage = *usages_.of(entry.tenant);
   usage.queues += entry.counted.queues;
   usage.messages += entry.counted.messages;
   usage.bytes += entry.counted.bytes;
   usage.key_bytes += entry.counted.key_bytes;
   usage.histories += entry.counted.histories;
+  usage.state_bytes += entry.counted.state_bytes;
   entry.due_ms = queue.next_due_ms();
   if (entry.due_ms) due_.emplace(*entry.due_ms, queue.prefix());
   if (std::ranges::any_of(queue.consumers(),
@@ -125,6 +127,7 @@ void Machine::unindex(Entry& entry) {
   usage.bytes -= entry.counted.bytes;
   usage.key_bytes -= entry.counted.key_bytes;
   usage.histories -= entry.counted.histories;
+  usage.state_bytes -= entry.counted.state_bytes;
   for (const Counter counter : kCounters)
     usage.counters.*counter += counters.*counter - entry.counted.counters.*counter;
   if (entry.due_ms) due_.erase({*entry.due_ms, entry.queue.prefix()});

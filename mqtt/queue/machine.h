@@ -25,8 +25,9 @@ struct Usage {
   std::uint64_t messages = 0;  ///< waiting or claimed
   std::uint64_t bytes = 0;     ///< size of those messages
   Counters counters{};
-  std::uint64_t key_bytes = 0;  ///< tenant::key_bytes(), as if each message had its own block
-  std::uint64_t histories = 0;  ///< messages that have a Returned record
+  std::uint64_t key_bytes = 0;    ///< tenant::key_bytes(), as if each message had its own block
+  std::uint64_t histories = 0;    ///< messages that have a Returned record
+  std::uint64_t state_bytes = 0;  ///< SinkState::bytes()
 };
 
 /// The messages that one queue has lately given up, for the list of problems.

@@ -347,6 +347,17 @@ void Queue::try_again(const Step& step, Offset offset, bool has_ended) {
   history.is_suspect = has_ended;
 }
 
+// -- the state of a sink
+
+Answer Queue::run(Step& step, const PutState& entry) {
+  if (kind_ != Kind::sink || step.level < kSinkStateLevel || entry.key.empty())
+    return {.result = Answer::Result::invalid};
+  state_.set(entry, prefix_, step.writes);
+  return {};
+}
+
+Answer Queue::run(Step&, const ReadState& read) { return {.state = state_.page(read.after)}; }
+
 // -- passed messages
 
 /// Moves the passes of a consumer that ends to its member, if that is persistent.
@@ -520,9 +531,12 @@ void Queue::end_command(Step& step) {
   // The words of dead letters take memory, so a sink stops while many of them find no room.
   const bool stops = kind_ == Kind::sink && step.level >= kOutcomeLevel &&
                      backlog_.aside().given_up().size() >= kMaxReturned;
+  const bool is_exclusive = kind_ == Kind::sink && step.level >= kSinkStateLevel;
+  const Served served = stops ? Served::none : is_exclusive ? Served::one : Served::all;
   delays() ? assign_due(header_, backlog_, consumers_, step.now_ms)
-           : assign(header_, backlog_, consumers_, step.level, stops);
+           : assign(header_, backlog_, consumers_, step.level, served);
   backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
+  if (!is_alive()) state_.erase_some(prefix_, step.writes, Step::kWritesMax);
   write_consumers(step);
   std::string key = key_of(prefix_, Tag::header);
   is_erased() ? erase(step.writes, std::move(key))
@@ -584,6 +598,10 @@ std::optional<std::uint64_t> Queue::next_due_ms() const {
 bool Queue::load(Tag tag, std::string_view rest, std::string_view value) {
   if (tag == Tag::header) return rest.empty() && decode(value, header_);
   if (tag == Tag::member) return !rest.empty() && decode(value, members_[std::string(rest)]);
+  if (tag == Tag::state) {
+    state_.load(rest, value);
+    return true;
+  }
   Reader key(rest);
   const std::uint64_t first = key.be64();
   if (Segment segment; tag == Tag::segment) {

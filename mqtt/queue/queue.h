@@ -17,6 +17,7 @@
 #include "mqtt/queue/names.h"
 #include "mqtt/queue/passes.h"
 #include "mqtt/queue/recent_numbers.h"
+#include "mqtt/queue/sink_state.h"
 
 namespace skald::queue {
 
@@ -61,7 +62,7 @@ class Queue {
   std::uint64_t oldest_age_ms(std::uint64_t now_ms) const;
   bool is_alive() const { return header_.birth != 0; }
   /// True if the queue has ended and none of its records is left.
-  bool is_erased() const { return !is_alive() && backlog_.segments().empty(); }
+  bool is_erased() const { return !is_alive() && backlog_.segments().empty() && state_.empty(); }
   /// True for the queue of delayed messages (kDelayedId).
   bool delays() const { return backlog_.segments().delays(); }
   /// True if a consumer holds many messages while another has none, and `prefetch` is not set.
@@ -72,6 +73,7 @@ class Queue {
   const Header& header() const { return header_; }
   const Backlog& backlog() const { return backlog_; }
   const Consumers& consumers() const { return consumers_; }
+  const SinkState& state() const { return state_; }
   /// The persistent members, keyed by rest_of(Member).
   const std::map<std::string, Membership>& members() const { return members_; }
 
@@ -88,6 +90,8 @@ class Queue {
   Answer run(Step& step, const Remove& remove);
   Answer run(Step& step, const Bar& bar);
   Answer run(Step& step, const Describe&);
+  Answer run(Step& step, const PutState& entry);
+  Answer run(Step& step, const ReadState& read);
 
   Settings group_settings() const;
   bool has_active() const;
@@ -119,6 +123,7 @@ class Queue {
   Backlog backlog_{header_, kind_ == Kind::delayed};
   Consumers consumers_;
   std::map<std::string, Membership> members_;
+  SinkState state_;
   Passes passes_{header_, backlog_, consumers_, members_};
 };
 

@@ -9,6 +9,7 @@
 //   consumer  be64 node | be64 epoch | be64 number
 //   recent    0 | member, or 1 | publisher            may outlive the queue
 //   block     be64 first offset                       the messages as they are, without a version
+//   state     the sink's key                          the sink's value, as it is
 #pragma once
 
 #include <cstdint>
@@ -23,9 +24,18 @@
 
 namespace skald::queue {
 
-/// The record type in a key. The values are greater than the tags of session records. Blocks come
-/// last, so that a rebuild can seek past them.
-enum class Tag : std::uint8_t { header = 16, member, segment, returned, consumer, recent, block };
+/// The record type in a key. The values are greater than the tags of session records. A rebuild
+/// seeks past the blocks.
+enum class Tag : std::uint8_t {
+  header = 16,
+  member,
+  segment,
+  returned,
+  consumer,
+  recent,
+  block,
+  state
+};
 
 inline std::string key_of(std::string_view prefix, Tag tag, std::string_view rest = {}) {
   std::string key;

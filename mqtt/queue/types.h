@@ -52,6 +52,8 @@ inline constexpr std::uint32_t kOutcomeLevel = 3;
 /// From this level on, queues and streams can change their filters, and each change of their
 /// settings gives their routes a new incarnation.
 inline constexpr std::uint32_t kFilterLevel = 3;
+/// From this level on, a sink's queue keeps the sink's state, and serves one consumer at a time.
+inline constexpr std::uint32_t kSinkStateLevel = 3;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
@@ -323,9 +325,25 @@ struct Bar {
   void fields(auto& f) { f(member, is_barred); }
 };
 
+// The following operations come from a sink, from kSinkStateLevel on (sink_state.h).
+
+/// Sets one entry of the sink's state. An empty value erases it.
+struct PutState {
+  std::string key;
+  std::string value{};
+
+  void fields(auto& f) { f(key, value); }
+};
+/// Asks for the next entries, in the order of their keys.
+struct ReadState {
+  std::string after{};
+
+  void fields(auto& f) { f(after); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge,
-                               MoveBack, Remove, Bar, Describe>;
+                               MoveBack, Remove, Bar, Describe, PutState, ReadState>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -383,11 +401,13 @@ struct Answer {
   bool refuses = false;
   std::optional<Fill> fill{};          ///< for Append, from kShareLevel on
   std::optional<Settings> settings{};  ///< for Describe
+  std::vector<PutState> state{};       ///< for ReadState; empty: there are no more
 
   void fields(auto& f) {
     f(result, route, amount, left_out, refuses);
     if (f.since(kShareLevel)) f(fill);
     if (f.since(kFilterLevel)) f(settings);
+    if (f.since(kSinkStateLevel)) f(state);
   }
 };
 

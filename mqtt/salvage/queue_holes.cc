@@ -58,6 +58,13 @@ class QueueMender {
         times_.load(first, std::move(segment));
       }
     });
+    // A sink's state describes its place in the queue, which is lost with the index.
+    if (is_index_hit_ || !has_header_) {
+      records_.each(under(key_of(prefix_, Tag::state)),
+                    [this](std::string_view key, std::string_view) {
+                      queue::erase(writes_, std::string(key));
+                    });
+    }
     for (const auto& [id, consumer] : old_.consumers()) {
       for (const queue::Claim& claim : consumer.claims) claimed_.insert(claim.offset);
     }

@@ -54,7 +54,8 @@ StoredUsage::Held StoredUsage::held_by(std::string_view name, const inbox::State
     held.queue_bytes = usage.bytes;
     keys += usage.key_bytes;
     held.cost += kQueue * usage.queues + kQueueMessage * usage.messages +
-                 kReturnedMessage * usage.histories + kDiskByte * usage.bytes;
+                 kReturnedMessage * usage.histories + kDiskByte * usage.bytes +
+                 kResidentByte * usage.state_bytes;
     if (usage.messages > 0) charge_delayed(held.cost, name, machine);
   }
   const auto& of_streams = machine.streams().usages();

@@ -65,6 +65,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// Reports finished messages to the queue in batches: when their number reaches half of the
   /// consumer's limit (its credit), or when no other message is pending.
   void end_round();
+  /// Reports all finished messages to the queue now.
+  void settle_all();
   /// Reports all remaining finished messages to the queue. Returns true if the client has not
   /// answered its oldest claim within the queue's `ack_timeout_s`. That claim is then charged a
   /// try, and the caller must close the connection, because MQTT forbids a resend on it
@@ -108,7 +110,6 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   void discard_bad();
   void finish(std::uint64_t claim, queue::Outcome outcome);
   void settle();
-  void settle_all();
 
   LoopState& loop_;
   QueueCalls& calls_;

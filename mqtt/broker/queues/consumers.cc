@@ -33,6 +33,12 @@ Consumer* Consumers::find(std::uint64_t session, std::string_view filter) const 
   return found == client->second.by_filter.end() ? nullptr : find(found->second);
 }
 
+Consumer* Consumers::first_of(std::uint64_t session) const {
+  const auto client = clients_.find(session);
+  if (client == clients_.end() || client->second.by_filter.empty()) return nullptr;
+  return find(client->second.by_filter.begin()->second);
+}
+
 // -- joining and leaving
 
 void Consumers::join(std::uint64_t session_number, const inbox::Name& name,

@@ -57,6 +57,9 @@ class Consumers final : public MessageSource {
   /// told.
   void drop(Connection& connection) override;
 
+  /// The consumer of the connection's first shared subscription, or null.
+  Consumer* first_of(std::uint64_t session) const;
+
   void hear(const queue::Claims& claims);
   void send(Connection& client) override { serve(client.session(), kTriesInVain); }
   void acknowledged(Connection& client, const session::Claim& claim, bool negatively) override;

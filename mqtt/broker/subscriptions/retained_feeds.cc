@@ -5,6 +5,7 @@
 #include "config/filters.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/guards.h"
+#include "mqtt/queue/envelope.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
@@ -154,6 +155,11 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
     session.set_subscribing(true);
   }
   ready(id);
+}
+
+bool RetainedFeeds::owes(std::uint64_t session) const {
+  return owed_.contains(session) ||
+         std::ranges::any_of(early_, [session](const auto& one) { return one.first == session; });
 }
 
 bool RetainedFeeds::may_owe(std::string_view tenant, std::string_view filter) {
@@ -425,6 +431,14 @@ RetainedFeeds::Recheck RetainedFeeds::feed_changed(Session& session, const retai
 void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
                          const retain::Feed::Wanted& wanted) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(message);
+  // A sink must know which of its messages are later than a retained birth.
+  std::string envelope;
+  if (Connection::of(session).identity()->kind == auth::ClientKind::sink) [[unlikely]] {
+    const std::uint64_t time_ms = loop_.node.shared.wall_time().of(publication.info.stamp_ms);
+    queue::put_envelope(envelope, {queue::Id(time_ms, 0, 0).text(), time_ms});
+    publication.properties = envelope;
+    publication.shared = {};
+  }
   forms_.reset(publication, loop_.now_ms);
   const std::uint32_t id = wanted.subscription_id;
   session.deliver(forms_, {.granted = wanted.qos,

@@ -77,6 +77,8 @@ class RetainedFeeds final : public MessageSource {
   const RetainedOrder& order() const { return order_; }
   const RetainedCache& cache() const { return cache_; }
   std::size_t size() const { return owed_.size(); }
+  /// True if the session has yet to get retained messages.
+  bool owes(std::uint64_t session) const;
   /// False if certainly no retained message matches the filter.
   bool may_owe(std::string_view tenant, std::string_view filter);
 

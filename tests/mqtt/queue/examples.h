@@ -20,7 +20,9 @@ inline std::vector<Operation> every_operation() {
           Undeclare{},
           Resign{member},
           Bar{member},
-          Describe{}};
+          Describe{},
+          PutState{"k", "v"},
+          ReadState{"k"}};
 }
 
 }  // namespace skald::queue
