@@ -86,6 +86,7 @@ constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name", 
 constexpr std::string_view kAnonymous[] = {"default", "allow", "always", "unrestricted"};
 constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
 constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
+constexpr std::string_view kSinkSparkplug[] = {"auto", "metrics", "raw"};
 constexpr std::string_view kSinkTimeFormats[] = {"ms", "rfc3339"};
 constexpr std::string_view kSinkKeys[] = {"topic", "client_id"};
 constexpr std::string_view kSinkSasl[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
@@ -598,6 +599,12 @@ constexpr Key kKeys[] = {
   {"sink", "select", in_sink<&K::select>, 0, 65535, "",
    "SQLite `SELECT ... FROM messages` that makes rows of each message; empty = the message itself",
    {}, kReload},
+  {"sink", "descriptor_set", in_sink<&K::descriptor_set>, 0, 120'000, "",
+   "for `protobuf()` in `select`: the output of `protoc --include_imports -o`, in Base64",
+   {}, kReload},
+  {"sink", "sparkplug", in_sink<&K::sparkplug>, 0, 0, "",
+   "`metrics` makes a row of each metric of Sparkplug B; `auto` = only for InfluxDB without "
+   "`select`", kSinkSparkplug, kReload},
   {"sink", "type", in_sink<&K::type>, 0, 0, "", "kind of its target", kSinkTypes, kReload},
   {"sink", "url", in_sink<&K::url>, 0, 4096, "",
    "`http[s]://host/path`, `postgresql://user@host/database` or `kafka[s]://host:port,...`; "

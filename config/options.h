@@ -299,6 +299,8 @@ enum class SinkType : std::uint8_t { http, postgresql, kafka, influxdb, mqtt };
 enum class SinkFormat : std::uint8_t { json, lines, payload };
 /// How an HTTP sink writes times: milliseconds since 1970, or RFC 3339 text with microseconds.
 enum class SinkTimeFormat : std::uint8_t { ms, rfc3339 };
+/// Whether a sink turns Sparkplug B messages into their metrics; see decodes_sparkplug().
+enum class SinkSparkplug : std::uint8_t { automatic, metrics, raw };
 /// Selects what a Kafka sink uses as the key of each record.
 enum class SinkKey : std::uint8_t { topic, client_id };
 enum class SinkSasl : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
@@ -309,7 +311,9 @@ struct SinkOptions {
   std::string name{};
   std::string tenant{};  // empty: the default tenant
   std::string filter{};
-  std::string select{};  // SQL; empty: each message is one row
+  std::string select{};          // SQL; empty: each message is one row
+  std::string descriptor_set{};  // in Base64, for protobuf() in `select`
+  SinkSparkplug sparkplug = SinkSparkplug::automatic;
   SinkType type = SinkType::http;
   std::string url{};
   std::string user{};

@@ -158,6 +158,11 @@ std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
 
 }  // namespace
 
+bool decodes_sparkplug(const SinkOptions& sink) {
+  if (sink.sparkplug != SinkSparkplug::automatic) return sink.sparkplug == SinkSparkplug::metrics;
+  return sink.type == SinkType::influxdb && sink.select.empty();
+}
+
 QueueOptions queue_of(const SinkOptions& sink) {
   // The queue is ordered to keep messages in sequence when the sink moves to another node.
   // Otherwise the new node could overtake messages that the old node has not acknowledged yet.
@@ -217,7 +222,7 @@ std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t inde
     return QueueFault{"tenant", "must be a tenant's name: letters, digits, _, - and ."};
   if (auto fault = fault_of_foreign_key(sink)) return fault;
   if (sink.type == SinkType::mqtt) {
-    if (!sink.select.empty()) return std::nullopt;
+    if (!sink.select.empty() || decodes_sparkplug(sink)) return std::nullopt;
     return QueueFault{"select", "is missing; write SELECT ... AS topic, payload FROM messages"};
   }
   if (auto fault = fault_of_sink_access(sink)) return fault;

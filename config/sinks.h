@@ -25,6 +25,9 @@ inline constexpr std::string_view kSinkDeadQueue = "dead:";
 
 inline bool is_of_a_sink(std::string_view queue) { return queue.find(':') != queue.npos; }
 
+/// True if the sink's target, or its `select`, gets the metrics of Sparkplug B messages.
+bool decodes_sparkplug(const SinkOptions& sink);
+
 QueueOptions queue_of(const SinkOptions& sink);
 /// The queues of all `[[queue]]` tables, plus two for each sink.
 std::vector<QueueOptions> all_queues(const Options& options);

@@ -504,6 +504,13 @@ void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out
         &SinkInfo::without_fields);
   count("skald_sink_resent_total", "confirmed messages that were sent again, for `resend_s`",
         &SinkInfo::resent);
+  count("skald_sink_without_birth_total", "Sparkplug messages whose names or types were unknown",
+        &SinkInfo::without_birth);
+  count("skald_sink_bad_metrics_total",
+        "Sparkplug metrics that were left out: of bad quality, or historical without a time",
+        &SinkInfo::bad_metrics);
+  out.begin("skald_sink_birth_bytes", "memory of the Sparkplug births that the sink knows", false);
+  for (const SinkInfo& one : facts.sinks) out.value({{"sink", one.name}}, one.birth_bytes);
   out.begin("skald_sink_blocked", "1 while the message with this id blocks the sink", false);
   for (const SinkInfo& one : facts.sinks)
     out.value({{"sink", one.name}, {"message", one.blocked_id}}, one.blocked_id.empty() ? 0 : 1);

@@ -59,7 +59,8 @@ problem::Readings NodeReadings::take() {
     now.backup_due_ms = backups->next_ms;
   }
   for (const admin::SinkInfo& sink : node_.sinks.all())
-    now.sinks.push_back({sink.name, trouble_of(sink)});
+    now.sinks.push_back(
+        {sink.name, trouble_of(sink), sink.without_birth, sink.without_birth_topic});
   for (const auto& [name, bridge] : node_.bridges.all()) {
     now.bridges.push_back({name, bridge.troubles.empty() ? "" : bridge.troubles.front(),
                            bridge.sent_dropped + bridge.received_dropped});

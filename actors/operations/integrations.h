@@ -92,9 +92,15 @@ struct SinkInfo {
   std::string blocked_id{};            ///< the message that blocks the sink; empty: none
   std::string blocked_topic{};
   std::uint64_t blocked_tries = 0;
+  // Sparkplug B
+  std::uint64_t without_birth = 0;    ///< messages that became dead letters for lack of a birth
+  std::string without_birth_topic{};  ///< of the last one
+  std::uint64_t bad_metrics = 0;      ///< metrics that were left out for their quality or time
+  std::uint64_t birth_bytes = 0;      ///< memory of the births that it knows
   SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
                failures, lag_messages, lag_s, remote_text, without_rows, without_fields,
-               without_fields_topic, resent, blocked_id, blocked_topic, blocked_tries)
+               without_fields_topic, resent, blocked_id, blocked_topic, blocked_tries,
+               without_birth, without_birth_topic, bad_metrics, birth_bytes)
 };
 
 struct Sinks {
@@ -150,6 +156,10 @@ struct ListSinks {
                  config::quoted(one.blocked_topic) + ", tried " +
                  std::to_string(one.blocked_tries) + " times; `sink skip " + one.name +
                  "` makes it a dead letter\n";
+      }
+      if (one.bad_metrics > 0) {
+        notes += one.name + ": metrics of bad quality, or old ones without a time, are left out: " +
+                 std::to_string(one.bad_metrics) + "\n";
       }
       if (one.without_fields > 0) {
         notes += one.name + ": messages without a field are not written: " +

@@ -179,7 +179,11 @@ void SinkThread::report() {
        .resent = stats.resent,
        .blocked_id = std::string(blocking == nullptr ? "" : blocking->id),
        .blocked_topic = std::string(blocking == nullptr ? "" : blocking->topic),
-       .blocked_tries = core_.blocking_tries()});
+       .blocked_tries = core_.blocking_tries(),
+       .without_birth = stats.without_birth,
+       .without_birth_topic = stats.without_birth_topic,
+       .bad_metrics = stats.bad_metrics,
+       .birth_bytes = core_.birth_bytes()});
 }
 
 }  // namespace skald::actors

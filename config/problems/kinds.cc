@@ -323,6 +323,11 @@ constexpr KindInfo kKinds[] = {
    "`skald ctl sinks` shows the lag, and which node runs the sink.",
    "Make the target faster, or raise `batch_messages`; `undeclare` the queue of a sink that was "
    "removed."},
+  {Kind::birth_missing, "birth_missing", Severity::warning, events(1),
+   "a sink",
+   "Sparkplug data becomes dead letters, because the sink has no birth with its names and types.",
+   "`skald ctl peek dead:NAME` shows the topics; the sink's `filter` must match the births, too.",
+   "Ask the edge node for a rebirth: restart it, or send it an NCMD with `Node Control/Rebirth`."},
   {Kind::bridge_failing, "bridge_failing", Severity::error, lasting(20),
    "a bridge",
    "Messages to or from the other broker wait, or do not come.",

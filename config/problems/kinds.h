@@ -76,6 +76,7 @@ enum class Kind : std::uint8_t {
   // sinks and bridges
   sink_failing,
   sink_lags,
+  birth_missing,
   bridge_failing,
   count_,
 };

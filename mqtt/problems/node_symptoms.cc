@@ -109,7 +109,7 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
   }
 }
 
-/// The counter starts again when the bridge does.
+/// The counter starts again when the bridge or sink does.
 std::uint64_t newly_dropped(const std::vector<Readings::Integration>& before,
                             const Readings::Integration& now) {
   const auto old = std::ranges::find(before, now.name, &Readings::Integration::name);
@@ -119,6 +119,10 @@ std::uint64_t newly_dropped(const std::vector<Readings::Integration>& before,
 void add_integrations(const Readings& before, const Readings& now, Symptoms& to) {
   for (const Readings::Integration& sink : now.sinks) {
     if (!sink.trouble.empty()) to.add(Kind::sink_failing, {}, sink.name, sink.trouble);
+    if (const std::uint64_t count = newly_dropped(before.sinks, sink)) {
+      to.add(Kind::birth_missing, {}, sink.name,
+             "no birth explains the metrics on " + problem::shown(sink.dropped_topic), count);
+    }
   }
   for (const Readings::Integration& bridge : now.bridges) {
     if (!bridge.trouble.empty()) to.add(Kind::bridge_failing, {}, bridge.name, bridge.trouble);

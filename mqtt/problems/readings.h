@@ -32,8 +32,9 @@ struct Readings {
   /// A sink or a bridge that runs on this node.
   struct Integration {
     std::string name;
-    std::string trouble{};      ///< empty: it works
-    std::uint64_t dropped = 0;  ///< by a bridge
+    std::string trouble{};        ///< empty: it works
+    std::uint64_t dropped = 0;    ///< by a bridge; for a sink, its messages without a birth
+    std::string dropped_topic{};  ///< of a sink's last one
   };
 
   Time now{};

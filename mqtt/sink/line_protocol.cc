@@ -117,7 +117,8 @@ void LineWriter::add_leaf(std::string_view path, const Value& value) {
   if (value.is_number()) number = value.number();
   if (value.kind == Value::Kind::json) number = read_number(value.bytes);
   if (number) return add_field(std::move(name), shortest_text(*number));
-  if (left_out_.empty() && !uses_.contains(lower_case(name))) left_out_ = std::move(name);
+  if (left_out_.size() < 500 && !uses_.contains(lower_case(name)))
+    left_out_.append(left_out_.empty() ? "`" : ", `").append(name).append("`");
 }
 
 /// Returns false if the value is neither a tag nor a text field.

@@ -40,7 +40,7 @@ class LineWriter {
 
   /// May exceed kMaxFields; the line is then incomplete.
   std::size_t field_count() const { return field_count_; }
-  /// The name of the first text that was left out; empty: none.
+  /// The names of the texts that were left out, each in backticks, up to about 500 bytes.
   const std::string& left_out() const { return left_out_; }
   /// The measurement and the tags.
   std::string series() const;

@@ -67,7 +67,7 @@ using Batch = std::vector<const Message*>;
 using Rows = std::vector<const Row*>;
 
 /// The most rows of one message, and of one batch.
-inline constexpr std::size_t kMaxRows = 10'000;
+inline constexpr std::size_t kMaxRows = 16'000;
 
 Rows rows_of(const Batch& batch);
 

@@ -41,6 +41,9 @@ Result<std::string> preview(const config::SinkOptions& options, std::string_view
   const queue::Id id(now_ms, 0, 0);
   Message message(Row{{id.text(), now_ms, 1, false, "test"}, topic, payload});
   if (const Status shaped = shaper->shape(message); !shaped) {
+    if (shaper->lacked_birth())
+      return Error{config::escaped(shaped.error().message) +
+                   "; `sink test` knows no births, so try one"};
     return Error{"it would become a dead letter: " +
                  config::escaped(whole_characters(shaped.error().message, kPreviewBytes))};
   }
@@ -54,8 +57,8 @@ Result<std::string> preview(const config::SinkOptions& options, std::string_view
   }
   if (shaper->lacked_fields()) text += "(no field: a row without one is not written)\n";
   if (!shaper->left_out().empty()) {
-    text += "(text such as `" + shaper->left_out() +
-            "` is left out, unless `tags` or `text_fields` names it)\n";
+    text += "(text such as " + shaper->left_out() +
+            " is left out, unless `tags` or `text_fields` names it)\n";
   }
   if (text.empty()) return std::string("(no row)");
   text.pop_back();

@@ -6,6 +6,7 @@
 
 #include "config/base/text.h"
 #include "mqtt/sink/messages_table.h"
+#include "mqtt/sink/protobuf_json.h"
 #include "mqtt/sink/sql_functions.h"
 
 namespace skald::sink {
@@ -48,13 +49,21 @@ Status check_paths(std::string_view sql) {
 
 }  // namespace
 
-Result<std::unique_ptr<Select>> Select::prepare(const std::string& sql) {
+Result<std::unique_ptr<Select>> Select::prepare(const std::string& sql,
+                                                std::string_view descriptor_set) {
   std::unique_ptr<Select> select(new Select);
+  if (!descriptor_set.empty()) {
+    Result<std::unique_ptr<ProtobufTypes>> types = ProtobufTypes::read(descriptor_set);
+    if (!types) return Error{"its `descriptor_set` " + types.error().message};
+    select->types_ = std::move(*types);
+  }
   if (const Status opened = select->open(); !opened) return opened.error();
   if (const Status compiled = select->compile(sql); !compiled) return compiled.error();
   if (const Status paths = check_paths(sql); !paths) return paths.error();
   return select;
 }
+
+Select::Select() = default;
 
 Select::~Select() {
   sqlite3_finalize(statement_);
@@ -70,7 +79,8 @@ Status Select::open() {
   sqlite3_hard_heap_limit64(kMaxMemoryBytes);
   if (sqlite3_open_v2(":memory:", &db_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr) !=
           SQLITE_OK ||
-      add_messages_table(db_, &message_) != SQLITE_OK || add_sql_functions(db_) != SQLITE_OK ||
+      add_messages_table(db_, &message_) != SQLITE_OK ||
+      add_sql_functions(db_, types_.get()) != SQLITE_OK ||
       sqlite3_drop_modules(db_, tables) != SQLITE_OK ||
       sqlite3_exec(db_, kSetUp, nullptr, nullptr, nullptr) != SQLITE_OK)
     return Error{std::string("SQLite cannot start: ") + sqlite3_errmsg(db_)};
@@ -97,7 +107,10 @@ int Select::authorize(int action, std::string_view first, std::string_view secon
   std::string refusal = kOnlySelect;
   if (action == SQLITE_SELECT) return SQLITE_OK;
   if (action == SQLITE_RECURSIVE) refusal = "recursion is not allowed";
-  if (action == SQLITE_FUNCTION) {
+  if (action == SQLITE_FUNCTION && equal_ignoring_case(second, kProtobufFunction)) {
+    if (types_) return SQLITE_OK;
+    refusal = "protobuf() needs the sink's `descriptor_set`";
+  } else if (action == SQLITE_FUNCTION) {
     if (is_listed_function(second)) return SQLITE_OK;
     refusal = "the function " + std::string(second) + "() is not allowed";
   }

@@ -22,6 +22,8 @@ struct sqlite3_stmt;
 
 namespace skald::sink {
 
+class ProtobufTypes;
+
 class Select {
  public:
   /// Of SQLite's virtual machine, for one message.
@@ -34,8 +36,10 @@ class Select {
   /// Gets the values of one row, which last until it returns. An error ends the run.
   using OnRow = std::function<Status(std::span<const Value>)>;
 
-  /// The error names the line and column in `sql`, if the fault has a place.
-  static Result<std::unique_ptr<Select>> prepare(const std::string& sql);
+  /// The error names the line and column in `sql`, if the fault has a place. For
+  /// `descriptor_set`, see ProtobufTypes.
+  static Result<std::unique_ptr<Select>> prepare(const std::string& sql,
+                                                 std::string_view descriptor_set = {});
   Select(const Select&) = delete;
   Select& operator=(const Select&) = delete;
   ~Select();
@@ -45,12 +49,13 @@ class Select {
   Status run(const Row& message, const OnRow& on_row);
 
  private:
-  Select() = default;
+  Select();
   Status open();
   Status compile(const std::string& sql);
   int authorize(int action, std::string_view first, std::string_view second);
   Error error_of_run(int code) const;
 
+  std::unique_ptr<ProtobufTypes> types_;  // null without a descriptor set
   sqlite3* db_ = nullptr;
   sqlite3_stmt* statement_ = nullptr;
   std::vector<std::string> columns_;

@@ -5,8 +5,10 @@
 
 #include "config/base/text.h"
 #include "config/keys.h"
+#include "config/sinks.h"
 #include "mqtt/codec/utf8.h"
 #include "mqtt/sink/json.h"
+#include "mqtt/sink/metric_rows.h"
 #include "mqtt/sink/times.h"
 #include "mqtt/topic/topic.h"
 
@@ -53,8 +55,11 @@ bool has_object_rows(const config::SinkOptions& options) {
 Result<Shaper> Shaper::make(const config::SinkOptions& options) {
   Shaper shaper(options);
   if (options.type == SinkType::influxdb) shaper.line_.emplace(options);
+  if (shaper.line_) shaper.metric_line_.emplace(MetricRow::line_options(options));
+  if (options.select.empty() && !options.descriptor_set.empty())
+    return Error{"is missing; only its protobuf() uses `descriptor_set`"};
   if (options.select.empty()) return shaper;
-  Result<std::unique_ptr<Select>> select = Select::prepare(options.select);
+  Result<std::unique_ptr<Select>> select = Select::prepare(options.select, options.descriptor_set);
   if (!select) return select.error();
   shaper.select_ = std::move(*select);
   if (const Status named = shaper.assign_roles(); !named) return named.error();
@@ -101,16 +106,49 @@ Status check_selects(const config::Loaded& loaded) {
 
 // -- a message
 
-Status Shaper::shape(Message& message) {
-  if (!select_ && !line_) return {};
+std::optional<SparkplugTopic> Shaper::sparkplug_topic(const Row& message) const {
+  return config::decodes_sparkplug(options_) ? SparkplugTopic::parse(message.topic) : std::nullopt;
+}
+
+Status Shaper::shape(Message& message, const MetricNames* birth) {
+  lacked_birth_ = false;
+  bad_metrics_ = 0;
+  const std::optional<SparkplugTopic> source = sparkplug_topic(message);
+  if (!select_ && !line_ && !source && options_.type != SinkType::mqtt) return {};
   message.rows.emplace();
   count_ = bytes_ = 0;
   rows_of_series_.clear();
   lacked_fields_ = false;
   left_out_.clear();
-  if (!select_) return add_row(message, {});
-  return select_->run(message,
-                      [this, &message](Values values) { return add_row(message, values); });
+  if (source) return add_metrics(message, *source, birth);
+  // A rule without `select` publishes only metrics.
+  return select_ || line_ ? add_rows(message, message) : Status{};
+}
+
+Status Shaper::add_metrics(Message& to, const SparkplugTopic& source, const MetricNames* birth) {
+  if (source.kind == SparkplugTopic::Kind::other) return {};
+  MetricReader reader(to.payload);
+  Row message = to;
+  const Status added = reader.read(birth, [&](const Metric& metric) {
+    const MetricRow one{source, metric};
+    message.set_time_us(metric.time_ms != 0 ? metric.time_ms * 1000 : to.time_us());
+    const std::string name = one.topic(), json = line_ && !select_ ? "" : one.json(message.time_ms);
+    message.topic = name;
+    message.payload = json;
+    metric_ = &one;
+    Status status = add_rows(to, message);
+    metric_ = nullptr;
+    return status;
+  });
+  lacked_birth_ = reader.lacks_birth();
+  bad_metrics_ = reader.bad_metrics();
+  return added;
+}
+
+Status Shaper::add_rows(Message& to, const Row& message) {
+  if (!select_) return add_row(to, message, {});
+  const auto add = [&](Values values) { return add_row(to, message, values); };
+  return select_->run(message, std::cref(add));
 }
 
 const Value* Shaper::column(Values values, Role role) const {
@@ -118,11 +156,11 @@ const Value* Shaper::column(Values values, Role role) const {
   return value != nullptr && value->kind != Value::Kind::null ? value : nullptr;
 }
 
-Status Shaper::add_row(Message& message, Values values) {
+Status Shaper::add_row(Message& to, const Row& message, Values values) {
   if (count_ == kMaxRows) return Error{"it makes over " + std::to_string(kMaxRows) + " rows"};
   MadeRow row;
   static_cast<queue::Envelope&>(row) = message;
-  row.topic = message.topic;
+  row.topic = metric_ != nullptr ? row.keep(std::string(message.topic)) : message.topic;
   if (const std::size_t number = count_++; number > 0)
     row.id = row.keep(queue::id_of_row(message.id, number));
   for (const auto& [role, part] : {std::pair(id, &row.id),
@@ -148,14 +186,15 @@ Status Shaper::add_row(Message& message, Values values) {
   if (!filled) return filled;
   if ((bytes_ += row.size()) > kMaxRowBytes)
     return Error{"its rows have over " + std::to_string(kMaxRowBytes) + " bytes"};
-  message.rows->push_back(std::move(row));
+  to.rows->push_back(std::move(row));
   return {};
 }
 
-/// Returns true if the statement has given the row another time than that of its message.
+/// Returns true if the statement or a metric has given the row another time than that of receipt.
 Result<bool> Shaper::set_time(MadeRow& row, Values values) const {
   const Value* const value = column(values, time);
-  if (value == nullptr) return false;
+  const bool is_of_metric = metric_ != nullptr && metric_->metric.time_ms != 0;
+  if (value == nullptr) return is_of_metric;
   const std::optional<std::uint64_t> time_us = read_time_us(*value);
   if (!time_us) {
     return Error{
@@ -163,7 +202,10 @@ Result<bool> Shaper::set_time(MadeRow& row, Values values) const {
         "and 2261: " +
         value->text()};
   }
-  const bool is_own = *time_us != row.time_us();
+  if (value->is_number() && *time_us < kEarliestTimeMs * 1000)
+    return Error{"`time` looks like seconds, but must be milliseconds since 1970: " +
+                 value->text()};
+  const bool is_own = is_of_metric || *time_us != row.time_us();
   row.set_time_us(*time_us);
   return is_own;
 }
@@ -171,37 +213,43 @@ Result<bool> Shaper::set_time(MadeRow& row, Values values) const {
 /// Each further row of a series is a millisecond later. A smaller step would meet the next message
 /// of a burst; see queue::Stamps.
 void Shaper::shift_time(MadeRow& row, std::string_view series) {
-  if (select_) row.time_ms += rows_of_series_[std::string(series)]++;
+  if (select_ || metric_ != nullptr) row.time_ms += rows_of_series_[std::string(series)]++;
 }
 
 /// Leaves the payload empty if the row has no field.
-Status Shaper::fill_line(MadeRow& row, const Message& message, Values values, bool has_own_time) {
-  line_->begin();
+Status Shaper::fill_line(MadeRow& row, const Row& message, Values values, bool has_own_time) {
+  LineWriter& line = metric_ != nullptr ? *metric_line_ : *line_;
+  line.begin();
   // These come first, so that no key in a payload can pose as one of them.
-  line_->add_if_named("topic", {Value::Kind::text, row.topic});
-  line_->add_if_named("client_id", {Value::Kind::text, row.client_id});
-  line_->add_if_named("username", {Value::Kind::text, row.user});
+  line.add_if_named("topic", {Value::Kind::text, row.topic});
+  line.add_if_named("client_id", {Value::Kind::text, row.client_id});
+  line.add_if_named("username", {Value::Kind::text, row.user});
   for (std::size_t i = 0; i < values.size(); ++i) {
     const std::string& name = select_->columns()[i];
     const Role role = roles_[i];
-    if (role == measurement) line_->set_measurement(values[i].text());
-    if (role == id || role == qos || role == retain) line_->add_if_named(name, values[i]);
-    if (role == other) line_->add(name, values[i]);
+    if (role == measurement) line.set_measurement(values[i].text());
+    if (role == id || role == qos || role == retain) line.add_if_named(name, values[i]);
+    if (role == other) line.add(name, values[i]);
   }
-  if (const auto place = places_[payload] ? places_[payload] : places_[payload_json]) {
-    line_->add_payload(values[*place].text());
+  const auto place = places_[payload] ? places_[payload] : places_[payload_json];
+  if (metric_ != nullptr) metric_->add_tags(line);
+  if (metric_ != nullptr &&
+      (place ? values[*place].bytes == message.payload : !has_field_columns_)) {
+    metric_->add_fields(line);
+  } else if (place) {
+    line.add_payload(values[*place].text());
   } else if (!has_field_columns_) {
-    line_->add_payload(message.payload);
+    line.add_payload(message.payload);
   }
-  if (left_out_.empty()) left_out_ = line_->left_out();
-  if (line_->field_count() > LineWriter::kMaxFields)
+  if (left_out_.empty()) left_out_ = line.left_out();
+  if (line.field_count() > LineWriter::kMaxFields)
     return Error{"a line has over " + std::to_string(LineWriter::kMaxFields) + " fields"};
-  lacked_fields_ |= line_->field_count() == 0;
-  if (line_->field_count() == 0) return {};
-  std::string series = line_->series();
+  lacked_fields_ |= line.field_count() == 0;
+  if (line.field_count() == 0) return {};
+  std::string series = line.series();
   if (!has_own_time) shift_time(row, series);
   const std::uint64_t time_ns = row.time_us() * 1000 + (has_own_time ? 0 : nanos_of(message.id));
-  row.payload = row.keep(line_->line(std::move(series), time_ns));
+  row.payload = row.keep(line.line(std::move(series), time_ns));
   return {};
 }
 
@@ -224,10 +272,10 @@ void Shaper::fill_object(MadeRow& row, Values values) const {
   row.payload = row.keep(std::move(json += '}'));
 }
 
-Status Shaper::fill_message(MadeRow& row, const Message& message, Values values) const {
+Status Shaper::fill_message(MadeRow& row, const Row& message, Values values) const {
   // A row that is published is a new message. For other targets, it describes the old one.
   if (options_.type == SinkType::mqtt) {
-    if (column(values, topic) == nullptr) return Error{"`topic` is NULL"};
+    if (select_ && column(values, topic) == nullptr) return Error{"`topic` is NULL"};
     if (const Status valid = check_topic_of_row(row.topic); !valid) return valid;
     row.qos = 1;
     row.retain = false;
@@ -253,7 +301,7 @@ Status Shaper::fill_message(MadeRow& row, const Message& message, Values values)
   return {};
 }
 
-void Shaper::fill_payload(MadeRow& row, const Message& message, Values values) const {
+void Shaper::fill_payload(MadeRow& row, const Row& message, Values values) const {
   if (places_[other]) {
     std::string json = "{";
     for (std::size_t i = 0; i < values.size(); ++i) {
@@ -264,7 +312,7 @@ void Shaper::fill_payload(MadeRow& row, const Message& message, Values values) c
   } else if (const auto place = places_[payload] ? places_[payload] : places_[payload_json]) {
     row.payload = row.keep(values[*place].text());
   } else {
-    row.payload = message.payload;
+    row.payload = metric_ != nullptr ? row.keep(std::string(message.payload)) : message.payload;
   }
 }
 

@@ -1,5 +1,6 @@
 // Makes the rows that a sink's target gets for a message: by `select`, in line protocol, or both
-// (docs/guides/rules.md). The same message always gives the same rows, ids and times.
+// (docs/guides/rules.md). The same message always gives the same rows, ids and times. A sink that
+// decodes Sparkplug treats each metric as a message.
 //
 // For InfluxDB, the payload of a row is its line. For an HTTP sink that sends JSON, it is the
 // finished object. Other targets get rows that look like messages.
@@ -19,9 +20,13 @@
 #include "config/load.h"
 #include "mqtt/sink/line_protocol.h"
 #include "mqtt/sink/message.h"
+#include "mqtt/sink/metric_names.h"
 #include "mqtt/sink/select.h"
+#include "mqtt/sink/sparkplug_topic.h"
 
 namespace skald::sink {
+
+struct MetricRow;
 
 /// True if the payloads of the sink's rows are the finished JSON objects.
 bool has_object_rows(const config::SinkOptions& options);
@@ -31,16 +36,22 @@ class Shaper {
   /// Of all rows of one message, by MadeRow::size().
   static constexpr std::size_t kMaxRowBytes = 16 << 20;
 
-  /// Fails if `select` is wrong. `options` must outlive the result.
+  /// Fails if `select` or its descriptor set is wrong. `options` must outlive the result.
   static Result<Shaper> make(const config::SinkOptions& options);
 
+  /// Absent unless the message is in Sparkplug's namespace, and the sink decodes that.
+  std::optional<SparkplugTopic> sparkplug_topic(const Row& message) const;
   /// Sets `message.rows`, unless the target takes the message as it is. An error may quote it.
-  Status shape(Message& message);
+  /// `birth` has the names for Sparkplug data.
+  Status shape(Message& message, const MetricNames* birth = nullptr);
   // About the last message.
   /// True if a row was left out, because line protocol needs a field.
   bool lacked_fields() const { return lacked_fields_; }
-  /// The name of a text that line protocol has left out; empty: none.
+  /// See LineWriter::left_out().
   const std::string& left_out() const { return left_out_; }
+  /// See MetricReader.
+  bool lacked_birth() const { return lacked_birth_; }
+  std::size_t bad_metrics() const { return bad_metrics_; }
 
  private:
   /// The meaning of a column. All but the last two stand for a part of the message.
@@ -65,17 +76,20 @@ class Shaper {
   Status check_roles() const;
   /// Null if there is no such column, or it is NULL.
   const Value* column(Values values, Role role) const;
-  Status add_row(Message& message, Values values);
+  Status add_metrics(Message& to, const SparkplugTopic& source, const MetricNames* birth);
+  Status add_rows(Message& to, const Row& message);
+  Status add_row(Message& to, const Row& message, Values values);
   Result<bool> set_time(MadeRow& row, Values values) const;
   void shift_time(MadeRow& row, std::string_view series);
-  Status fill_line(MadeRow& row, const Message& message, Values values, bool has_own_time);
+  Status fill_line(MadeRow& row, const Row& message, Values values, bool has_own_time);
   void fill_object(MadeRow& row, Values values) const;
-  Status fill_message(MadeRow& row, const Message& message, Values values) const;
-  void fill_payload(MadeRow& row, const Message& message, Values values) const;
+  Status fill_message(MadeRow& row, const Row& message, Values values) const;
+  void fill_payload(MadeRow& row, const Row& message, Values values) const;
 
   const config::SinkOptions& options_;
   std::unique_ptr<Select> select_;
   std::optional<LineWriter> line_;
+  std::optional<LineWriter> metric_line_;
   std::vector<Role> roles_;                                   // of each column
   std::array<std::optional<std::size_t>, other + 1> places_;  // the last column with each role
   bool has_field_columns_ = false;  // without any, a line gets the fields of the message's payload
@@ -85,6 +99,9 @@ class Shaper {
   absl::flat_hash_map<std::string, std::uint32_t> rows_of_series_;
   bool lacked_fields_ = false;
   std::string left_out_;
+  bool lacked_birth_ = false;
+  std::size_t bad_metrics_ = 0;
+  const MetricRow* metric_ = nullptr;  // the metric that stands for the message now
 };
 
 /// Checks the `select` of each sink. The error has a line for each fault, with its place.

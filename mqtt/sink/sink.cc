@@ -35,6 +35,8 @@ void Sink::connected() {
 void Sink::close(const std::string& why, std::uint64_t now_ms) {
   client_.disconnect();
   batcher_.clear();
+  births_.reset();
+  unshaped_.clear();
   is_connected_ = is_subscribed_ = false;
   const bool lasts = ++tries_ > kQuietTries;
   if (lasts) note_error(why, now_ms);
@@ -44,10 +46,15 @@ void Sink::close(const std::string& why, std::uint64_t now_ms) {
 std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
   std::size_t taken = 0;
   while (is_connected_ && reads()) {
+    if (!unshaped_.empty() && births_->is_loaded()) {
+      shape(std::move(unshaped_.front()), now_ms);
+      unshaped_.pop_front();
+      continue;
+    }
     const Event event = client_.read(in.substr(taken));
     if (event.kind == Event::Kind::none) break;
     taken += event.frame.bytes.size();
-    on_event(event, now_ms);
+    if (!births_ || !births_->hear(event)) on_event(event, now_ms);
   }
   return taken;
 }
@@ -77,17 +84,38 @@ void Sink::on_event(const Event& event, std::uint64_t now_ms) {
   }
 }
 
+/// Absent unless the message is a birth or data that this sink decodes.
+std::optional<SparkplugTopic> Sink::topic_of_metrics(const Message& message) const {
+  const std::optional<SparkplugTopic> topic = shaper_->sparkplug_topic(message);
+  return topic && topic->kind != SparkplugTopic::Kind::other ? topic : std::nullopt;
+}
+
 void Sink::on_message(std::unique_ptr<Message> message, std::uint64_t now_ms) {
+  if (!births_ && topic_of_metrics(*message)) births_.emplace(options_, client_);
+  if (births_ && !births_->is_loaded()) return unshaped_.push_back(std::move(message));
+  shape(std::move(message), now_ms);
+}
+
+void Sink::shape(std::unique_ptr<Message> message, std::uint64_t now_ms) {
   Outcome refusal{Outcome::Kind::refused};
   if (message->id.empty()) {
     refusal.why = "it was published at a node of a release without sinks";
     return refuse(*message, refusal, now_ms);
   }
-  if (const Status shaped = shaper_->shape(*message); !shaped) {
+  const std::optional<SparkplugTopic> topic = topic_of_metrics(*message);
+  const MetricNames* const birth = topic ? births_->take(*topic, *message) : nullptr;
+  if (const Status shaped = shaper_->shape(*message, birth); !shaped) {
     refusal.why = options_.select.empty() ? "it cannot be encoded" : "`select` fails for it";
+    if (topic) refusal.why = "its metrics cannot be made into rows";
+    if (shaper_->lacked_birth()) {
+      refusal.why = "no birth explains its metrics; ask its edge node for a rebirth";
+      ++stats_.without_birth;
+      stats_.without_birth_topic = message->topic;
+    }
     refusal.remote_text = shaped.error().message;
     return refuse(*message, refusal, now_ms);
   }
+  stats_.bad_metrics += shaper_->bad_metrics();
   if (message->row_count() > 0) return batcher_.add(std::move(message));
   if (shaper_->lacked_fields()) {
     ++stats_.without_fields;
@@ -96,7 +124,15 @@ void Sink::on_message(std::unique_ptr<Message> message, std::uint64_t now_ms) {
     ++stats_.without_rows;
     refused_ = 0;
   }
-  client_.send(codec::PacketType::puback, message->packet_id);
+  acknowledge(message->packet_id);
+}
+
+void Sink::acknowledge(std::uint16_t packet_id) {
+  if (!births_) return client_.send(codec::PacketType::puback, packet_id);
+  codec::Ack ack;
+  ack.type = codec::PacketType::puback;
+  ack.packet_id = packet_id;
+  births_->acknowledge(ack);
 }
 
 void Sink::refuse(const Message& message, const Outcome& refusal, std::uint64_t now_ms) {
@@ -106,7 +142,7 @@ void Sink::refuse(const Message& message, const Outcome& refusal, std::uint64_t 
   ack.reason = codec::ReasonCode::implementation_specific_error;
   ack.reason_string = printable_reason(refusal.full_text());
   if (!codec::is_mqtt_string(*ack.reason_string)) ack.reason_string.reset();
-  client_.send(ack);
+  births_ ? births_->acknowledge(ack) : client_.send(ack);
   ++stats_.dead_letters;
   const std::string to = std::string(config::kSinkDeadQueue) + options_.name;
   const std::string why = printable_reason(refusal.why);
@@ -131,7 +167,7 @@ std::optional<Batch> Sink::next(std::uint64_t now_ms) {
 
 void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   const Batcher::Settled settled = batcher_.answered(outcome, now_ms);
-  for (const std::uint16_t id : settled.taken) client_.send(codec::PacketType::puback, id);
+  for (const std::uint16_t id : settled.taken) acknowledge(id);
   stats_.delivered += settled.taken.size();
   stats_.resent += settled.resent;
   if (!settled.taken.empty()) refused_ = 0;

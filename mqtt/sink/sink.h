@@ -2,18 +2,20 @@
 //
 // The sink acknowledges a message when the target has confirmed it, or at once if it has no rows
 // (shaper.h). A negative ack makes it a dead letter, with the Reason String as its reason. It
-// stores nothing: the queue redelivers unacknowledged messages to its next connection. Its client
-// id is the same on all nodes, so a node that takes over closes the previous connection.
+// stores only Sparkplug births (stored_births.h): the queue redelivers unacknowledged messages to
+// its next connection. Its client id is the same on all nodes, so a node that takes over closes the
+// previous connection.
 //
 // This class does no I/O. Its owner (the shell) connects to the node when wants_node() is true,
 // passes bytes in both directions, and sends each batch to the target. Times are Unix times in
 // milliseconds, and must never decrease.
 //
 // The sink holds at most queue::kMaxCredit messages, and stops reading while their size is at least
-// twice `batch_bytes`.
+// twice `batch_bytes`. Those that wait while it loads the births do not count.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -23,6 +25,7 @@
 #include "mqtt/client/client.h"
 #include "mqtt/sink/batcher.h"
 #include "mqtt/sink/shaper.h"
+#include "mqtt/sink/stored_births.h"
 
 namespace skald::sink {
 
@@ -34,6 +37,9 @@ struct Stats {
   std::uint64_t without_fields = 0;  ///< messages whose rows all lacked a field for line protocol
   std::string without_fields_topic;  ///< of the last one
   std::uint64_t resent = 0;          ///< messages that went again, for `resend_s`
+  std::uint64_t without_birth = 0;   ///< Sparkplug messages that no birth has explained
+  std::string without_birth_topic;   ///< of the last one
+  std::uint64_t bad_metrics = 0;     ///< see MetricReader
   std::string last_error;
   std::string remote_text;  ///< Outcome::remote_text of the last error
   std::uint64_t last_error_ms = 0;
@@ -88,11 +94,15 @@ class Sink {
   /// "starting", "running" or "failing".
   const char* state() const;
   const Stats& stats() const { return stats_; }
+  std::size_t birth_bytes() const { return births_ ? births_->bytes() : 0; }
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
 
  private:
   void on_event(const client::Event& event, std::uint64_t now_ms);
   void on_message(std::unique_ptr<Message> message, std::uint64_t now_ms);
+  void shape(std::unique_ptr<Message> message, std::uint64_t now_ms);
+  std::optional<SparkplugTopic> topic_of_metrics(const Message& message) const;
+  void acknowledge(std::uint16_t packet_id);
   void refuse(const Message& message, const Outcome& refusal, std::uint64_t now_ms);
   void note_error(std::string text, std::uint64_t now_ms, std::string remote_text = {});
   std::string queue() const;
@@ -102,6 +112,8 @@ class Sink {
   Batcher batcher_;
   Outcome last_failure_;
   client::Client client_{"the sink"};
+  std::optional<StoredBirths> births_;  // from the first Sparkplug message of a connection on
+  std::deque<std::unique_ptr<Message>> unshaped_;  // the messages that came while births_ loaded
   bool is_connected_ = false;
   bool is_subscribed_ = false;
   bool target_fails_ = false;

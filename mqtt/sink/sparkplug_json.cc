@@ -1,8 +1,6 @@
 #include "mqtt/sink/sparkplug_json.h"
 
 #include <bit>
-#include <cmath>
-#include <protozero/pbf_reader.hpp>
 #include <vector>
 
 #include "config/base/json_writer.h"
@@ -11,113 +9,6 @@
 
 namespace skald::sink {
 namespace {
-
-/// The data types of 6.4.16, by their numbers.
-struct DataType {
-  enum Form : std::uint8_t { other, signed_integer, unsigned_integer, real, flag, string };
-
-  const char* name;
-  Form form = other;  // of an array: that of its elements
-  unsigned bytes = 0;
-  bool is_array = false;
-};
-constexpr DataType kDataTypes[] = {{"Unknown"},
-                                   {"Int8", DataType::signed_integer, 1},
-                                   {"Int16", DataType::signed_integer, 2},
-                                   {"Int32", DataType::signed_integer, 4},
-                                   {"Int64", DataType::signed_integer, 8},
-                                   {"UInt8", DataType::unsigned_integer, 1},
-                                   {"UInt16", DataType::unsigned_integer, 2},
-                                   {"UInt32", DataType::unsigned_integer, 4},
-                                   {"UInt64", DataType::unsigned_integer, 8},
-                                   {"Float"},
-                                   {"Double"},
-                                   {"Boolean"},
-                                   {"String"},
-                                   {"DateTime", DataType::signed_integer, 8},
-                                   {"Text"},
-                                   {"UUID"},
-                                   {"DataSet"},
-                                   {"Bytes"},
-                                   {"File"},
-                                   {"Template"},
-                                   {"PropertySet"},
-                                   {"PropertySetList"},
-                                   {"Int8Array", DataType::signed_integer, 1, true},
-                                   {"Int16Array", DataType::signed_integer, 2, true},
-                                   {"Int32Array", DataType::signed_integer, 4, true},
-                                   {"Int64Array", DataType::signed_integer, 8, true},
-                                   {"UInt8Array", DataType::unsigned_integer, 1, true},
-                                   {"UInt16Array", DataType::unsigned_integer, 2, true},
-                                   {"UInt32Array", DataType::unsigned_integer, 4, true},
-                                   {"UInt64Array", DataType::unsigned_integer, 8, true},
-                                   {"FloatArray", DataType::real, 4, true},
-                                   {"DoubleArray", DataType::real, 8, true},
-                                   {"BooleanArray", DataType::flag, 0, true},
-                                   {"StringArray", DataType::string, 0, true},
-                                   {"DateTimeArray", DataType::signed_integer, 8, true}};
-
-const DataType& data_type(std::uint64_t number) {
-  return kDataTypes[number < std::size(kDataTypes) ? number : 0];
-}
-
-/// The fields of one protobuf message. Its constructor passes on protozero's exceptions.
-class ProtoFields {
- public:
-  struct Field {
-    std::uint32_t tag = 0;
-    bool has_bytes = false;
-    std::uint64_t bits = 0;
-    std::string_view bytes{};
-  };
-
-  explicit ProtoFields(std::string_view message) {
-    using Wire = protozero::pbf_wire_type;
-    for (protozero::pbf_reader reader(message.data(), message.size()); reader.next();) {
-      const Wire wire = reader.wire_type();
-      Field& field = all_.emplace_back(Field{reader.tag(), wire == Wire::length_delimited});
-      if (field.has_bytes) {
-        const protozero::data_view view = reader.get_view();
-        field.bytes = {view.data(), view.size()};
-      } else {
-        field.bits = wire == Wire::varint    ? reader.get_uint64()
-                     : wire == Wire::fixed32 ? reader.get_fixed32()
-                                             : reader.get_fixed64();
-      }
-    }
-  }
-
-  /// The last field with this tag, or null.
-  const Field* find(std::uint32_t tag) const {
-    for (auto at = all_.rbegin(); at != all_.rend(); ++at) {
-      if (at->tag == tag) return &*at;
-    }
-    return nullptr;
-  }
-  std::uint64_t number(std::uint32_t tag) const { return find(tag) ? find(tag)->bits : 0; }
-  std::vector<std::string_view> repeated(std::uint32_t tag) const {
-    std::vector<std::string_view> found;
-    for (const Field& field : all_) {
-      if (field.tag == tag) found.push_back(field.bytes);
-    }
-    return found;
-  }
-  /// Repeated numbers, packed or not.
-  std::vector<std::uint64_t> numbers(std::uint32_t tag) const {
-    std::vector<std::uint64_t> found;
-    for (const Field& field : all_) {
-      if (field.tag != tag) continue;
-      if (!field.has_bytes) found.push_back(field.bits);
-      const char* const end = field.bytes.data() + field.bytes.size();
-      for (const char* at = field.bytes.data(); at != end;)
-        found.push_back(protozero::decode_varint(&at, end));
-    }
-    return found;
-  }
-
- private:
-  std::vector<Field> all_;
-};
 
 /// Writes the messages of sparkplug_b.proto. The numbers are the tags of their fields.
 class SparkplugWriter {
@@ -130,12 +21,34 @@ class SparkplugWriter {
     text("uuid", fields, 4);
     if (const auto* body = fields.find(5)) json_.text("body", auth::base64(body->bytes, true));
     list("metrics", fields.repeated(2), &SparkplugWriter::metric);
-    if (is_too_deep_) return Error{"the Sparkplug payload is nested too deeply"};
-    return std::move(out_ += '}');
+    if (lacks_type_) {
+      return Error{
+          "an integer has no type, so its sign is unknown; with sparkplug = \"metrics\", the sink "
+          "takes the type from the birth"};
+    }
+    out_ += '}';
+    return finish();
+  }
+  Result<std::string> value_alone(const ProtoFields& metric, const DataType& type) {
+    value(metric, type);
+    return finish();
   }
 
  private:
-  static constexpr int kMaxDepth = 16;
+  /// One bit of a BooleanArray takes six bytes.
+  static constexpr std::size_t kMaxJsonBytes = 16 << 20;
+
+  bool is_full() const { return out_.size() > kMaxJsonBytes; }
+  Result<std::string> finish() {
+    if (is_full()) return Error{"its JSON has over " + std::to_string(kMaxJsonBytes) + " bytes"};
+    return std::move(out_);
+  }
+  /// True if the metric's integer is negative for one of the types that can hold it.
+  static bool may_be_negative(const ProtoFields& metric) {
+    const auto width = std::bit_width(metric.number(MetricTag::int_value));
+    return width == 8 || width == 16 || width >= 32 ||
+           metric.number(MetricTag::long_value) >> 63 != 0;
+  }
 
   void number(std::string_view name, const ProtoFields& fields, std::uint32_t tag) {
     if (const auto* field = fields.find(tag)) json_.number(name, field->bits);
@@ -150,13 +63,10 @@ class SparkplugWriter {
     if (!out_.ends_with('[') && !out_.ends_with('{')) out_ += ',';
   }
   void object(std::string_view bytes, void (SparkplugWriter::*members)(const ProtoFields&)) {
-    is_too_deep_ |= depth_ == kMaxDepth;
-    if (is_too_deep_) return;
-    ++depth_;
+    if (is_full()) return;
     out_ += '{';
     (this->*members)(ProtoFields(bytes));
     out_ += '}';
-    --depth_;
   }
   /// With an empty `name`, it is the value of a member that has begun.
   void list(std::string_view name, const std::vector<std::string_view>& items,
@@ -178,11 +88,8 @@ class SparkplugWriter {
                 : std::to_string(static_cast<std::int64_t>(bits << unused) >> unused);
   }
   void real(std::uint64_t bits, unsigned bytes) {
-    const auto put = [this](auto number) {
-      out_ += std::isfinite(number) ? shortest_text(number) : "null";
-    };
-    bytes == 4 ? put(std::bit_cast<float>(static_cast<std::uint32_t>(bits)))
-               : put(std::bit_cast<double>(bits));
+    out_ += bytes == 4 ? json_number(std::bit_cast<float>(static_cast<std::uint32_t>(bits)))
+                       : json_number(std::bit_cast<double>(bits));
   }
   /// Every kind of value has six fields in a row for these: int, long, float, double, boolean and
   /// string. An integer without a type is taken as signed.
@@ -210,7 +117,7 @@ class SparkplugWriter {
     out_ += '[';
     if (type.form == DataType::flag && bytes.size() >= 4) {
       const std::uint64_t count = take(4);
-      for (std::size_t i = 0; i < count && i / 8 < bytes.size(); ++i) {
+      for (std::size_t i = 0; i < count && i / 8 < bytes.size() && !is_full(); ++i) {
         separate();
         out_ += (bytes[i / 8] & 0x80 >> i % 8) != 0 ? "true" : "false";
       }
@@ -241,7 +148,12 @@ class SparkplugWriter {
       json_.raw("properties", "");
       object(set->bytes, &SparkplugWriter::property_set);
     }
+    lacks_type_ |= &type == kDataTypes && may_be_negative(fields);
     json_.raw("value", "");
+    value(fields, type);
+  }
+
+  void value(const ProtoFields& fields, const DataType& type) {
     if (fields.number(7) != 0) {
       out_ += "null";
     } else if (const auto* bytes = fields.find(16)) {
@@ -312,18 +224,19 @@ class SparkplugWriter {
 
   std::string out_;
   json_writer::Members json_{out_};
-  int depth_ = 0;
-  bool is_too_deep_ = false;
+  bool lacks_type_ = false;
 };
 
 }  // namespace
 
 Result<std::string> sparkplug_json(std::string_view payload) {
-  try {
-    return SparkplugWriter().payload(payload);
-  } catch (const protozero::exception&) {
-    return Error{"the payload is not Sparkplug B"};
-  }
+  std::string buffer;
+  const Result<std::string_view> plain = checked_sparkplug(payload, buffer);
+  return plain ? SparkplugWriter().payload(*plain) : plain.error();
+}
+
+Result<std::string> metric_value_json(const ProtoFields& metric, const DataType& type) {
+  return SparkplugWriter().value_alone(metric, type);
 }
 
 }  // namespace skald::sink

@@ -7,10 +7,14 @@
 #include <string_view>
 
 #include "config/base/result.h"
+#include "mqtt/sink/sparkplug_wire.h"
 
 namespace skald::sink {
 
-/// Fails if `payload` is no protobuf message, or nests more than 16 levels deep.
+/// Fails as checked_sparkplug() does, and for an integer whose sign depends on a type that it
+/// lacks.
 Result<std::string> sparkplug_json(std::string_view payload);
+/// The value of one metric, if it has this type. Fails if that is too large.
+Result<std::string> metric_value_json(const ProtoFields& metric, const DataType& type);
 
 }  // namespace skald::sink

@@ -8,8 +8,10 @@
 
 #include "config/base/text.h"
 #include "mqtt/auth/base64.h"
+#include "mqtt/sink/cbor_json.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/messages_table.h"
+#include "mqtt/sink/protobuf_json.h"
 #include "mqtt/sink/sparkplug_json.h"
 #include "mqtt/sink/times.h"
 #include "mqtt/topic/topic.h"
@@ -34,6 +36,12 @@ void give_text(sqlite3_context* result, std::string_view text) {
 
 void give_blob(sqlite3_context* result, const std::optional<std::string>& bytes) {
   if (bytes) sqlite3_result_blob64(result, bytes->data(), bytes->size(), SQLITE_TRANSIENT);
+}
+
+void give_json(sqlite3_context* result, const Result<std::string>& json) {
+  if (!json) return sqlite3_result_error(result, json.error().message.c_str(), -1);
+  give_text(result, *json);
+  sqlite3_result_subtype(result, kJsonSubtype);
 }
 
 std::string_view bytes_of(sqlite3_value* value) {
@@ -108,10 +116,11 @@ void sql_unix_ms(sqlite3_context* result, sqlite3_value** arguments) {
 }
 
 void sql_sparkplug(sqlite3_context* result, sqlite3_value** arguments) {
-  const Result<std::string> json = sparkplug_json(bytes_of(arguments[0]));
-  if (!json) return sqlite3_result_error(result, json.error().message.c_str(), -1);
-  give_text(result, *json);
-  sqlite3_result_subtype(result, kJsonSubtype);
+  give_json(result, sparkplug_json(bytes_of(arguments[0])));
+}
+
+void sql_cbor(sqlite3_context* result, sqlite3_value** arguments) {
+  give_json(result, cbor_json(bytes_of(arguments[0])));
 }
 
 struct OwnFunction {
@@ -119,21 +128,35 @@ struct OwnFunction {
   int arguments;
   void (*run)(sqlite3_context*, sqlite3_value**);
 };
-constexpr OwnFunction kOwnFunctions[] = {
-    {"topic_level", 2, sql_topic_level}, {"number", 1, sql_number},
-    {"number_at", 3, sql_number_at},     {"base64", 1, sql_base64},
-    {"from_base64", 1, sql_from_base64}, {"from_hex", 1, sql_from_hex},
-    {"unix_ms", 1, sql_unix_ms},         {"sparkplug", 1, sql_sparkplug}};
+constexpr OwnFunction kOwnFunctions[] = {{"topic_level", 2, sql_topic_level},
+                                         {"number", 1, sql_number},
+                                         {"number_at", 3, sql_number_at},
+                                         {"base64", 1, sql_base64},
+                                         {"from_base64", 1, sql_from_base64},
+                                         {"from_hex", 1, sql_from_hex},
+                                         {"unix_ms", 1, sql_unix_ms},
+                                         {"sparkplug", 1, sql_sparkplug},
+                                         {"cbor", 1, sql_cbor}};
+
+bool has_null(int count, sqlite3_value** arguments) {
+  return std::any_of(arguments, arguments + count,
+                     [](sqlite3_value* one) { return sqlite3_value_type(one) == SQLITE_NULL; });
+}
 
 void call_own_function(sqlite3_context* result, int count, sqlite3_value** arguments) {
-  const auto is_null = [](sqlite3_value* one) { return sqlite3_value_type(one) == SQLITE_NULL; };
-  if (std::none_of(arguments, arguments + count, is_null))
+  if (!has_null(count, arguments))
     static_cast<const OwnFunction*>(sqlite3_user_data(result))->run(result, arguments);
+}
+
+void call_protobuf(sqlite3_context* result, int count, sqlite3_value** arguments) {
+  auto* const types = static_cast<ProtobufTypes*>(sqlite3_user_data(result));
+  if (types != nullptr && !has_null(count, arguments))
+    give_json(result, types->json(bytes_of(arguments[0]), bytes_of(arguments[1])));
 }
 
 }  // namespace
 
-int add_sql_functions(sqlite3* db) {
+int add_sql_functions(sqlite3* db, ProtobufTypes* types) {
   // SQLITE_RESULT_SUBTYPE. SQLite 3.40 lacks and ignores it, but the program may run with a newer
   // library than it was built with, and that one insists on it.
   constexpr int kResultSubtype = 0x1000000;
@@ -144,7 +167,8 @@ int add_sql_functions(sqlite3* db) {
                                 call_own_function, nullptr, nullptr);
     if (code != SQLITE_OK) return code;
   }
-  return SQLITE_OK;
+  return sqlite3_create_function(db, kProtobufFunction, 2, kFlags, types, call_protobuf, nullptr,
+                                 nullptr);
 }
 
 bool is_listed_function(std::string_view name) {

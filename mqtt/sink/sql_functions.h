@@ -11,8 +11,14 @@ struct sqlite3_value;
 
 namespace skald::sink {
 
-/// Adds Skald's own functions to the connection, and returns SQLite's result code.
-int add_sql_functions(sqlite3* db);
+class ProtobufTypes;
+
+/// This function is not listed, because it needs ProtobufTypes.
+inline constexpr char kProtobufFunction[] = "protobuf";
+
+/// Adds Skald's own functions to the connection, and returns SQLite's result code. `types` may be
+/// null, or must outlive the connection.
+int add_sql_functions(sqlite3* db, ProtobufTypes* types);
 bool is_listed_function(std::string_view name);
 
 /// The result is valid as long as `value` is. An infinite number becomes null.

@@ -9,6 +9,10 @@
 
 namespace skald::sink {
 
+/// A count of milliseconds below this, which is in 1973, is rather one of seconds, or the uptime of
+/// a device.
+inline constexpr std::uint64_t kEarliestTimeMs = 100'000'000'000;
+
 /// "2026-01-02T03:04:05.123456Z"
 std::string rfc3339_text(std::uint64_t time_us);
 

@@ -1,6 +1,8 @@
 // A value in a column of `select`, or in a JSON payload.
 #pragma once
 
+#include <cmath>
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -34,6 +36,10 @@ struct Value {
 /// The shortest text that reads back as the same number.
 std::string shortest_text(double number);
 std::string shortest_text(float number);
+/// The same as JSON, which has null for NaN and infinity.
+std::string json_number(std::floating_point auto number) {
+  return std::isfinite(number) ? shortest_text(number) : "null";
+}
 
 /// Reads a decimal number, `true` (1) or `false` (0), and ignores white space and NULs around it.
 /// Absent for any other text, and for a number that is not finite.

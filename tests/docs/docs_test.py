@@ -47,7 +47,8 @@ def follow(*pages):
 def case_for(pages):
     @OWN
     def case():
-        for program in ("mosquitto_pub", "openssl", "curl", "node", "psql", "age-keygen", "rclone"):
+        for program in ("mosquitto_pub", "openssl", "curl", "node", "psql", "age-keygen", "rclone",
+                        "protoc"):
             if any(re.search(rf"(^|postgres ){program} ", read(page.split("#")[0]), re.M)
                    for page in pages):
                 have(program)

@@ -62,7 +62,7 @@ NOT_RUN = [
 
 RUNNABLE = re.compile(r"(skald|mosquitto_[ps]ub|openssl|curl|node|python3|sudo -u postgres psql"
                       r"|cd|cat|tee|sed|sort|grep|echo|mv|rm|kill|export|for|until|\(sleep"
-                      r"|age-keygen|rclone"
+                      r"|age-keygen|rclone|protoc"
                       r"|build/skald|start|stop|ready|\./dev (run|build))\b|\w+=")
 SYSTEM_PATH = re.compile(r"(?<![\w/])/(etc|var|usr|run)/")
 

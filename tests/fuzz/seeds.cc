@@ -132,7 +132,32 @@ void write_sink(const std::filesystem::path& root) {
   std::string body = "\0\1t\0\1"s;
   put_bytes(body, properties);
   sink.add(body + "payload");
-  sink.add("\x12\x0c\x0a\x03oil\x20\x09\x65\x66\x66\xaa\x41");  // Sparkplug B
+}
+
+void write_payload(const std::filesystem::path& root) {
+  using namespace std::string_literals;
+  Corpus payload(root, "payload");
+  // Sparkplug B: a metric, and its alias
+  payload.add(
+      "\x12\x0e\x0a\x04\x63\x6f\x6c\x64\x10\x07\x20\x02\x50\xfc\xff\x03\x12\x06\x10\x07\x50\xfb"
+      "\xff\x03"s);
+  // a template
+  payload.add("\x12\x12\x0a\x01\x74\x20\x13\x92\x01\x0a\x12\x08\x0a\x02\x6f\x6e\x20\x0b\x70\x01"s);
+  // compressed
+  payload.add(
+      "\x22\x12\x53\x50\x42\x56\x31\x2e\x30\x5f\x43\x4f\x4d\x50\x52\x45\x53\x53\x45\x44\x2a\x24"
+      "\x78\x9c\xe3\xf8\xbd\x6e\xd2\xdf\x35\x26\x42\xa2\x5c\xcc\xf9\x99\x39\x12\x10\x9e\x02\xa7"
+      "\x05\x43\x6a\x5a\xda\x2a\x47\x09\x46\x00\xe2\xfe\x0c\x5f"s);
+  // CBOR
+  payload.add(
+      "\xbf\x61\x61\xc4\x82\x21\x19\x6a\xb3\x21\x9f\xf9\x3e\x00\xc1\x1a\x51\x4b\x67\xb0\xff\xff"s);
+  // a.B of example_types.h
+  payload.add(
+      "\x08\x01\x12\x04\x66\x66\xaa\x41\x2a\x02\x08\x01\x32\x09\x0a\x07\x0a\x01\x62\x12\x02\x20"
+      "\x00"s);
+  // a descriptor set
+  payload.add(
+      "\x0a\x13\x0a\x01\x61\x22\x0e\x0a\x01\x42\x12\x09\x0a\x01\x78\x18\x01\x20\x01\x28\x05"s);
 }
 
 /// The seed frames use a WebSocket mask of zeros, so that their payload stays readable.
@@ -174,6 +199,7 @@ int main(int argc, char** argv) {
   skald::fuzz::write_stream(argv[1]);
   skald::fuzz::write_rights(argv[1]);
   skald::fuzz::write_sink(argv[1]);
+  skald::fuzz::write_payload(argv[1]);
   skald::fuzz::write_proxy(argv[1]);
   skald::fuzz::write_websocket(argv[1]);
   return 0;

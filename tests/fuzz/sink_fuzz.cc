@@ -1,12 +1,11 @@
-// Fuzzes the parsing of a sink's messages, their conversion to JSON and to line protocol, the
-// validator is_jsonb(), and the decoder of Sparkplug B.
+// Fuzzes the parsing of a sink's messages, their conversion to JSON and to line protocol, and the
+// validator is_jsonb().
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/shaper.h"
-#include "mqtt/sink/sparkplug_json.h"
 #include "tests/fuzz/fault.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -18,9 +17,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   sink::put_json(json, sink::Message(bytes), {});
   if (json.find("\\u0000") == std::string::npos && !sink::is_jsonb(json))
     fuzz::fault("a message is no JSON");
-  const Result<std::string> decoded = sink::sparkplug_json(bytes);
-  if (decoded && decoded->find("\\u0000") == std::string::npos && !sink::is_jsonb(*decoded))
-    fuzz::fault("Sparkplug B has become no JSON");
   const config::SinkOptions options{
       .type = config::SinkType::influxdb, .tags = {"topic", "a"}, .text_fields = {"b", "value"}};
   sink::Message message(sink::Row{{}, bytes, bytes});

@@ -144,10 +144,10 @@ BOOST_AUTO_TEST_CASE(limits_end_a_message_and_the_next_one_runs) {
     return status ? std::to_string(message.row_count()) : status.error().message;
   };
   BOOST_TEST(error_of(array("-1", 200)) == "it takes over 1000000 steps");
-  BOOST_TEST(error_of(array("1", 10'001)) == "it makes over 10000 rows");
+  BOOST_TEST(error_of(array("1", 16'001)) == "it makes over 16000 rows");
   BOOST_TEST(error_of(array("1000000", 17)) == "its rows have over 16777216 bytes");
   BOOST_TEST(error_of("[" + std::string(1 << 20, ' ') + "]") == "a value has over 1048576 bytes");
-  BOOST_TEST(error_of(array("1", 10'000)) == "10000");
+  BOOST_TEST(error_of(array("1", 16'000)) == "16000");
 }
 
 BOOST_AUTO_TEST_CASE(the_traps_of_the_guide_and_their_cures) {
@@ -235,7 +235,9 @@ BOOST_AUTO_TEST_CASE(sparkplug_integers_are_cut_to_their_width_and_nesting_ends)
   };
   BOOST_TEST(metric(2, 10, 65531) == "-5");
   BOOST_TEST(metric(2, 10, 0xFFFF'FFFB) == "-5");
-  BOOST_TEST(metric(0, 10, 0xFFFF'FFFB) == "-5");
+  for (const std::uint64_t bits : {251U, 65531U, 0xFFFF'FFFBU})
+    BOOST_TEST(metric(0, 10, bits).starts_with("dead: an integer has no type"));
+  BOOST_TEST(metric(0, 10, 1450) == "1450");
   BOOST_TEST(metric(7, 10, 0xFFFF'FFFB) == "4294967291");
   BOOST_TEST(metric(7, 11, 7) == "7");
   BOOST_TEST(metric(8, 11, 12123761797011939329U) == "12123761797011939329");
@@ -311,13 +313,16 @@ BOOST_AUTO_TEST_CASE(tags_and_text_are_written_if_asked_and_cannot_break_a_line)
 BOOST_AUTO_TEST_CASE(select_shapes_a_line) {
   const char* const payload = R"({"a":1})";
   BOOST_TEST(lines(payload, {.select = "SELECT * FROM messages"}) == lines(payload));
-  BOOST_TEST(lines(payload, {.select = "SELECT 'm 1' AS measurement, 'r' AS room, 2 AS b, 1.5 AS "
-                                       "time, 'x' AS c FROM messages",
-                             .tags = {"room"}}) == "m_1,room=r b=2 1500000\n");
+  BOOST_TEST(
+      lines(payload, {.select = "SELECT 'm 1' AS measurement, 'r' AS room, 2 AS b, 1e11 + 1.5 AS "
+                                "time, 'x' AS c FROM messages",
+                      .tags = {"room"}}) == "m_1,room=r b=2 100000000001500000\n");
   BOOST_TEST(lines(payload, {.select = "SELECT 'r' AS room FROM messages", .tags = {"room"}}) ==
              "mqtt,room=r a=1 T");
   BOOST_TEST(
       lines(payload, {.select = "SELECT 'x' AS time FROM messages"}).starts_with("dead: `time`"));
+  BOOST_TEST(has_part(lines(payload, {.select = "SELECT 1767323045 AS time FROM messages"}),
+                      "looks like seconds"));
   BOOST_TEST(
       lines("[1,1,2]", {.select = "SELECT value AS k, key AS n FROM messages, json_each(payload)",
                         .tags = {"k"}}) ==

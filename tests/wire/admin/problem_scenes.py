@@ -442,6 +442,15 @@ def scene_of_targets():
                 witness.sees_none()
 
 
+def scene_of_sparkplug():
+    with Site(1, '[[sink]]\nname = "plant"\ntype = "mqtt"\nfilter = "spBv1.0/#"\n'
+                 'sparkplug = "metrics"\n') as site:
+        witness = Witness(site.data(0))
+        send(site.node.client(), "spBv1.0/works/NDATA/press", bytes.fromhex("1206100750fbff03"))
+        witness.sees(birth_missing="plant: .*spBv1.0/works/NDATA/press")
+        witness.sees_none("birth_missing")
+
+
 def scene_of_files():
     with Site(3) as site:
         witness, config = Witness(site.data(0)), site.configs[2]

@@ -35,7 +35,8 @@ EVERY_KEY = "".join([
     *(table("sink", name=key, filter="b", type="influxdb", url="http://localhost:1/write?db=d",
             measurement="m", tags=["a"], text_fields=["b"], resend_s=1, **{key: PATH})
       for key in ("token", "token_file")),
-    table("sink", name="rule", filter="b", type="mqtt", select="SELECT 'é' topic FROM messages"),
+    table("sink", name="rule", filter="b", type="mqtt", select="SELECT 'é' topic FROM messages",
+          sparkplug="metrics", descriptor_set="CgMKAWE="),
     table("bridge", name="far", addresses=["localhost:1"], topics=["a/# both 1"], tenant="shop",
           protocol="5", client_id="c", user="u", password=SECRET, tls=True, ca_dir=PATH,
           check_host=False, clean_start=True, session_expiry_s=9, keep_alive_s=9, max_inflight=9,

@@ -106,7 +106,8 @@ def test_a_reading_from_1970_blocks_until_its_tries_are_over():
                "(time); ALTER TABLE years DROP arrival; CREATE TABLE recent PARTITION OF years "
                "FOR VALUES FROM ('2020-01-01') TO (MAXVALUE)")
     keys = {"table": "years",
-            "select": "SELECT iif(payload = '2', 0, time) AS time, payload FROM messages"}
+            "select": "SELECT iif(payload = '2', '1970-01-01', time) AS time, payload "
+                      "FROM messages"}
     with Sinking(target, **keys) as node:
         send(node, numbers(0, 5))
         node.until("no partition", delivered=2, blocked_topic="in/2", dead_letters=0)

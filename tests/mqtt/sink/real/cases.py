@@ -28,11 +28,11 @@ def seen(data):
 class Sinking(Node):
     """`more`: further tables of its file. `keys`: of its [[sink]]."""
 
-    def __init__(self, target, *arguments, more="", **keys):
+    def __init__(self, target, *arguments, more="", env=None, **keys):
         self.target, self.more = target, more
         self.config = NodeConfig(tempfile.mkdtemp(dir=target.place), 1)
         self.config.write(preamble=more + sink_table(target, **keys))
-        super().__init__(env={"node.watch_files": "false"},
+        super().__init__(env={"node.watch_files": "false", **(env or {})},
                          arguments=("--config", self.config.path, *arguments))
 
     def ctl(self, *arguments, **options):

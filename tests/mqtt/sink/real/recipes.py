@@ -48,7 +48,7 @@ def devices(store):
         (keys,) = tomllib.loads(block.text.split("EOF")[1][1:])["sink"]
         words = shlex.split(block.commands()[-1].replace("\\\n", ""))
         wanted, times = [], set()
-        for series, fields, stamp in map(str.split, block.output.splitlines()):
+        for series, fields, stamp in map(str.split, re.findall(r"^\w.*", block.output, re.M)):
             tags = dict(re.findall(r",(\w+)=([^,]+)", series))
             wanted += [(tags, name, float(value))
                        for name, value in re.findall(r"(\w+)=([^,]+)", fields)]
@@ -60,7 +60,7 @@ def devices(store):
         check(got == times or not times and all(abs(one / 1000 - time.time()) < 600 for one in got),
               f"the times {got}")
         names.append(keys["name"])
-    equal(len(names), 4, "recipes")
+    equal(len(names), 10, "recipes")
     return names
 
 
@@ -125,7 +125,7 @@ def timescaledb(store):
         store.sql(new_key + hypertable)
         burst(node, numbers(200, 300))
         node.until(delivered=300, dead_letters=0)
-        node.change(select="SELECT 5000 AS time FROM messages")
+        node.change(select="SELECT '1970-01-02' AS time FROM messages")
         burst(node, [b"-1"])
         node.until(delivered=1)
     equal(store.sql("SELECT payload_json FROM mqtt_messages ORDER BY time"),

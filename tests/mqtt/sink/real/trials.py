@@ -7,6 +7,7 @@ bad     one bad message among 1,000; faults of all messages, a wrong password fo
 hang    a target stands still while 1 GiB fills the queue
 recipes what docs/guides/time-series.md says of a store and of devices, read back from the store
 trickle 500 readings a second, of which the store refuses 2 %, to InfluxDB or PostgreSQL 30 ms away
+sparkplug  pysparkplug and Tahu by alias, with rebirths, to InfluxDB while the sink's node is killed
 speed   CPU and rate beside a consumer in Python; not among the default trials
 
 Time-series stores and PgBouncer have `recipes`, and most have `kills` with 100,000 readings.
@@ -21,7 +22,7 @@ import tempfile
 import threading
 import time
 
-from tests.mqtt.sink.real import cases, stores
+from tests.mqtt.sink.real import cases, sparkplug, stores
 from tests.mqtt.sink.real.cases import Sinking, numbers, seen, send, sink_table
 from tests.mqtt.sink.real.targets import HERE, PASSWORD, Http, Kafka, Postgresql, output
 from tests.wire.admin.ctl_test import ctl
@@ -264,7 +265,7 @@ def speed_of_readings(store):
 
 
 def trickle(target):
-    keys = {"select": "SELECT iif(payload = 'forbidden', 0, time) AS time, "
+    keys = {"select": "SELECT iif(payload = 'forbidden', '1970-01-01', time) AS time, "
                       "CAST(payload AS real) AS value FROM messages"}
     if is_influxdb := isinstance(target, stores.Influxdb):
         target.query("ALTER RETENTION POLICY autogen ON iot DURATION 30d")
@@ -289,7 +290,8 @@ def trials_of_targets():
     of_lines = {"recipes": recipes.line_store, "kills": fewer_kills}
     return {Http: usual, Postgresql: {**usual, "speed": speed, "trickle": trickle},
             Kafka: {**usual, "speed": speed},
-            stores.Influxdb: {**of_lines, "speed": speed_of_readings, "trickle": trickle},
+            stores.Influxdb: {**of_lines, "speed": speed_of_readings, "trickle": trickle,
+                              "sparkplug": functools.partial(sparkplug.kills, runner=runner)},
             stores.VictoriaMetrics: of_lines, stores.Questdb: of_lines,
             stores.Pgbouncer: {"recipes": recipes.pgbouncer, "kills": fewer_kills},
             stores.Timescaledb: {"recipes": recipes.timescaledb},
@@ -300,7 +302,8 @@ def main():
     targets = {kind.__name__.lower(): (kind, its) for kind, its in trials_of_targets().items()}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("program")
-    parser.add_argument("trial", nargs="*", default=["bad", "hang", "recipes", "trickle", "kills"])
+    parser.add_argument("trial", nargs="*",
+                        default=["bad", "hang", "recipes", "sparkplug", "trickle", "kills"])
     parser.add_argument("--only", choices=targets, action="append")
     arguments = parser.parse_intermixed_args()
     if not set(arguments.trial) <= {name for _, trials in targets.values() for name in trials}:
