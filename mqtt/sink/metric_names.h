@@ -29,14 +29,16 @@ class MetricNames {
 
   /// Null if the birth has no such metric, or has different ones.
   const Entry* find(std::string_view name) const {
-    const auto found = std::ranges::equal_range(entries_, name, {}, &Entry::name);
-    return found.empty() || found.front().type != found.back().type ? nullptr : &found.front();
+    const auto first = std::ranges::lower_bound(entries_, name, {}, &Entry::name);
+    const auto end = std::ranges::upper_bound(entries_, name, {}, &Entry::name);
+    return first == end || first->type != std::prev(end)->type ? nullptr : &*first;
   }
   /// The same by alias. `instance` is INSTANCE/, or empty.
   const Entry* find(std::string_view instance, std::uint64_t alias) const {
-    const auto found = std::ranges::equal_range(by_alias_, std::pair(alias, instance), {},
-                                                [this](std::uint32_t at) { return alias_at(at); });
-    return found.size() == 1 ? &entries_[found.front()] : nullptr;
+    const auto key_of = [this](std::uint32_t at) { return alias_at(at); };
+    const auto first = std::ranges::lower_bound(by_alias_, std::pair(alias, instance), {}, key_of);
+    const auto end = std::ranges::upper_bound(by_alias_, std::pair(alias, instance), {}, key_of);
+    return end - first == 1 ? &entries_[*first] : nullptr;
   }
   /// Its memory.
   std::size_t bytes() const { return bytes_; }

@@ -5,6 +5,8 @@
 namespace skald::sink {
 namespace {
 
+constexpr char kNoSparkplug[] = "the payload is not Sparkplug B";
+
 /// A letter for each field of a message, from tag 1 on: v is a varint, f and d have 32 and 64 bits,
 /// b is bytes, and n is repeated varints. A capital is the message of that case below.
 constexpr std::string_view sparkplug_fields(char message) {
@@ -33,8 +35,9 @@ constexpr std::string_view sparkplug_fields(char message) {
 }
 
 /// Passes on protozero's exceptions.
-bool has_wire_types(protozero::pbf_reader reader, char message, int levels) {
+Status check_wire_types(protozero::pbf_reader reader, char message, int levels) {
   using Wire = protozero::pbf_wire_type;
+  if (levels < 0) return Error{"the Sparkplug payload is nested too deeply"};
   const std::string_view fields = sparkplug_fields(message);
   while (reader.next()) {
     const Wire wire = reader.wire_type();
@@ -47,12 +50,13 @@ bool has_wire_types(protozero::pbf_reader reader, char message, int levels) {
       found == 'v' ? void(reader.get_uint64()) : reader.skip();
     } else if (found == 'b' && wanted == 'n') {
       for ([[maybe_unused]] const std::uint64_t one : reader.get_packed_uint64()) continue;
-    } else if (found != 'b' || wanted > 'Z' || levels == 0 ||
-               !has_wire_types(reader.get_message(), wanted, levels - 1)) {
-      return false;
+    } else if (found != 'b' || wanted > 'Z') {
+      return Error{kNoSparkplug};
+    } else if (Status inner = check_wire_types(reader.get_message(), wanted, levels - 1); !inner) {
+      return inner;
     }
   }
-  return true;
+  return {};
 }
 
 Status check_sparkplug(std::string_view payload) {
@@ -60,11 +64,10 @@ Status check_sparkplug(std::string_view payload) {
   if (payload.size() > kMaxSparkplugBytes)
     return Error{"the Sparkplug payload has over " + std::to_string(kMaxSparkplugBytes) + " bytes"};
   try {
-    if (has_wire_types({payload.data(), payload.size()}, 0, kMaxDepth)) return {};
+    return check_wire_types({payload.data(), payload.size()}, 0, kMaxDepth);
   } catch (const protozero::exception&) {
-    return Error{"the payload is not Sparkplug B"};
+    return Error{kNoSparkplug};
   }
-  return Error{"the payload is not Sparkplug B, or is nested too deeply"};
 }
 
 /// Reads GZIP and DEFLATE by their headers, because senders may not name the algorithm. It stops

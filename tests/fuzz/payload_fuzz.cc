@@ -36,7 +36,7 @@ void check_rows(const Row& row, const MetricNames* birth) {
 }
 
 /// The payload is both the birth and the data, so its metrics can refer to each other.
-void check_sparkplug(std::string_view bytes) {
+void check_births(std::string_view bytes) {
   const Row birth{{}, "spBv1.0/g/NBIRTH/n", bytes}, data{{}, "spBv1.0/g/NDATA/n", bytes};
   const SparkplugTopic topic = *SparkplugTopic::parse(data.topic);
   Births first(UINT64_MAX), next(UINT64_MAX), damaged(UINT64_MAX);
@@ -62,6 +62,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto own = ProtobufTypes::read(skald::auth::base64(bytes, true)))
     check_json((*own)->json("\x08\x01", "B"));
   check_json(sparkplug_json(bytes));
-  check_sparkplug(bytes);
+  check_births(bytes);
   return 0;
 }

@@ -67,6 +67,9 @@ class Model {
   /// The model has no users; the simulator's world `mixed` has.
   static Result run(const Describe&, const Answer& answer) { return answer.result; }
   static Result run(const Bar&, const Answer&) { return Result::invalid; }
+  // Nor has it a sink; see sink_state_test.cc.
+  static Result run(const PutState&, const Answer&) { return Result::invalid; }
+  static Result run(const ReadState&, const Answer&) { return Result::done; }
 
   const Queue* real() const { return replica_.machine.find(Replica::prefix_of(id_)); }
   bool is_ordered() const { return declared_ ? declared_->ordered : id_.starts_with("$oshare"); }

@@ -87,7 +87,7 @@ def send(node, messages):
 
 
 def kills(store, runner):
-    """Each kill meets a sink at work; before every second one, InfluxDB has been away."""
+    """The kills meet a sink at work, and one that waits for InfluxDB, in turn."""
     wanted = set()
     messages = [one for pair in zip(messages_of("pysparkplug", wanted), messages_of("tahu", wanted))
                 for one in pair]
@@ -104,7 +104,9 @@ def kills(store, runner):
             if turn % 2:
                 store.kill()
             send(cluster.nodes[turn % 3], messages[turn * share:(turn + 1) * share])
-            lags.append(seen(cluster.data(index))["lag_messages"])
+            data = cluster.data(index)
+            until(lambda: turn % 2 or seen(data)["lag_messages"] < share * 3 // 4, "work", LONG)
+            lags.append(seen(data)["lag_messages"])
             cluster.kill(index)
             if turn % 2:
                 store.start()
