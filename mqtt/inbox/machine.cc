@@ -7,12 +7,19 @@
 
 namespace skald::inbox {
 
-/// Replaces the receipts in a reply; see ReceiptAnswer::is_withheld(). False if it has none.
-static bool withhold_receipts(const Command& command, Reply& reply, std::uint32_t level) {
+/// Takes out of a reply what only its records may keep, because no erasure reaches stored replies:
+/// receipts and the state of sinks. Their readers ask again. False if it has neither.
+static bool withhold(const Command& command, Reply& reply, std::uint32_t level) {
   bool has_any = false;
   for (OperationResult& one : reply.results) {
     if (one.answer.empty()) continue;
     const Operation& operation = command.operations.at(one.operation);
+    const auto* const call = std::get_if<QueueCall>(&operation);
+    if (call != nullptr && std::holds_alternative<queue::ReadState>(call->operation)) {
+      one.result = Result::invalid;
+      one.answer.clear();
+      has_any = true;
+    }
     ReceiptAnswer answer;
     if ((!std::holds_alternative<SendDirect>(operation) &&
          !std::holds_alternative<AskReceipt>(operation)) ||
@@ -35,7 +42,7 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
   range::MachineResult result{std::move(applied.writes), encode_reply(applied.reply, context.level),
                               std::move(effects)};
   if (context.level >= queue::kErasureLevel &&
-      withhold_receipts(*decoded, applied.reply, context.level))
+      withhold(*decoded, applied.reply, context.level))
     result.stored_reply = encode_reply(applied.reply, context.level);
   return result;
 }

@@ -112,6 +112,8 @@ class ErasureSearch {
       case queue::Tag::segment:
       case queue::Tag::recent:
         return queue::key_of(prefix_, queue::Tag::block);
+      case queue::Tag::state:  // the names of metrics, without values; they go with the queue
+        return question_.what == For::blocks ? awaits_removal() : behind(prefix_);
     }
     const queue::Queue* const queue = machine_.queues().find(prefix_);
     if (queue == nullptr || question_.what == For::blocks) return awaits_removal();
