@@ -7,7 +7,7 @@
 #include "config/base/text.h"
 #include "config/base/utf8.h"
 #include "mqtt/codec/utf8.h"
-#include "mqtt/sink/json.h"
+#include "mqtt/sink/readings.h"
 
 namespace skald::sink {
 namespace {
@@ -102,10 +102,8 @@ void LineWriter::add(std::string_view name, const Value& value) {
 }
 
 void LineWriter::add_payload(std::string_view payload) {
-  if (payload.ends_with('\0')) payload.remove_suffix(1);  // some firmware sends its C string whole
-  if (is_json_of_device(payload)) return add("", {Value::Kind::json, payload});
-  if (payload.empty()) return;
-  add_leaf("", {read_number(payload) ? Value::Kind::json : Value::Kind::text, payload});
+  visit_payload(payload,
+                [this](std::string_view path, const Value& leaf) { add_leaf(path, leaf); });
 }
 
 /// JSON here is a number or a boolean.
@@ -113,9 +111,7 @@ void LineWriter::add_leaf(std::string_view path, const Value& value) {
   if (value.kind == Value::Kind::null) return;
   std::string name = plain_name(path);
   if (add_named(name, value)) return;
-  std::optional<double> number;
-  if (value.is_number()) number = value.number();
-  if (value.kind == Value::Kind::json) number = read_number(value.bytes);
+  const std::optional<double> number = reading_of(value);
   if (number) return add_field(std::move(name), shortest_text(*number));
   if (left_out_.empty() && !uses_.contains(lower_case(name))) left_out_ = std::move(name);
 }

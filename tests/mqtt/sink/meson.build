@@ -1,2 +1,2 @@
-test('sink', executable('sink_test', 'sink_test.cc', 'rows_test.cc',
+test('sink', executable('sink_test', 'sink_test.cc', 'rows_test.cc', 'chart_test.cc',
   include_directories: root, dependencies: [sink, config, boost_test]))

@@ -1,0 +1,87 @@
+// Tests the reduction of messages to a chart.
+#include "mqtt/sink/chart.h"
+
+#include <boost/test/unit_test.hpp>
+
+namespace skald::sink::chart_test {
+namespace {
+
+constexpr std::uint64_t kMidnightMs = 20'000 * 86'400'000ULL;
+
+Chart::Summary summary_of(const std::vector<std::string>& payloads, Chart::Options options = {}) {
+  Chart chart(std::move(options));
+  for (const std::string& one : payloads) chart.add(kMidnightMs, "t", one);
+  return chart.summary();
+}
+
+BOOST_AUTO_TEST_SUITE(chart)
+
+BOOST_AUTO_TEST_CASE(a_day_keeps_its_one_spike) {
+  Chart chart({.steps = 800});
+  for (std::uint64_t second = 86'400; second-- > 0;)
+    chart.add(kMidnightMs + 1000 * second, "t", second == 50'001 ? "140" : "20");
+  const Chart::Steps& steps = chart.summary().series.at({"t", ""});
+  BOOST_TEST(steps.size() == 720U);
+  for (const auto& [from_ms, step] : steps) {
+    const bool has_spike = from_ms == kMidnightMs + 49'920'000;
+    BOOST_REQUIRE(step.count == 120 && step.min == 20 && step.max == (has_spike ? 140 : 20));
+    BOOST_REQUIRE_CLOSE(step.mean, has_spike ? 21 : 20, 1e-9);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(each_step_length_divides_the_next) {
+  Chart chart({.steps = 2});
+  for (std::uint64_t ms = 0; ms < kMidnightMs; ms += ms / 3 + 1) {
+    const std::uint64_t before = chart.summary().step_ms;
+    chart.add(ms, "t", "1");
+    BOOST_REQUIRE(chart.summary().step_ms % before == 0);
+    BOOST_REQUIRE(chart.summary().series.begin()->second.size() <= 2);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(series_beyond_the_first_form_one) {
+  Chart chart({});
+  for (int i = 0; i < 1000; ++i) {
+    const std::string number = std::to_string(100 + i * 7 % 500);
+    chart.add(kMidnightMs, "s/" + number, number);
+  }
+  const Chart::Summary& all = chart.summary();
+  BOOST_TEST(all.series_count == 500U);
+  BOOST_TEST(all.series.rbegin()->first.first == "s/107");
+  const Chart::Step& others = all.others.at(kMidnightMs);
+  BOOST_TEST((others.count == 984 && others.min == 108 && others.max == 599));
+  BOOST_TEST((all.min_topic == "s/100" && all.max_topic == "s/599"));
+}
+
+BOOST_AUTO_TEST_CASE(it_reads_what_sinks_read) {
+  const auto bare = summary_of({std::string("21.5\0", 5), "+3", "true", "warm", "\xff", ""});
+  BOOST_TEST((bare.messages == 6 && bare.total.count == 3 && bare.total.max == 21.5));
+  BOOST_TEST(summary_of({R"({"a":NaN,"b":1})"}).field == "b");
+  BOOST_TEST(summary_of({"1.7e308", "1.7e308", "-1.7e308"}).total.mean < 6e307);
+}
+
+BOOST_AUTO_TEST_CASE(writers_of_opc_ua_are_told_apart) {
+  const auto message = [](const std::string& writer, const std::string& body) {
+    return R"({"Messages":[{"DataSetWriterId":")" + writer + R"(","SequenceNumber":7,)" +
+           R"("Payload":{"Celsius":{"Type":11,"Body":)" + body + "}}}]}";
+  };
+  const auto all =
+      summary_of({message("10", "230"), message("11", "4")}, {.by = "Messages_0_DataSetWriterId"});
+  BOOST_TEST(all.field == "Messages_0_Payload_Celsius_Body");
+  BOOST_TEST(all.series.at({"t", "11"}).at(kMidnightMs).max == 4);
+  BOOST_TEST(all.texts.all().at(0) == "Messages_0_DataSetWriterId");
+}
+
+BOOST_AUTO_TEST_CASE(a_long_array_displaces_no_other_field) {
+  std::string state = R"({"headerId":1,"nodes":[0)";
+  for (int i = 0; i < 2000; ++i) state += ",1";
+  const auto all = summary_of({state + R"(],"agvPosition":{"x":2}})"});
+  BOOST_TEST(all.field == "agvPosition_x");
+  BOOST_TEST(all.numbers.all().front() == "agvPosition_x");
+  BOOST_TEST((all.numbers.is_cut && all.numbers.all().size() == Chart::kNamesMax));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace skald::sink::chart_test
