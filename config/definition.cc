@@ -110,6 +110,11 @@ const std::vector<const Key*>& keys_of(DefinitionKind kind) {
   return kAll[static_cast<std::size_t>(kind)];
 }
 
+DefinitionValue default_of(const Key& key) {
+  Options defaults;
+  return value_in(key, defaults, 0);
+}
+
 std::string_view text_in(const Definition& definition, std::string_view key) {
   const auto found = definition.find(key);
   if (found == definition.end() || found->second.empty()) return {};

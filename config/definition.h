@@ -48,6 +48,7 @@ using Definitions = std::map<DefinitionId, Definition>;
 
 /// The keys that a definition of this kind can have. Those of a tenant are not in the key table.
 const std::vector<const Key*>& keys_of(DefinitionKind kind);
+DefinitionValue default_of(const Key& key);
 /// The text of a key that is no list; empty if it has its default.
 std::string_view text_in(const Definition& definition, std::string_view key);
 /// The keys whose values differ.

@@ -100,10 +100,8 @@ std::optional<QueueFault> fault_of_foreign_key(const SinkOptions& sink) {
         has_same_value(*find_key(kSinkSection, key), alone, defaults, 0))
       continue;
     std::string list;
-    for (std::size_t type = 0; type < std::size(kSinkTypes); ++type) {
-      if ((types >> type & 1U) != 0)
-        list += (list.empty() ? "" : " or ") + quoted(kSinkTypes[type]);
-    }
+    for (const std::string& type : types_with_key(key))
+      list += (list.empty() ? "" : " or ") + config::quoted(type);
     return QueueFault{key, "is only for type = " + list};
   }
   return std::nullopt;
@@ -183,6 +181,16 @@ std::vector<QueueOptions> all_queues(const Options& options) {
     all.push_back(queue_of(sink));
   }
   return all;
+}
+
+std::vector<std::string> types_with_key(std::string_view key) {
+  std::vector<std::string> found;
+  for (const auto& [name, types] : kKeysOfSomeTypes) {
+    for (std::size_t type = 0; name == key && type < std::size(kSinkTypes); ++type) {
+      if ((types >> type & 1U) != 0) found.emplace_back(kSinkTypes[type]);
+    }
+  }
+  return found;
 }
 
 std::string_view path_of_url(std::string_view url) {

@@ -29,6 +29,9 @@ QueueOptions queue_of(const SinkOptions& sink);
 /// The queues of all `[[queue]]` tables, plus two for each sink.
 std::vector<QueueOptions> all_queues(const Options& options);
 
+/// The types of sinks that have this key; empty: all.
+std::vector<std::string> types_with_key(std::string_view key);
+
 /// The path of a URL, without its query. Empty if it has none.
 std::string_view path_of_url(std::string_view url);
 /// The value of a parameter in the query of a URL, still encoded.

@@ -244,6 +244,11 @@ void AdminActor::handle(std::uint64_t requester, admin::ExplainProblem& question
   answer(requester, question.answer());
 }
 
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::ListKeys& question) {
+  answer(requester, question.answer());
+}
+
 /// 0 seconds end the mute.
 void AdminActor::mute(std::uint64_t requester, const admin::SomeProblems& which,
                       std::uint32_t seconds) {

@@ -58,6 +58,17 @@ class SetUpCommand {
     return admin::Answer(admin::Exported{config::toml_of(present_.definitions)});
   }
 
+  Result<admin::Answer> run(const admin::ListDefinitions&) {
+    admin::DefinitionList found;
+    for (const auto& [id, one] : setup::all_in(*node_.records.newest())) {
+      if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
+      found.definitions.push_back({std::string(id.section()), id.name});
+      for (const auto& [key, value] : setup::concealed(id, one))
+        found.definitions.back().keys.push_back({key, value});
+    }
+    return admin::Answer(std::move(found));
+  }
+
   Result<admin::Answer> run(const admin::DiffSetUp& diff) { return answer_after(compare(diff)); }
 
   Result<admin::Answer> run(const admin::ApplySetUp& apply) {

@@ -34,6 +34,8 @@ json_t* schema_of(const admin::FieldRef& value) {
       return json_pack("{s:s}", "type", "boolean");
     case Kind::number:
       return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
+    case Kind::real:
+      return json_pack("{s:s,s:s}", "type", "number", "format", "double");
     case Kind::id:
       return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern",
                        "^[0-9a-f]{16}$");

@@ -15,6 +15,7 @@
 #include "config/keys.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
+#include "mqtt/sink/chart.h"
 #include "mqtt/topic/delayed.h"
 
 namespace skald::actors {
@@ -363,6 +364,11 @@ admin::Part LoopQueries::part(const admin::ListTopics& question, const std::stri
   return topics_of(broker_.traffic(), question, broker_.now_ms());
 }
 
+template <>
+admin::Part LoopQueries::part(const admin::ListLatest& question, const std::string&) {
+  return latest_of(broker_.traffic(), question);
+}
+
 /// Each call lists one tenant.
 template <>
 admin::Part LoopQueries::part(const admin::ListDenials& question, const std::string& resume) {
@@ -394,6 +400,27 @@ admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
   return admin::Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
                            (*who)->tenant + "/" + (*who)->user, id,
                            auth::login_words(users, **who)};
+}
+
+void LoopQueries::read_chart(const admin::ShowChart& question,
+                             std::function<void(admin::Answer)> done) {
+  const auto chart = std::make_shared<sink::Chart>(
+      sink::Chart::Options{question.field, question.by, question.steps});
+  const auto take = [chart](const mqtt::PublicationView& message) {
+    if (chart->is_spent()) return false;
+    chart->add(message.info.stamp_ms, message.topic, message.payload);
+    return true;
+  };
+  broker_.histories().read({question.tenant, question.filter, question.stream, question.since,
+                            question.until, question.after, true, SIZE_MAX, take},
+                           [done, chart](const Result<broker::Histories::Page>& page) {
+                             if (!page) return done(admin::Refused{page.error().message});
+                             admin::ChartPage found = admin::page_of(*chart);
+                             found.stream = page->stream;
+                             found.more = page->more;
+                             found.next = page->next();
+                             done(std::move(found));
+                           });
 }
 
 void LoopQueries::read_history(const admin::ShowHistory& question,
@@ -443,6 +470,7 @@ bool LoopQueries::call_receipts(const admin::Question& command,
 void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
   if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
   if (const auto* past = command.get_if<admin::ShowHistory>()) return read_history(*past, done);
+  if (const auto* chart = command.get_if<admin::ShowChart>()) return read_chart(*chart, done);
   if (const auto* read = command.get_if<admin::ReadJournal>())
     return read_journal(broker_.journal(), *read, done);
   if (const auto* line = command.get_if<admin::ShowTimeline>())

@@ -46,6 +46,7 @@ class LoopQueries {
   std::string each(const std::string& resume, Visit visit);
   admin::Answer explain(const admin::ExplainPermission& question);
   void read_history(const admin::ShowHistory& question, std::function<void(admin::Answer)> done);
+  void read_chart(const admin::ShowChart& question, std::function<void(admin::Answer)> done);
   bool call_receipts(const admin::Question& command,
                      const std::function<void(admin::Answer)>& done);
   admin::ClientInfo describe(const broker::Connection& connection) const;

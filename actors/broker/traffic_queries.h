@@ -14,5 +14,6 @@ admin::Part busiest_of(const broker::Traffic& traffic, const admin::ShowBusiest&
                        const std::string& resume, mqtt::TimeMs now_ms);
 admin::Part topics_of(const broker::Traffic& traffic, const admin::ListTopics& question,
                       mqtt::TimeMs now_ms);
+admin::Part latest_of(const broker::Traffic& traffic, const admin::ListLatest& question);
 
 }  // namespace skald::actors

@@ -254,7 +254,7 @@ void Monitor::publish_stats() {
   stats->node = node_.epoch.node;
   stats->measured_ms = node_.clock.now_ms();
   stats->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
-  stats->clients = whole.stats.clients;
+  stats->clients = whole.stats.clients - whole.stats.own_clients;
   stats->sessions = whole.led.persistent;
   stats->queued = whole.led.messages;
   stats->in_queues = summary_.queues.led_messages;

@@ -10,7 +10,7 @@ $Cxx.namespace("skald::admin::schema");
 
 struct Value {
   name @0 :Data;          # parameter or field name; empty in a list
-  number @1 :UInt64;      # also an id, and false or true as 0 or 1
+  number @1 :UInt64;      # also an id, the bits of a double, and false or true as 0 or 1
   bytes @2 :Data;
   items @3 :List(Value);  # the elements of a list, or the fields of a record
 }

@@ -3,6 +3,7 @@
 #include <kj/debug.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "actors/operations/admin.capnp.h"
@@ -24,6 +25,8 @@ void write_value(schema::Value::Builder to, const FieldRef& value) {
       return to.setBytes(wire::blob(value.text()));
     case FieldRef::Kind::flag:
       return to.setNumber(value.flag());
+    case FieldRef::Kind::real:
+      return to.setNumber(std::bit_cast<std::uint64_t>(value.real()));
     case FieldRef::Kind::number:
     case FieldRef::Kind::id:
       return to.setNumber(value.number());
@@ -46,6 +49,9 @@ void read_value(schema::Value::Reader from, const FieldRef& value) {
     case FieldRef::Kind::number:
     case FieldRef::Kind::id:
       value.number() = from.getNumber();
+      return;
+    case FieldRef::Kind::real:
+      value.real() = std::bit_cast<double>(from.getNumber());
       return;
     case FieldRef::Kind::list: {
       const auto items = from.getItems();

@@ -19,9 +19,11 @@ static std::optional<journal::Kind> kind_of(const Question& question) {
   if (const auto* peek = question.get_if<PeekQueue>(); peek != nullptr && peek->from == UINT64_MAX)
     return std::nullopt;  // it reads only the settings, as `declare` does
   if (question.is<DiffSetUp>()) return std::nullopt;
+  if (const auto* trial = question.get_if<SinkCommand>(); trial != nullptr && !trial->topic.empty())
+    return std::nullopt;  // it changes and sends nothing, and the page repeats it while one types
   const Descriptor& descriptor = descriptor_of(question);
   if (descriptor.role == config::Role::watch || question.is<ListRetained>() ||
-      question.is<PeekQueue>() || question.is<ShowQueue>())
+      question.is<PeekQueue>() || question.is<ShowQueue>() || question.is<ListLatest>())
     return journal::Kind::read;
   if (const auto* level = question.get_if<RaiseLevel>(); level != nullptr && level->to == 0)
     return std::nullopt;
@@ -38,6 +40,12 @@ std::optional<Audit> audit_of(Question question) {
     return Audit{journal::Kind::read, "backup " + hex_id(question.get<CopyRange>().copy)};
   const std::optional<journal::Kind> kind = kind_of(question);
   if (!kind) return std::nullopt;
+  // The page repeats this for each open branch of its tree. Equal texts share a line.
+  if (const auto* latest = question.get_if<ListLatest>())
+    return Audit{*kind,
+                 latest->tenant.empty()
+                     ? "latest"
+                     : "latest tenant=" + config::quoted(latest->tenant.substr(0, kShownMax))};
   const Descriptor& descriptor = descriptor_of(question);
   std::string text = descriptor.name;
   for (const Parameter& one : descriptor.parameters(question)) {

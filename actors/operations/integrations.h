@@ -176,11 +176,13 @@ struct SinkCommand {
   std::string payload;
   bool hex = false;
   std::string select{};
+  std::vector<std::string> with{};
 
   Parameters parameters() {
     return {{"action", &action, "", "test or skip"},
             {"name", &name, "[name]", "name of the sink; not needed with `select`"},
             {"select", &select, "--select", "try this SQL in place of its own"},
+            {"with", &with, "--with", "try KEY=VALUE, such as type=mqtt; repeat the key of a list"},
             {"topic", &topic, "--topic", "show what a message with this topic would become"},
             {"payload", &payload, "--payload", "the payload of that message"},
             {"hex", &hex, "--hex", "the payload is given in hexadecimal digits"}};
@@ -188,8 +190,10 @@ struct SinkCommand {
   Status check() const {
     if (action != "test" && action != "skip")
       return Error{"the actions are `sink test NAME` and `sink skip NAME`"};
-    if (name.empty() && select.empty()) return Error{"name a sink, or give `select`"};
+    if (name.empty() && select.empty() && with.empty())
+      return Error{"name a sink, or give `select`"};
     if (topic.empty() && !select.empty()) return Error{"`select` needs a topic"};
+    if (topic.empty() && !with.empty()) return Error{"`with` needs a topic"};
     if (topic.empty() && (hex || !payload.empty())) return Error{"a payload needs a topic"};
     if (action == "skip" && !topic.empty()) return Error{"`sink skip` takes no topic"};
     return {};

@@ -33,6 +33,8 @@ json_t* make_json(const FieldRef& value) {
       return json_boolean(value.flag());
     case FieldRef::Kind::number:
       return json_integer(static_cast<json_int_t>(value.number()));
+    case FieldRef::Kind::real:
+      return json_real(value.real());
     case FieldRef::Kind::id:
       return value.number() != 0 ? make_text(hex_id(value.number())) : json_null();
     case FieldRef::Kind::list: {

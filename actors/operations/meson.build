@@ -7,10 +7,10 @@ admin_lib = static_library('skald_operations', admin_schema[0],
   files('admin_codec.cc', 'descriptor.cc',
         'gathering.cc', 'json.cc', 'message.cc', 'recovery.cc',
         'socket.cc', 'trace_marks.cc', 'trace_view.cc', 'traffic.cc', 'units.cc',
-        'usage.cc', 'views.cc', 'journal.cc', 'problems.cc', 'set_up.cc',
+        'usage.cc', 'views.cc', 'journal.cc', 'problems.cc', 'set_up.cc', 'chart.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc', 'receipts.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
-  dependencies: [config, auth, codec, problems, capnp_dep, jansson, libevent],
+  dependencies: [config, auth, codec, problems, sink, capnp_dep, jansson, libevent],
   override_options: cold_unit)
 admin = declare_dependency(link_with: [admin_lib, admin_schema_lib],
   dependencies: [config, auth, codec, problems, libevent])

@@ -51,7 +51,7 @@ struct NodeStats {
   NodeId node;
   std::uint64_t measured_ms = 0;  ///< for rates: in node time, which never jumps
   std::uint64_t uptime_s = 0;
-  std::uint64_t clients = 0;
+  std::uint64_t clients = 0;    ///< without the node's own
   std::uint64_t sessions = 0;   ///< persistent sessions, connected or not
   std::uint64_t queued = 0;     ///< messages queued for persistent sessions
   std::uint64_t in_queues = 0;  ///< messages in declared queues and groups, and delayed ones

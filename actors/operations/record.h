@@ -32,11 +32,12 @@ concept Record = requires(T& record) {
 /// A reference to a record or to any value within one. The value must outlive it.
 class FieldRef {
  public:
-  enum class Kind : std::uint8_t { text, flag, number, id, record, list };
+  enum class Kind : std::uint8_t { text, flag, number, real, id, record, list };
 
   FieldRef(std::string& text) : kind(Kind::text), at_(&text) {}
   FieldRef(bool& flag) : kind(Kind::flag), at_(&flag) {}
   FieldRef(std::uint64_t& number) : kind(Kind::number), at_(&number) {}
+  FieldRef(double& real) : kind(Kind::real), at_(&real) {}  ///< finite; only in answers
   FieldRef(EpochNumber& epoch) : FieldRef(epoch.value) {}
   template <class Tag>
   FieldRef(Id<Tag>& id) : kind(Kind::id), at_(&id.value) {}
@@ -71,6 +72,7 @@ class FieldRef {
   std::string& text() const { return *static_cast<std::string*>(at_); }
   bool& flag() const { return *static_cast<bool*>(at_); }
   std::uint64_t& number() const { return *static_cast<std::uint64_t*>(at_); }
+  double& real() const { return *static_cast<double*>(at_); }
   /// Adds an item with default values to a list.
   FieldRef append() const { return append_(at_); }
   /// The fields of a record, or the items of a list. Other kinds have none.

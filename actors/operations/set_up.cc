@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "config/sinks.h"
 
 namespace skald::admin {
 namespace {
@@ -18,7 +19,31 @@ std::string_view flag_of(const config::Key& key) {
   return kFlags[&key - config::keys().data()];
 }
 
+/// Only a node's file can have such a key.
+bool names_path(const config::Key& key) {
+  return key.name.ends_with("_file") || key.name.ends_with("_dir");
+}
+
 }  // namespace
+
+Status ListKeys::check() const {
+  if (kind == "queue" || kind == "stream" || kind == "sink" || kind == "bridge") return {};
+  return Error{"kind must be queue, stream, sink or bridge"};
+}
+
+KeyList ListKeys::answer() const {
+  KeyList found;
+  for (const config::Key& key : config::keys()) {
+    if (key.section != kind || names_path(key)) continue;
+    found.keys.push_back({std::string(key.name), std::string(config::type_name(key)),
+                          std::string(key.unit), std::string(key.doc),
+                          std::vector<std::string>(key.choices.begin(), key.choices.end()),
+                          config::default_of(key), key.secret == config::Secret::whole});
+    if (kind == config::kSinkSection)
+      found.keys.back().sink_types = config::types_with_key(key.name);
+  }
+  return found;
+}
 
 std::string SetUpCommand::view(const Differences& answer, const ClusterStatus&) {
   std::string text = answer.differences.empty() ? "no change\n" : "";
@@ -53,7 +78,7 @@ Parameters EditDefinition::parameters() {
   Parameters all{{"name", &id.name, "name", "its name", kRequired}};
   if (action > set) return all;
   for (const config::Key* key : config::keys_of(id.kind)) {
-    if (key->name.ends_with("_file") || key->name.ends_with("_dir")) continue;
+    if (names_path(*key)) continue;
     Parameter& one = all.emplace_back(Parameter{key->name.data()});
     const std::string name(key->name);
     config::type_name(*key) == "list" ? one.value = &lists[name] : one.value = &texts[name];

@@ -28,6 +28,71 @@ struct ExportSetUp {
   static std::string view(const Exported& answer, const ClusterStatus&) { return answer.toml; }
 };
 
+/// A row of the key table (config/keys.h), from which the page makes a field of a form.
+struct KeyInfo {
+  std::string name;
+  std::string type;  ///< see config::type_name()
+  std::string unit;
+  std::string help;
+  std::vector<std::string> choices;
+  std::vector<std::string> default_value;  ///< see config::DefinitionValue
+  bool secret = false;                     ///< as a whole
+  std::vector<std::string> sink_types{};   ///< those that have the key; empty: all
+  SKALD_RECORD(name, type, unit, help, choices, default_value, secret, sink_types)
+};
+
+struct KeyList {
+  std::vector<KeyInfo> keys;
+  SKALD_RECORD(keys)
+};
+
+struct ListKeys {
+  using Answer = KeyList;
+  static constexpr OperationInfo kInfo{
+      .name = "keys",
+      .details = "The keys of a kind of definition that commands can set, with types and defaults.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_function};
+
+  std::string kind;
+
+  Parameters parameters() {
+    return {{"kind", &kind, {}, "queue, stream, sink or bridge", kRequired}};
+  }
+  Status check() const;
+  /// The keys are the same for all tenants.
+  Status confine(const std::string&) { return {}; }
+  KeyList answer() const;
+};
+
+struct KeyValue {
+  std::string name;
+  std::vector<std::string> value;  ///< see config::DefinitionValue
+  SKALD_RECORD(name, value)
+};
+
+struct DefinitionInfo {
+  std::string kind;
+  std::string name;
+  std::vector<KeyValue> keys{};  ///< those that do not have their defaults
+  SKALD_RECORD(kind, name, keys)
+};
+
+struct DefinitionList {
+  std::vector<DefinitionInfo> definitions;
+  SKALD_RECORD(definitions)
+};
+
+struct ListDefinitions {
+  using Answer = DefinitionList;
+  static constexpr OperationInfo kInfo{
+      .name = "definitions",
+      .details =
+          "The keys of all sinks and bridges, as in `export`. The list is empty below level 3.",
+      .role = config::Role::read,
+      .handler = {Handler::set_up}};
+};
+
 struct Difference {
   std::string kind;
   std::string tenant;  ///< only of a queue or stream
@@ -153,7 +218,8 @@ struct CountBehind : Counting {
   Parameters parameters() { return {{"revision", &revision}}; }
 };
 
-inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, CountBarred, CountBehind> kSetUpTask{
-    "The set-up"};
+inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, ListKeys, ListDefinitions, CountBarred,
+                      CountBehind>
+    kSetUpTask{"The set-up"};
 
 }  // namespace skald::admin

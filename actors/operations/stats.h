@@ -61,7 +61,7 @@ struct QueuesReport {
   /// then the largest groups. The number is limited because queue names become metric labels.
   std::vector<admin::QueueInfo> listed;
   std::uint64_t not_listed = 0;
-  std::uint64_t led_messages = 0;  ///< in all queues of the ranges that this node leads
+  std::uint64_t led_messages = 0;  ///< in the queues that this node leads, except those of sinks
   // Number of publishers and former members that queues remember in order to recognize repeated
   // requests (queue::RecentNumbers).
   std::uint64_t remembered = 0;

@@ -7,9 +7,11 @@
 #include "actors/operations/json.h"
 #include "actors/operations/views.h"
 #include "config/base/units.h"
+#include "config/base/utf8.h"
 #include "config/streams.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/sink/properties.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::admin {
@@ -43,6 +45,40 @@ void encode(PastMessage& one) {
   one.encoding = "base64";
 }
 
+void add_properties(std::string_view encoded, PastMessage& to) {
+  for (const auto& [kind, name, value] : sink::read_properties(encoded)) {
+    if (kind == sink::Property::Kind::user) {
+      to.user_properties.push_back({std::string(name), std::string(value)});
+      continue;
+    }
+    if (name == "content_type") to.content_type = value;
+    if (name == "payload_format") to.payload_is_utf8 = value == "utf-8";
+    if (name == "response_topic") to.response_topic = value;
+    if (name == "correlation_data") to.correlation_data = auth::base64(value, true);
+  }
+}
+
+/// A JSON array; empty if there are none.
+std::string user_properties_json(const PastMessage& message) {
+  std::string text;
+  for (const UserProperty& one : message.user_properties)
+    text += (text.empty() ? "[" : ",") + json_line_of(one);
+  return text.empty() ? text : text + "]";
+}
+
+std::string properties_text(const PastMessage& message) {
+  std::string text;
+  const auto add = [&text](const std::string& name, const std::string& value) {
+    text += (text.empty() ? "" : " ") + name + "=" + value;
+  };
+  if (!message.content_type.empty()) add("content_type", message.content_type);
+  if (!message.response_topic.empty()) add("response_topic", message.response_topic);
+  if (!message.correlation_data.empty()) add("correlation_data", message.correlation_data);
+  for (const UserProperty& one : message.user_properties) add(one.name, one.value);
+  return text.size() <= kPayloadShown ? text
+                                      : std::string(whole_characters(text, kPayloadShown)) + "...";
+}
+
 /// RFC 4180.
 std::string csv_field(const std::string& text) {
   if (text.find_first_of("\",\n\r") == text.npos) return text;
@@ -57,6 +93,7 @@ std::string csv_line(PastMessage one) {
   std::string line;
   for (const FieldRef& field : one.fields()) {
     line += field.kind == FieldRef::Kind::text   ? csv_field(field.text())
+            : field.kind == FieldRef::Kind::list ? csv_field(user_properties_json(one))
             : field.kind == FieldRef::Kind::flag ? (field.flag() ? "true" : "false")
                                                  : std::to_string(field.number());
     line += ',';
@@ -211,6 +248,7 @@ PastMessage past_message(const mqtt::Publication& message, std::uint32_t partiti
                   partition,
                   offset};
   if (!is_plain_text(one.payload, "\n\r\t")) encode(one);
+  add_properties(message.properties(), one);
   return one;
 }
 
@@ -239,11 +277,16 @@ Parameters ShowHistory::parameters() {
       {"format", &format, "--format", "table, jsonl or csv", !kRequired, "table"}};
 }
 
-Status ShowHistory::check() const {
+Status check_topics_filter(const std::string& filter) {
   if (const auto refusal = topic::check_plain_filter(filter); refusal != topic::Refusal::none)
     return Error{std::string("invalid topic filter: ") + topic::to_string(refusal)};
   if (topic::is_stream(filter) || topic::is_shared(filter))
     return Error{"name the topics themselves, without $stream/, $replay/ or $share/"};
+  return {};
+}
+
+Status ShowHistory::check() const {
+  if (const Status valid = check_topics_filter(filter); !valid) return valid;
   if (format != "table" && format != "jsonl" && format != "csv")
     return Error{"format must be table, jsonl or csv"};
   return {};
@@ -251,12 +294,16 @@ Status ShowHistory::check() const {
 
 std::string ShowHistory::view(const History& answer, const ClusterStatus&) {
   Rows rows = {{"TIME", "TOPIC", "QOS", "SIZE", "PAYLOAD"}};
+  const bool has_properties = std::ranges::any_of(
+      answer.messages, [](const PastMessage& one) { return !properties_text(one).empty(); });
+  if (has_properties) rows.back().push_back("PROPERTIES");
   for (const PastMessage& one : answer.messages) {
     const std::string payload =
         one.encoding == "text" ? one.payload : auth::from_base64(one.payload).value_or("");
     rows.push_back({one.time, config::escaped(one.topic), std::to_string(one.qos),
                     size_text(one.bytes),
                     payload_text(payload.substr(0, kPayloadShown), one.bytes)});
+    if (has_properties) rows.back().push_back(or_dash(properties_text(one)));
   }
   return (answer.messages.empty() ? "The stream " + answer.stream + " has no such message.\n"
                                   : table(rows)) +

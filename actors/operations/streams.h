@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/operations/chart.h"
 #include "actors/operations/cluster_status.h"
+#include "actors/operations/message.h"
 #include "actors/operations/operation.h"
 #include "config/options.h"
 #include "mqtt/stream/types.h"
@@ -151,7 +153,14 @@ struct PastMessage {
   bool retain = false;
   std::uint64_t partition = 0;
   std::uint64_t offset = 0;
-  SKALD_RECORD(time, received_ms, topic, payload, encoding, bytes, qos, retain, partition, offset)
+  // The properties of MQTT 5; empty or false: not sent.
+  std::string content_type{};
+  bool payload_is_utf8 = false;
+  std::string response_topic{};
+  std::string correlation_data{};  ///< always in Base64
+  std::vector<UserProperty> user_properties{};
+  SKALD_RECORD(time, received_ms, topic, payload, encoding, bytes, qos, retain, partition, offset,
+               content_type, payload_is_utf8, response_topic, correlation_data, user_properties)
 };
 
 /// Requires: `message` comes from a stream.
@@ -169,6 +178,9 @@ struct History {
 
 /// The page as JSON lines or CSV, by its `format`.
 std::string lines_of(const History& page, bool with_titles);
+
+/// Fails unless it is a valid filter without a prefix of groups or streams.
+Status check_topics_filter(const std::string& filter);
 
 struct ShowHistory {
   using Answer = History;
@@ -198,7 +210,8 @@ struct ShowHistory {
   static std::string view(const History& answer, const ClusterStatus& status);
 };
 
-inline constexpr Task<ShowHistory, ListStreams, AddStream, SetStream, PurgeStream, DeleteStream>
+inline constexpr Task<ShowHistory, ShowChart, ListStreams, AddStream, SetStream, PurgeStream,
+                      DeleteStream>
     kStreamsTask{"Streams"};
 
 }  // namespace skald::admin

@@ -292,8 +292,8 @@ struct FollowTopic {
   }
 };
 
-inline constexpr Task<Publish, PublishBatch, ShowBusiest, ListTopics, ReadTrace, ShowRoute,
-                      ListRetained, FollowTopic, ClearRetained>
+inline constexpr Task<Publish, PublishBatch, ShowBusiest, ListTopics, ListLatest, ReadTrace,
+                      ShowRoute, ListRetained, FollowTopic, ClearRetained>
     kTopicsTask{"Topics and messages"};
 
 }  // namespace skald::admin

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 #include <tuple>
 
 #include "actors/operations/clients.h"
+#include "actors/operations/streams.h"
 #include "config/base/duration.h"
+#include "mqtt/auth/base64.h"
 
 namespace skald::admin {
 
@@ -19,8 +22,8 @@ void add_to(TrafficInfo& sum, const TrafficInfo& more) {
 }
 void add_to(ConnectsInfo& sum, const ConnectsInfo& more) { sum.connects += more.connects; }
 
-/// Adds up the rows with equal names, and keeps the `limit` largest. Returns true if it has dropped
-/// any.
+/// Adds up the rows with equal names, and keeps the `limit` largest; without `size`, the first by
+/// name. Returns true if it has dropped any.
 template <class Row>
 bool sum_up(std::vector<Row>& to, std::vector<Row>& from, std::uint64_t Row::*size,
             std::uint64_t limit) {
@@ -37,15 +40,16 @@ bool sum_up(std::vector<Row>& to, std::vector<Row>& from, std::uint64_t Row::*si
   }
   to.clear();
   return join(
-      to, sums, [size](const Row& one) { return ~(one.*size); }, limit);
+      to, sums, [size](const Row& one) { return size == nullptr ? 0 : ~(one.*size); }, limit);
 }
 
 bool sum_up(std::vector<TrafficInfo>& to, std::vector<TrafficInfo>& from,
             const TrafficQuestion& question) {
-  return sum_up(
-      to, from,
-      question.is_by_bytes() ? &TrafficInfo::bytes_per_hour : &TrafficInfo::messages_per_hour,
-      question.rows_of_part());
+  return sum_up(to, from,
+                question.is_by_name()    ? nullptr
+                : question.is_by_bytes() ? &TrafficInfo::bytes_per_hour
+                                         : &TrafficInfo::messages_per_hour,
+                question.rows_of_part());
 }
 
 template <class Row>
@@ -89,15 +93,15 @@ std::string busiest_table(const char* title, const std::vector<TrafficInfo>& all
 Parameters TrafficQuestion::parameters(std::string_view usual_span) {
   return {{"last", &last, "--last", "the time to look back, such as 20s or 10m; at most 1h",
            !kRequired, usual_span},
-          {"by", &by, "--by", "the order: messages or bytes"},
+          {"by", &by, "--by", "the order: messages, bytes or name"},
           limit_parameter(limit)};
 }
 
 Status TrafficQuestion::check() const {
   const std::uint32_t seconds = seconds_in(last).value_or(0);
   if (seconds == 0 || seconds > kHourS) return Error{"last must be from 1s to 1h, such as 10m"};
-  if (!by.empty() && by != "messages" && by != "bytes")
-    return Error{"by must be messages or bytes"};
+  if (!by.empty() && by != "messages" && by != "bytes" && !is_by_name())
+    return Error{"by must be messages, bytes or name"};
   return {};
 }
 
@@ -163,6 +167,43 @@ std::string ListTopics::view(const RecentTopics& answer, const ClusterStatus& st
   }
   return table(rows) +
          (answer.more ? "There are more: give a longer prefix, or see --limit.\n" : "") +
+         below(answer.scope, status, false);
+}
+
+Parameters ListLatest::parameters() {
+  return {tenant_parameter(tenant),
+          {"filter", &filter, "[filter]", "topic filter", !kRequired, "#"},
+          {"contains", &contains, "--contains", "a part of the topic"},
+          {"client", &client, "--client", "only the messages of this client id"},
+          {"by", &by, "--by", "the order: time (the newest first) or name", !kRequired, "time"},
+          limit_parameter(limit)};
+}
+
+Status ListLatest::check() const {
+  if (by != "time" && by != "name") return Error{"by must be time or name"};
+  return check_topics_filter(filter);
+}
+
+void ListLatest::merge(Latest& whole, Latest& part) const {
+  join(whole.messages, part.messages, [](const LatestMessage& one) { return ~one.received_ms; });
+  std::set<std::string> topics;
+  std::erase_if(whole.messages,
+                [&topics](const LatestMessage& one) { return !topics.insert(one.topic).second; });
+  if (by == "name") sort_rows(whole.messages, &LatestMessage::topic);
+  whole.more |= end_page(whole.messages, rows_of(limit));
+}
+
+std::string ListLatest::view(const Latest& answer, const ClusterStatus& status) {
+  Rows rows = {{"TOPIC", "CLIENT", "RECEIVED (UTC)", "PAYLOAD"}};
+  for (const LatestMessage& one : answer.messages) {
+    const std::string payload =
+        one.encoding == "text" ? one.payload : auth::from_base64(one.payload).value_or("");
+    rows.push_back({config::escaped(one.topic), config::escaped(one.client),
+                    time_text(one.received_ms),
+                    payload_text(payload.substr(0, kPayloadShown), one.bytes)});
+  }
+  return (answer.messages.empty() ? "No such message was seen within an hour.\n" : table(rows)) +
+         (answer.more ? "There are more: give a narrower filter, or see --limit.\n" : "") +
          below(answer.scope, status, false);
 }
 

@@ -46,6 +46,7 @@ struct TrafficQuestion {
   /// Requires: check() has passed.
   std::uint64_t span_ms() const;
   bool is_by_bytes() const { return by == "bytes"; }
+  bool is_by_name() const { return by == "name"; }
   std::uint64_t rows_of_part() const { return rows_of(limit) + kSpareRows; }
 };
 
@@ -78,7 +79,7 @@ struct ShowBusiest : TrafficQuestion {
 
 struct RecentTopics {
   Scope scope;
-  /// The busiest first. A name that is longer than the prefix, and ends with a slash, is a branch.
+  /// A name that is longer than the prefix, and ends with a slash, is a branch.
   std::vector<TrafficInfo> topics;
   bool more = false;
   SKALD_RECORD(scope, topics, more)
@@ -103,6 +104,47 @@ struct ListTopics : TrafficQuestion {
   void merge(RecentTopics& whole, RecentTopics& part) const;
   void finish(RecentTopics& whole) const;
   static std::string view(const RecentTopics& answer, const ClusterStatus& status);
+};
+
+struct LatestMessage {
+  std::string topic;
+  std::string client;
+  std::string payload;      ///< its first KiB
+  std::string encoding;     ///< "text", or "base64" if the payload is not plain text
+  std::uint64_t bytes = 0;  ///< of the whole payload
+  std::uint64_t received_ms = 0;
+  SKALD_RECORD(topic, client, payload, encoding, bytes, received_ms)
+};
+
+struct Latest {
+  Scope scope;
+  std::vector<LatestMessage> messages;
+  bool more = false;
+  SKALD_RECORD(scope, messages, more)
+};
+
+struct ListLatest {
+  using Answer = Latest;
+  static constexpr OperationInfo kInfo{
+      .name = "latest",
+      .help = "the last message of each topic that was used within an hour",
+      .details =
+          "Under a heavy load, it is the last one that was sampled, and topics may be missing.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::string tenant{};
+  std::string filter{};
+  std::string contains{};
+  std::string client{};
+  std::string by{};
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters();
+  Status check() const;
+  void merge(Latest& whole, Latest& part) const;
+  static std::string view(const Latest& answer, const ClusterStatus& status);
 };
 
 }  // namespace skald::admin

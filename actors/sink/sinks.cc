@@ -46,6 +46,7 @@ Result<std::string> test_sink(const config::Options& options, const admin::SinkC
     config::SinkOptions trial =
         name.empty() ? config::SinkOptions{.filter = command.topic} : *found;
     if (!command.select.empty()) trial.select = command.select;
+    if (const Status set = sink::set_keys(trial, command.with); !set) return set.error();
     return sink::preview(trial, command.topic, *payload, Clock::wall_ms());
   }
   config::SinkOptions brief = *found;

@@ -293,7 +293,10 @@ QueuesReport report_queues(host::Store& store) {
   std::vector<LedQueue> led;
   each_queue(
       store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);
-  for (const LedQueue& one : led) report.led_messages += one.state->backlog().segments().present();
+  for (const LedQueue& one : led) {
+    if (!one.is_declared() || !config::is_of_a_sink(one.name()))
+      report.led_messages += one.state->backlog().segments().present();
+  }
   const auto end =
       led.begin() + static_cast<std::ptrdiff_t>(std::min(led.size(), QueuesReport::kListedMax));
   std::ranges::nth_element(led, end, std::greater(), [](const LedQueue& one) {

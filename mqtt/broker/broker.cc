@@ -314,6 +314,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
     identity.user_properties = told.to_properties();
   }
   loop_.stats.count_in(session, tenant);
+  if (connection.peer().own) ++loop_.stats.of(tenant).own_clients;
   connections_.set_placed(connection, true);  // a takeover may have got its place only now
   if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;
   if (state == nullptr) {
@@ -399,6 +400,7 @@ void Broker::session_over(Connection& connection) {
   if (loop_.dispatch.find(connection.session_id) == &session) {
     TenantStats& stats = loop_.stats.of(session.tenant());
     --stats.clients;
+    if (connection.peer().own) --stats.own_clients;
     if (connection.visits) --stats.in_memory_sessions;
     sys_.leave(connection);
     sources_.drop(connection);

@@ -6,6 +6,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/held_publishes.cc', 'sessions/inbox_calls.cc', 'publishing/inbox_inserts.cc',
   'publishing/lease_barrier.cc', 'access/loop_authority.cc', 'monitoring/loop_stats.cc',
   'monitoring/denials.cc', 'monitoring/sampler.cc', 'monitoring/traffic.cc',
+  'monitoring/last_values.cc',
   'monitoring/stories.cc', 'monitoring/refused_clients.cc', 'streams/journal_calls.cc',
   'connections/message_sources.cc', 'queues/inherited_jobs.cc',
   'access/loop_rights.cc', 'loop_state.cc', 'publishing/node_deliveries.cc',

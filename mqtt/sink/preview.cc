@@ -1,7 +1,9 @@
 #include "mqtt/sink/preview.h"
 
 #include "config/base/utf8.h"
+#include "config/definition.h"
 #include "config/keys.h"
+#include "config/load.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/shaper.h"
 #include "mqtt/topic/topic.h"
@@ -29,6 +31,28 @@ std::string shown_row(const Row& row, config::SinkOptions options) {
 }
 
 }  // namespace
+
+Status set_keys(config::SinkOptions& options, const std::vector<std::string>& texts) {
+  config::Definition values;
+  for (const std::string& text : texts) {
+    const std::size_t sign = text.find('=');
+    if (sign == text.npos) return Error{config::quoted(text) + " must be KEY=VALUE"};
+    values[text.substr(0, sign)].push_back(text.substr(sign + 1));
+  }
+  config::Options alone;
+  alone.sinks = {options};
+  for (const auto& [name, value] : values) {
+    const config::Key* const key = config::find_key(config::kSinkSection, name);
+    if (key == nullptr || name.ends_with("_file"))
+      return Error{config::quoted(name) + " is no key of a sink that a command can set"};
+    if (!config::set_field(*key, key->field(alone, 0), value))
+      return Error{name + ": must be " + config::allowed(*key)};
+  }
+  options = alone.sinks.front();
+  if (options.type == config::SinkType::mqtt && options.select.empty())
+    return Error{"a rule needs `select`"};
+  return {};
+}
 
 Result<std::string> preview(const config::SinkOptions& options, std::string_view topic,
                             std::string_view payload, std::uint64_t now_ms) {

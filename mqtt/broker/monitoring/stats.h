@@ -33,6 +33,7 @@ void add_fields(T& to, const T& more, int times = 1) {
 struct TenantStats {
   session::Counters traffic;
   std::uint64_t clients = 0;             // clients that are connected now
+  std::uint64_t own_clients = 0;         // those among them that the node itself has connected
   std::uint64_t clients_total = 0;       // clients that have connected since the start
   std::uint64_t in_memory_sessions = 0;  // clients whose session has no record in an inbox range
   std::uint64_t subscriptions = 0;       // current subscriptions of transient sessions

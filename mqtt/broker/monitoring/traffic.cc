@@ -38,6 +38,12 @@ void Traffic::keep(std::string_view client_id, const mqtt::PublicationView& publ
   trim(*last_);
 }
 
+void Traffic::keep_value(std::string_view client_id, const mqtt::PublicationView& publication) {
+  if (publication.tenant.data() != last_name_) choose(publication.tenant);
+  last_->values.keep(client_id, publication.topic, publication.payload, now_ms_);
+  trim(*last_);
+}
+
 void Traffic::connected(std::string_view tenant, std::string_view client_id) {
   if (tenant.data() != last_name_) choose(tenant);
   if (last_->connects.skips(0)) return;
@@ -54,6 +60,7 @@ void Traffic::trim(Tenant& tenant) const {
   constexpr std::size_t kBytesOfVeryMany = 16 << 20;
   const std::size_t share =
       std::clamp(kTenantBytesLeast, kBytesMax / active_, kBytesOfVeryMany / active_);
+  tenant.values.trim(share, now_ms_);
   tenant.connects.trim(share / kConnectsPart, now_ms_);
   tenant.publishes.trim(share - share / kConnectsPart, now_ms_);
 }
@@ -74,7 +81,8 @@ void Traffic::tick() {
 
 std::size_t Traffic::bytes() const {
   std::size_t sum = 0;
-  for (const auto& [name, one] : tenants_) sum += one.publishes.bytes() + one.connects.bytes();
+  for (const auto& [name, one] : tenants_)
+    sum += one.publishes.bytes() + one.connects.bytes() + one.values.bytes();
   return sum;
 }
 

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/broker/monitoring/last_values.h"
 #include "mqtt/broker/monitoring/sampler.h"
 
 namespace skald::broker {
@@ -29,6 +30,7 @@ class Traffic {
   struct Tenant {
     Sampler publishes;
     Sampler connects;
+    LastValues values{};  ///< they have a share of their own, of the same size
   };
   using ByTenant = std::map<std::string_view, Tenant>;
 
@@ -36,14 +38,18 @@ class Traffic {
   Traffic(std::uint64_t seed, const mqtt::TimeMs& now_ms)
       : now_ms_(now_ms), start_ms_(now_ms), second_ms_(now_ms), random_(seed) {}
 
-  /// Requires: `tenant` is interned. The same holds for connected().
-  void published(std::string_view tenant, const std::string& client_id,
+  /// Requires: `tenant` is interned. The same holds for connected(). Returns true for a sample.
+  bool published(std::string_view tenant, const std::string& client_id,
                  const mqtt::PublicationView& publication) {
     if (tenant.data() != last_name_) [[unlikely]]
       choose(tenant);
-    if (!last_->publishes.skips(publication.payload.size())) [[unlikely]]
-      keep(client_id, publication);
+    if (last_->publishes.skips(publication.payload.size())) [[likely]]
+      return false;
+    keep(client_id, publication);
+    return true;
   }
+  /// Keeps the payload of a sample, once its client has proved to have the right to the topic.
+  void keep_value(std::string_view client_id, const mqtt::PublicationView& publication);
   void connected(std::string_view tenant, std::string_view client_id);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   void tick();

@@ -160,8 +160,11 @@ bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publ
 void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publication) {
   Session& session = from.session();
   ++parts_.connections.counts(from.position).received;
-  parts_.traffic.published(publication.tenant, session.client_id(), publication);
+  const bool is_sample =
+      parts_.traffic.published(publication.tenant, session.client_id(), publication);
   if (!passes_checks(from, publication)) return;
+  if (is_sample) [[unlikely]]
+    parts_.traffic.keep_value(session.client_id(), publication);
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);

@@ -93,7 +93,7 @@ void Histories::read(const Query& query, Done done, const dist::QueueReceiver* g
     return one.second.limit > 0 && one.second.tenant == query.tenant;
   });
   if (open >= kOpenMax) return done(Error{"too many histories are being read; try again"});
-  begin(query.tenant, **stream, std::move(*options), query.limit, std::move(done));
+  begin(query.tenant, **stream, std::move(*options), query.limit, std::move(done), query.take);
 }
 
 void Histories::locate(const std::string& tenant, const dist::QueueReceiver& stream,
@@ -102,18 +102,23 @@ void Histories::locate(const std::string& tenant, const dist::QueueReceiver& str
 }
 
 void Histories::begin(const std::string& tenant, const dist::QueueReceiver& stream,
-                      stream::Scan::Options options, std::size_t limit, Done done) {
+                      stream::Scan::Options options, std::size_t limit, Done done, Take take) {
   const std::uint64_t id = ++last_id_;
   const std::string name(topic::parse_stream(stream.queue).name);
   const auto source = std::make_shared<StreamFetches::Source>(
       fetches_, tenant, name, stream.layout, std::move(options), [this, id] { go_on(id, false); });
-  open_[id] = {tenant, source, limit, loop_.now_ms, std::move(done), {name}};
+  open_[id] = {tenant, source, limit, loop_.now_ms, std::move(done), {name}, std::move(take)};
   fetches_.ask(source, false);
 }
 
 /// Moves messages to the page. Returns true if it is full, and another message follows.
 bool Histories::fill(Open& open) {
   while (stream::Cursor* const cursor = open.source->scan.next()) {
+    if (open.take) {
+      if (!open.take(cursor->front())) return true;
+      cursor->pop();
+      continue;
+    }
     mqtt::PublicationView message = cursor->front();
     open.bytes += message.size_bytes();
     std::vector<Row>& rows = open.page.rows;

@@ -27,6 +27,8 @@ class Histories {
   /// After this time, a partition that cannot be read is an error.
   static constexpr mqtt::TimeMs kTimeoutMs = 8000;
 
+  /// Takes a message in place of the page. If it returns false, the page ends before that message.
+  using Take = std::function<bool(const mqtt::PublicationView&)>;
   /// The words of an operator. For the times, see stream::time_of(); empty: no bound.
   struct Query {
     std::string tenant{};
@@ -37,6 +39,7 @@ class Histories {
     std::string after{};  ///< Page::next of the page before
     bool newest_first = false;
     std::size_t limit = 0;  ///< of rows
+    Take take{};            ///< if set, the page has no rows, and `limit` must only be above 0
   };
   struct Row {
     std::uint32_t partition = 0;
@@ -71,13 +74,14 @@ class Histories {
     mqtt::TimeMs since_ms = 0;
     Done done;
     Page page{};
+    Take take{};
     std::size_t bytes = 0;
   };
 
   Result<const dist::QueueReceiver*> choose(const Query& query);
   Result<stream::Scan::Options> options_of(const Query& query, const stream::Layout& layout) const;
   void begin(const std::string& tenant, const dist::QueueReceiver& stream,
-             stream::Scan::Options options, std::size_t limit, Done done);
+             stream::Scan::Options options, std::size_t limit, Done done, Take take = {});
   static bool fill(Open& open);
   void go_on(std::uint64_t id, bool retries);
 

@@ -80,7 +80,8 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     const std::string method(one.method());
     const std::string path = "/api/" + std::string(one.name);
     const bool is_question = !one.is_command();
-    const bool is_of_payloads = path == "/api/messages" || path == "/api/history";
+    const bool is_of_payloads =
+        path == "/api/messages" || path == "/api/history" || path == "/api/chart";
     const auto asked = [&](const std::string& token) {
       Request full = request(method, path, token);
       full.query = arguments_of(one);
@@ -177,9 +178,9 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Seven payload fields are redacted (queue, two of peek, retained, three of receipts), two need
+  // Eight payload fields are redacted (queue, two of peek, retained, latest, three of receipts), two need
   // the role `watch` (messages, history), and four are parameters.
-  BOOST_TEST(payloads == 13U);
+  BOOST_TEST(payloads == 14U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

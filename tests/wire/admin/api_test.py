@@ -144,6 +144,8 @@ def operations(document):
                 body = about["requestBody"]["content"]["application/json"]["schema"]
                 required = body.get("required", [])
             samples = {**SAMPLES, "name": "-"} if path == "/api/may" else SAMPLES  # anonymous
+            if path == "/api/keys":
+                samples = {"kind": "sink"}
             yield about["operationId"], method.upper(), {name: samples[name] for name in required}
 
 
@@ -163,7 +165,7 @@ def test_each_operation_wants_a_token_of_its_role():
             for lower in (broker.reader_token, broker.watcher_token):
                 status, answer = broker.call(method, name, lower, **parameters)
                 read = 409 if name == "may-stop" else 200  # a node alone may not
-                if name == "history" and lower == broker.reader_token:
+                if name in ("history", "chart") and lower == broker.reader_token:
                     read = 403  # it shows payloads
                 equal(status, read if method == "GET" else 403, f"{name}, a lower role: {answer}")
             status, answer = broker.call(method, name, broker.token, **parameters)

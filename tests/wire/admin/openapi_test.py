@@ -110,6 +110,7 @@ def ask(api, node):
     check(len({one.node for one in api.call("balancers").balancers}) == 3, "balancers of all nodes")
     check(api.call("listeners").listeners, "listeners")
     check(api.call("busiest").clients and api.call("topics").topics, "traffic")
+    equal([one.payload for one in api.call("latest", client_query="publisher").messages], ["text"])
     api.call("backups")
     api.call("sessions")
     api.call("waits")
@@ -155,6 +156,8 @@ def define(api):
         for verb, more in (("add", {**keys, "paused": "true"}), ("set", {"retry_max_s": "5"}),
                            ("resume", {}), ("pause", {}), ("remove", {})):
             equal(len(api.call(f"{noun}_{verb}", name="n", **more).differences), 1, verb)
+            equal(len(api.call("definitions").definitions), int(verb != "remove"), verb)
+        check(api.call("keys", kind=noun).keys, "its keys")
 
 
 def keep(api):
@@ -165,6 +168,8 @@ def keep(api):
     api.command("publish", topic="past", payload="one", qos=1)
     until(lambda: api.call("streams").streams, "it is listed")
     equal([one.payload for one in api.call("history", filter_="past").messages], ["one"])
+    api.command("publish", topic="past", payload="1.5", qos=1)
+    equal(api.call("chart", filter_="past").series[0].points[0].mean, 1.5)
     for name in ("retry", "reject", "drop"):
         api.call(name, name="work", number=1)
     for name in ("stream_purge", "stream_delete"):

@@ -14,6 +14,7 @@ PRIVATE = "private"  # marks the names and payloads of the other tenants
 # The operations that a tenant's token may use, with parameters that succeed in this order. All
 # others must be forbidden.
 CONFINED = {
+    "latest": {}, "chart": {"filter": "news/#"}, "keys": {"kind": "queue"},
     "clients": {}, "client": {"id": "away"}, "queue": {"id": "away"}, "trace": {},
     "route": {"topic": "news/a"}, "retained": {}, "messages": {"filter": "#"}, "queues": {},
     "peek": {"name": "jobs"}, "users": {}, "bans": {}, "tenants": {}, "limits": {},
@@ -108,6 +109,9 @@ def walk(site, token):
     for name, own in CONFINED.items():
         status, text = attempt(site, methods[name], name, token, own)
         equal(status, 200, f"{name}: {text}")
+        if name == "keys":  # its help speaks of defaults
+            equal(json.loads(text), site.ask(name, **own), "the same for all tokens")
+            continue
         check(not re.search("rival|default(?![ _]role)", text), f"{name}: {text}")
     for name, own in CONFINED.items():
         for key in set(text_parameters(document, name)) - {"password"}:

@@ -38,7 +38,7 @@ REFUSED = (
       for other in ("--prefix a", "--user a", "--offline 1d", "--dry-run")),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     *((f"ctl --data data sink test a {other}", "needs a topic")
-      for other in ("--payload 1", "--hex", "--select x")),
+      for other in ("--payload 1", "--hex", "--select x", "--with a=b")),
     ("ctl --data data sink skip a --topic b", "takes no topic"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
@@ -65,7 +65,7 @@ ALWAYS = {
     "token": "--role --tenant --topics",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
-           "--url --token --ca-file --filter --prune --unset "
+           "--url --token --ca-file --filter --prune --unset --client --field --steps "
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "

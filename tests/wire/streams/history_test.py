@@ -99,5 +99,22 @@ def test_presence_events_are_kept_by_client_id():
         until(lambda: len(ask(data, "history", events + "one/#")["messages"]) == 4, "four events")
 
 
+@OWN
+def test_properties_and_the_chart_by_command():
+    with Served(table()) as broker:
+        data = os.path.join(broker.place.name, "data")
+        sent = {"content_type": "text/plain", "response_topic": "r", "payload_is_utf8": True,
+                "user_properties": [{"name": "time", "value": 'a,"b"'}]}
+        broker.command("publish", topic="s/1", payload="-2.5", correlation_data="abc", **sent)
+        row = json.loads(ctl(data, "history", "s/1", "--format", "jsonl"))
+        equal(({name: row[name] for name in sent}, row["correlation_data"]), (sent, "YWJj"))
+        (row,) = csv.DictReader(io.StringIO(ctl(data, "history", "s/1", "--format", "csv")))
+        equal(json.loads(row["user_properties"]), sent["user_properties"])
+        check("content_type=text/plain" in ctl(data, "history", "s/1"), "in the table")
+        equal(ctl(data, "chart", "s/1").splitlines()[1].split()[-4:], ["1"] + ["-2.5"] * 3)
+        equal(broker.call("GET", "chart", broker.reader_token, filter="s/#")[0], 403, "payloads")
+        equal(broker.call("GET", "chart", broker.token, filter="s/#", steps=1)[0], 409)
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
