@@ -21,12 +21,13 @@ export class Refusal extends Error {
 let role = "read";
 let tenant = "";
 export const ownTenant = () => tenant;
-export const mayRead = () => role !== "publish";
+export const mayRead = () => role === "read" || mayWatch();
 export const mayWatch = () => role === "watch" || role === "operate";
 export const mayOperate = () => role === "operate";
 
 export async function send(path, options = {}) {
-  const headers = {Authorization: `Bearer ${token.get() ?? ""}`, ...options.headers};
+  // Without a token of ours, a proxy may add the user's.
+  const headers = {...(token.get() && {Authorization: `Bearer ${token.get()}`}), ...options.headers};
   let response;
   try {
     response = await fetch(path, {...options, headers, cache: "no-store", redirect: "error"});
@@ -41,8 +42,8 @@ export async function send(path, options = {}) {
   if (response.ok) return response;
   const answer = await response.json().catch(() => ({}));
   const {code = "error", message = `HTTP status ${response.status}`} = answer.error ?? {};
-  if (code === "unauthorized" || code === "no_tokens") {
-    dispatchEvent(new CustomEvent("skald-login", {detail: message}));
+  if (response.status === 401 || code === "no_tokens") {
+    dispatchEvent(new CustomEvent("skald-login", {detail: token.get() || code === "no_tokens" ? message : ""}));
   }
   throw new Refusal(response.status, code, message);
 }

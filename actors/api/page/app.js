@@ -1,8 +1,10 @@
 // Shows the view that the address names, and asks for a token when the node wants one.
 import {ask, mayRead, ownTenant, token} from "./api.js";
-import {el, notice} from "./dom.js";
+import {el, notice, tabs} from "./dom.js";
 import * as bans from "./bans.js";
 import * as clients from "./clients.js";
+import * as flow from "./flow.js";
+import * as flows from "./flows.js";
 import * as journal from "./journal.js";
 import * as limits from "./limits.js";
 import * as nodes from "./nodes.js";
@@ -15,43 +17,75 @@ import * as traffic from "./traffic.js";
 import * as usage from "./usage.js";
 import * as users from "./users.js";
 
-const kTenantViews = {"": limits, problem, clients, client: clients, queues, usage, topics, traffic, users, bans};
+const kTenantViews = {"": limits, problem, clients, client: clients, flows, flow, queues, usage, topics, traffic, users, bans};
 const kAllViews = {...kTenantViews, "": overview, journal, ranges, nodes};
+/** The entries of the bar: title, tabs by their addresses, and further views. */
+const kEntries = [
+  ["Overview", {"": "Now", usage: "Usage", journal: "Journal"}, "problem"],
+  ["Topics", {topics: "Topics"}],
+  ["Clients", {clients: "All clients", traffic: "Traffic"}, "client"],
+  ["Flows", {flows: "Flows"}, "flow", "queues"],
+  ["Access", {users: "Users", "users?list=roles": "Roles", "users?list=tenants": "Tenants", "users?list=tokens": "Tokens",
+    "users?list=denials": "Denials", bans: "Bans"}],
+  ["Cluster", {nodes: "Nodes", ranges: "Ranges"}],
+];
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
+const logOut = document.getElementById("leave");
 let leave = () => {};  // ends what the present view has begun
-let known = null;  // the token whose role and tenant the node has told
+let stays = () => false;  // lets the present view take a new address; true if it has
+let known;  // the token whose role and tenant the node has told; null for a login by a proxy
+
+function parse(address) {
+  const [name, query = ""] = address.replace(/^#\/?/, "").split("?");
+  return [name, Object.fromEntries(new URLSearchParams(query))];
+}
+
+/** Fills the bar, and returns the tabs of the present entry. */
+function navigation(views, name, list) {
+  const isOffered = ([view, parameters]) => views[view] && (!parameters.list || users.lists().includes(parameters.list));
+  let below = null;
+  bar.querySelector("nav").replaceChildren(...kEntries.flatMap(([title, all, ...further]) => {
+    const offered = Object.entries(all).filter(([address]) => isOffered(parse(address)));
+    if (!offered.length) return [];
+    const here = `${name}?list=${list}`;
+    if (name in all && offered.length > 1) below = tabs(Object.fromEntries(offered), here in all ? here : name, (one) => `#/${one}`);
+    return el("a", {href: `#/${offered[0][0]}`, "aria-current": (name in all || further.includes(name)) && "page"}, title);
+  }));
+  bar.hidden = false;
+  logOut.hidden = !token.get();
+  return below;
+}
 
 async function show() {
+  const [wanted, parameters] = parse(location.hash);
+  if (wanted === "login") {  // browsers send no fragment, so the token reaches no log
+    if (/^[!-~]+$/.test(parameters.token ?? "")) token.set(parameters.token);
+    return location.replace("#/");
+  }
+  if (stays(wanted, parameters)) return;
   leave();
   const until = new AbortController();
   leave = () => until.abort();
-  if (!token.get()) return login();
   if (known !== token.get()) {
     const refusal = await ask("tenants", {limit: 1}, until.signal).then(() => null, (error) => error);
     if (until.signal.aborted) return;
-    if (refusal?.code === "forbidden" && !mayRead()) {
-      token.clear();
-      return login("This token may only publish, by the HTTP API.");
-    }
+    if (refusal?.code === "forbidden" && !mayRead()) return login("This token may only publish or send, by the HTTP API.");
     if (!refusal) known = token.get();
   }
-  const [name, query = ""] = location.hash.replace(/^#\/?/, "").split("?");
   const views = ownTenant() ? kTenantViews : kAllViews;
-  const view = views[name] ?? views[""];
-  bar.hidden = false;
-  for (const link of bar.querySelectorAll("nav a")) {
-    link.hidden = !views[link.dataset.view];
-    const here = link.dataset.view === (name === "client" ? "clients" : name);
-    link.toggleAttribute("aria-current", here);
-    if (here) link.setAttribute("aria-current", "page");
-  }
-  const page = el("div.view");
+  const name = Object.hasOwn(views, wanted) ? wanted : "";
+  const page = el("div.view", navigation(views, name, parameters.list));
   content.replaceChildren(page);
-  view.show(page, Object.fromEntries(new URLSearchParams(query)), until.signal, name);
+  scrollTo(0, 0);
+  const follow = views[name].show(page, parameters, until.signal, name);
+  stays = (next, changed) => next === name && !until.signal.aborted && follow?.(changed);
 }
 
 function login(why = "") {
+  leave();
+  token.clear();
+  known = undefined;
   bar.hidden = true;
   const field = el("input", {type: "password", id: "token", autocomplete: "current-password", required: true,
     spellcheck: "false", "aria-describedby": "hint"});
@@ -73,16 +107,6 @@ function login(why = "") {
 }
 
 addEventListener("hashchange", show);
-addEventListener("skald-login", (event) => {
-  leave();
-  leave = () => {};
-  const had = token.get();
-  token.clear();
-  if (had) login(event.detail);
-});
-document.getElementById("leave").addEventListener("click", () => {
-  token.clear();
-  leave();
-  login();
-});
+addEventListener("skald-login", (event) => (token.get() || !document.getElementById("token")) && login(event.detail));
+logOut.addEventListener("click", () => login());
 show();

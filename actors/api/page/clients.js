@@ -5,9 +5,10 @@ import {endSessions} from "./cleaning.js";
 import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
 import {receipts} from "./receipts.js";
 import {countsText, reasonText, story} from "./story.js";
-import {clientName, count, duration, nodeName, plural, size, time, withRemoteText} from "./words.js";
+import {clientName, count, duration, kOwnIds, nodeName, ownName, payloadText, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
+const kPage = 50;
 const kTraceLines = 200;
 const kSoonS = 30 * 86400;  // for the end of a certificate
 
@@ -15,8 +16,10 @@ export function show(page, parameters, signal, name) {
   return name === "client" ? showOne(page, parameters, signal) : showAll(page, parameters, signal);
 }
 
-const link = (client) =>
-  el("a", {href: to("client", {tenant: client.name.tenant, id: client.name.id})}, clientName(client.name));
+export const clientLink = (tenant, id) =>
+  (id.startsWith(kOwnIds) ? ownName(id) : el("a", {href: to("client", {tenant, id})}, clientName({tenant, id})));
+
+export const topicLink = (tenant, topic) => el("a", {href: to("topics", {topic, tenant})}, el("code", topic));
 
 function state(client) {
   if (!client.connected) return el("span.state", client.persistent ? "away" : "no session");
@@ -53,7 +56,7 @@ function showAll(page, parameters, signal) {
   const draw = (answer, status) => {
     const more = answer.more && !parameters.sort && el("button", {type: "button", onclick: () => list(false)}, "Show more");
     const columns = [
-      ["Client", link],
+      ["Client", ({name}) => el("a", {href: to("client", name)}, clientName(name))],
       ["State", state],
       ["Since", (one) => (one.since_ms ? time(one.since_ms) : "–"), "time"],
       ["Node", (one) => nodeName(status, one.node)],
@@ -64,17 +67,25 @@ function showAll(page, parameters, signal) {
     ].filter(Boolean);
     result.replaceChildren(...[
       missing(answer.scope, status),
-      rows.length ? table(columns, rows, {label: "Clients"}) : empty("No client matches."),
+      rows.length ? table(columns, rows, {label: "Clients"}) :
+        empty(Object.keys(parameters).length ? "No client matches." : "No client is connected, and none has a persistent session."),
       rows.length ? el("p.count", answer.more ? `The first ${count(rows.length)}` : plural(rows.length, "client")) : null,
       more].filter(Boolean));
   };
+  let last;
   const list = async (fresh) => {
-    const last = fresh ? undefined : rows.at(-1)?.name;
     try {
-      const [answer, status] = await Promise.all([
-        ask("clients", {...parameters, limit: 50, after_tenant: last?.tenant, after_id: last?.id}, signal),
-        askNodes(signal)]);
-      rows = fresh ? answer.clients : rows.concat(answer.clients);
+      const status = await askNodes(signal);
+      const found = [];
+      let answer;
+      let after = fresh ? undefined : last;
+      do {  // a page may have only the node's own clients
+        answer = await ask("clients", {...parameters, limit: kPage, after_tenant: after?.tenant, after_id: after?.id}, signal);
+        after = answer.clients.at(-1)?.name;
+        found.push(...answer.clients.filter((one) => parameters.prefix?.startsWith(kOwnIds) || !one.name.id.startsWith(kOwnIds)));
+      } while (answer.more && after && !found.length && !parameters.sort);
+      last = after;
+      rows = fresh ? found : rows.concat(found);
       draw(answer, status);
     } catch (error) {
       if (!signal.aborted) result.replaceChildren(notice(error.message, "bad"));
@@ -127,13 +138,22 @@ function subscriptions(answer) {
 /** `live`: followed with QoS 0, whatever they were published with. */
 export function messages(rows, label, live = false, more = []) {
   return table([
-    ["Topic", (one) => el("code", one.topic)],
+    ["Topic", (one) => (one.tenant ? topicLink(one.tenant, one.topic) : el("code", one.topic))],
     mayWatch() && ["Payload", (one) => el("code.payload", one.payload + (one.bytes > 256 ? " …" : ""))],
     ["Size", (one) => size(one.bytes), "number"],
     !live && ["QoS", (one) => one.qos, "number"],
     ["Received", (one) => time(one.received_ms), "time"],
     ...more,
   ].filter(Boolean), rows, {label});
+}
+
+function published(tenant, answer) {
+  if (!answer.messages.length) return empty("Nothing was seen in the last hour. Under a heavy load, only a sample is kept.");
+  return table([
+    ["Topic", (one) => topicLink(tenant, one.topic)],
+    mayWatch() && ["Last payload", (one) => el("code.payload", payloadText(one))],
+    ["Received", (one) => time(one.received_ms), "time"],
+  ].filter(Boolean), answer.messages, {label: "Published messages"});
 }
 
 function actions(client, status, reload, fail) {
@@ -198,11 +218,12 @@ function showOne(page, {tenant, id = ""}, signal) {
     if (!signal.aborted) result.prepend(notice(error.message, "bad"));
   };
   const load = async () => {
-    const [answer, queue, status] = await Promise.all([
+    const [answer, queue, latest, status] = await Promise.all([
       ask("client", {tenant, id, limit: 200}, signal), ask("queue", {tenant, id, limit: 20}, signal),
-      askNodes(signal)]);
+      ask("latest", {tenant, client: id, limit: 20}, signal), askNodes(signal)]);
     const [client] = answer.client;
-    const past = story({tenant, id}, answer.story, status, signal);
+    const past = el("div", el("h2", "What it sent"), published(tenant, latest),
+      latest.more && el("p.count", `Its ${latest.messages.length} most recent topics.`), story({tenant, id}, answer.story, status, signal));
     if (!client) {
       result.replaceChildren(...[missing(answer.scope, status), empty("This client is not connected and has no session."), past]
         .filter(Boolean));

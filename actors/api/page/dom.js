@@ -1,4 +1,5 @@
 // Elements. Text from clients may be hostile: it only ever becomes text, never markup.
+import {kFigures} from "./figures.js";
 
 /** el("p.note", {title: "x", onclick: f}, "text", child, ...) */
 export function el(what, ...rest) {
@@ -23,12 +24,43 @@ export function el(what, ...rest) {
   return element;
 }
 
-/** columns: [title, row => content, "number"?]. On a narrow screen, each row becomes a card. */
+/** The title of a figure, which explains itself on a click. */
+export function explained(group, title) {
+  const about = kFigures[group]?.[title];
+  return about ? el("button.about", {type: "button", title: about, "data-title": title, "data-about": about}, title) : title;
+}
+
+addEventListener("click", ({target}) => {
+  const {title, about} = target.dataset ?? {};
+  if (!about || (target.matches("td") && target.closest("table").tHead.offsetHeight)) return;  // only cards have titles in cells
+  const dialog = document.getElementById("dialog");
+  dialog.replaceChildren(el("form", {method: "dialog"}, el("h2", title), el("p", about), el("div.actions", el("button", "Close"))));
+  dialog.showModal();
+});
+
+/** Like replaceChildren(), but keeps the nodes that have not changed, with their focus and selection.
+    They also keep their old listeners. */
+export function update(box, ...children) {
+  const fresh = children.flat().filter(Boolean);
+  while (box.childNodes.length > fresh.length) box.lastChild.remove();
+  fresh.forEach((node, i) => {
+    const old = box.childNodes[i];
+    if (!old) box.append(node);
+    else if (old.cloneNode().isEqualNode(node.cloneNode())) update(old, [...node.childNodes]);
+    else old.replaceWith(node);
+  });
+}
+
+export const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? el("code", part) : part));
+
+/** columns: [title, row => content, "number"?]. On a narrow screen, each row becomes a card.
+    A click on a title explains it, if figures.js has the table's label. */
 export function table(columns, rows, options = {}) {
-  const head = columns.map(([title, , kind]) => el("th", {scope: "col", class: kind ?? ""}, title));
+  const about = (title) => ({"data-title": title, "data-about": kFigures[options.label]?.[title]});
+  const head = columns.map(([title, , kind]) => el("th", {scope: "col", class: kind ?? ""}, explained(options.label, title)));
   const body = rows.map((row) =>
     el("tr", columns.map(([title, content, kind]) =>
-      el("td", {class: kind ?? "", "data-title": title}, content(row)))));
+      el("td", {class: kind ?? "", ...about(title)}, content(row)))));
   return el("div.scroll", el("table", {"aria-label": options.label}, el("thead", el("tr", head)), el("tbody", body)));
 }
 
@@ -62,7 +94,7 @@ export function paint(chart) {
 
 /** The page's link to a view, with parameters. */
 export function to(view, parameters = {}) {
-  const query = new URLSearchParams(parameters).toString();
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== "" && value != null)).toString();
   return `#/${view}${query ? "?" + query : ""}`;
 }
 

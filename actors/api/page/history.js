@@ -1,146 +1,133 @@
 // The past of a topic or filter, from a stream: a chart of its numbers, and a list.
-import {ask} from "./api.js";
-import {colour, el, empty, notice, paint, table} from "./dom.js";
-import {count, plural, size, time} from "./words.js";
+import {ask, mayOperate} from "./api.js";
+import {topicLink} from "./clients.js";
+import {el, empty, notice, table, to, update} from "./dom.js";
+import {repeat} from "./manage.js";
+import {figure, kSteps, meanOf, plot, Reduced} from "./plot.js";
+import {count, duration, payloadText, plural, sentence, time} from "./words.js";
 
-const kRanges = [["1h", "Last hour"], ["24h", "Last 24 hours"], ["7d", "Last 7 days"], ["earliest", "All that is kept"],
-  ["", "From … until …"]];
-const kPages = 10;  // of up to 1,000 messages, for one click
-const kListed = 100;
-const kLines = 8;
-const kFields = 50;
-const kDepth = 4;
-const kBare = "(the payload)";
+const kRanges = [["15m", "Last 15 minutes"], ["1h", "Last hour"], ["24h", "Last 24 hours"], ["7d", "Last 7 days"],
+  ["earliest", "All that is kept"], ["", "From … until …"]];
+const kPages = 60;  // of a second at most, for one click
+const kListed = 10;  // at first, and kListedMore with each click
+const kListedMore = 100;
+const kEveryMs = 5000;
+const kFollowedMax = 20000;  // messages; a larger range is read again only on a click
 
-/** Calls found(name, number) for a bare number, or for each number and boolean in JSON. */
-function numbersOf(payload, found) {
-  const walk = (value, path) => {
-    if (typeof value === "boolean" || Number.isFinite(value)) {
-      found(path.join(".") || kBare, Number(value));
-    } else if (value && typeof value === "object" && path.length < kDepth) {
-      for (const [key, inner] of Object.entries(value)) walk(inner, [...path, key]);
-    }
-  };
-  try {
-    walk(JSON.parse(payload), []);
-  } catch {
-    if (payload.trim()) walk(Number(payload), []);  // such as +1.5 or 007
-  }
-}
+const localText = (ms) => new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 19);
 
-/** What has been read of one range, newest first. */
-class Past {
-  total = 0;
-  rows = [];
-  fields = new Map();  // field -> topic -> points
-  next = "";
-  more = true;
+const propertiesOf = (one) => [
+  ...["content_type", "response_topic", "correlation_data"].filter((name) => one[name]).map((name) => `${name}: ${one[name]}`),
+  ...one.user_properties.map(({name, value}) => `${name}: ${value}`)].join("\n");
 
-  add(page) {
-    Object.assign(this, {stream: page.stream, next: page.next, more: page.more});
-    for (const one of page.messages) {
-      if (this.total++ < kListed) this.rows.push({...one, payload: one.payload.slice(0, 256)});
-      if (one.encoding === "text") numbersOf(one.payload, (field, y) => this.plot(field, one.topic, {x: one.received_ms, y}));
-    }
-  }
-
-  plot(field, topic, point) {
-    if (!this.fields.has(field) && this.fields.size < kFields) this.fields.set(field, new Map());
-    const lines = this.fields.get(field);
-    if (lines && !lines.has(topic)) lines.set(topic, []);
-    lines?.get(topic).push(point);
-  }
-}
-
-function list(rows) {
-  const payload = (one) => (one.encoding === "text" ? "" : "Base64: ") + one.payload + (one.payload.length < 256 ? "" : " …");
+function list(rows, filter, tenant) {
   return table([
     ["Received", (one) => time(one.received_ms), "time"],
-    ["Topic", (one) => el("code", one.topic)],
-    ["Payload", (one) => el("code.payload", payload(one))],
-    ["Size", (one) => size(one.bytes), "number"],
-  ], rows, {label: "Past messages"});
+    rows.some((one) => one.topic !== filter) && ["Topic", (one) => topicLink(tenant, one.topic)],
+    ["Payload", (one) => el("code.payload", payloadText(one))],
+    rows.some(propertiesOf) && ["Properties", (one) => el("code.payload", payloadText({payload: propertiesOf(one) || "–"}, 1024))],
+  ].filter(Boolean), rows, {label: "Past messages"});
 }
 
-function chart(signal) {
-  const canvas = el("canvas", {role: "img", "aria-label": "Numbers of the past messages"});
-  const caption = el("figcaption");
-  const box = el("figure", {hidden: true}, caption, el("div.canvas", canvas));
-  const made = new window.Chart(canvas, {
-    type: "line",
-    options: {
-      animation: false, maintainAspectRatio: false, parsing: false,
-      interaction: {mode: "nearest", axis: "x", intersect: false},
-      scales: {
-        x: {type: "linear", bounds: "data", ticks: {callback: (ms) => time(ms), maxRotation: 0, maxTicksLimit: 6}},
-        y: {ticks: {maxTicksLimit: 6}},
-      },
-      plugins: {legend: {align: "end", labels: {boxWidth: 12, boxHeight: 2}},
-        tooltip: {callbacks: {title: ([one]) => time(one.parsed.x)}}},
-    },
-  });
-  signal.addEventListener("abort", () => made.destroy());
-  const draw = (field, lines = new Map()) => {
-    box.hidden = !lines.size;
-    caption.textContent = field + (lines.size > kLines ? `, in ${kLines} of ${count(lines.size)} topics` : "");
-    made.data.datasets = [...lines].slice(0, kLines).map(([label, points], i) => {
-      const hue = i < 2 ? colour(["--one", "--two"][i]) : `hsl(${130 + i * 47} 60% 55%)`;
-      return {label, data: [...points].reverse(), borderWidth: 2, pointRadius: points.length < 100 ? 2 : 0,
-        borderColor: hue, backgroundColor: hue};
-    });
-    paint(made);
-  };
-  return {box, draw};
+/** What the chart has, and all that it leaves out. */
+function remarks(past, lines) {
+  const [without, texts, series] = [past.total("without_field"), past.names("texts"), past.most("series_count")];
+  const step = past.stepMs < 1000 ? `${past.stepMs} ms` : duration(past.stepMs / 1000);
+  return [
+    `${plural(past.total("messages"), "message")} from the stream ${past.pages[0].stream}, by time of receipt.`,
+    past.more && (past.all ? `Those before ${time(past.fromMs)} are not read yet.` : "Earlier ones are not read yet."),
+    lines.some(([, points]) => points.some((one) => one.count > 1)) && `The line is the mean of each ${step}, and the band goes from its minimum to its maximum.`,
+    lines.some(([name]) => !name) && `Of at least ${count(Math.max(series, lines.length))} series, all but the first ${lines.length - 1} are drawn as one.`,
+    without > 0 && (past.field ? `Left out: ${plural(without, "message")} without the number ${past.field}.` :
+      "None has a number, bare or in JSON. A rule can decode other payloads, and publish their numbers."),
+    texts.length > 0 && `Text is not drawn: ${texts.slice(0, 6).join(", ")}${texts.length > 6 ? ` and ${texts.length - 6} more` : ""}.`,
+    past.most("more_fields") > 0 && "The messages have more fields than are offered here.",
+  ].filter(Boolean).join(" ");
+}
+
+function extremes({field, all, minTopic, maxTopic}, tenant, hasSeveral) {
+  const part = (title, value, topic) => el("span", `${title} `,
+    topic && hasSeveral ? el("a", {href: to("topics", {topic, tenant}), title: topic}, figure(value)) : el("b", figure(value)));
+  return [el("strong", field), part("min", all.min, minTopic), part("mean", meanOf(all)), part("max", all.max, maxTopic)];
+}
+
+function withoutStream(error, topic, tenant) {
+  const filter = /^[^+#$][^/]*\//.test(topic) ? `${topic.split("/")[0]}/#` : topic;
+  return el("div.card.welcome", el("p", `${sentence(error.message.split(". To keep")[0])}. With one, you get the past and its chart here.`),
+    mayOperate() && el("a.button.primary", {href: to("flow", {kind: "stream", filter, tenant, topic})}, "Keep its history"));
+}
+
+/** Keeps the element if its options are the same, because it may be open. */
+function offer(select, options, chosen) {
+  update(select, options.map(([value, text]) => el("option", {value}, text)));
+  if (select.value !== chosen) select.value = chosen;
 }
 
 export function history(filter, tenant, signal) {
   const range = el("select", {id: "range"}, kRanges.map(([value, text]) => el("option", {value, selected: value === "24h"}, text)));
   const ends = ["from", "until"].map((id) => el("input", {type: "datetime-local", id, step: "1"}));
-  const endLabels = ["From", "Until"].map((text, i) => el("label", {hidden: true}, text, ends[i]));
-  const field = el("select", {id: "field"});
-  const fieldLabel = el("label", {hidden: true}, "Number", field);
-  const numbers = chart(signal);
-  const below = el("div");
-  let past;
+  const [field, by] = ["field", "by"].map((id) => el("select", {id}));
+  const labels = [["From", ends[0]], ["Until", ends[1]], ["Number", field], ["A line for each", by]].map((parts) => el("label", {hidden: true}, parts));
+  const numbers = plot(signal, (fromMs, untilMs) => {
+    [range.value, ends[0].value, ends[1].value] = ["", localText(fromMs), localText(untilMs + 1000)];
+    begin();
+  });
+  const [caption, said, listed] = [el("figcaption"), el("div", empty("Reading …")), el("div")];
+  const box = el("figure", {hidden: true}, caption, numbers.box, el("small.hint", "Drag across the chart to zoom in."));
+  let now;  // the present range: {query, past, rows, next, isBusy}
 
-  const draw = () => numbers.draw(field.value, past.fields.get(field.value));
-  const show = (read) => {
-    const chosen = field.value;
-    field.replaceChildren(...[...past.fields.keys()].map((name) => el("option", {value: name, selected: name === chosen}, name)));
-    fieldLabel.hidden = past.fields.size < 2;
-    draw();
-    const listed = past.total > kListed ? ` The newest ${kListed} are listed.` : "";
-    below.replaceChildren(...[
-      el("p.count", `${plural(past.total, "message")} from the stream ${past.stream}` +
-        `${past.more ? "; the range has more" : ""}.${listed}`),
-      past.more && el("div.actions", el("button", {type: "button", onclick: read}, "Read earlier ones")),
-      past.total > 0 && list(past.rows)].filter(Boolean));
+  const draw = ({past}, goesOn) => {
+    const lines = past.lines();
+    const names = [...new Set([...past.names("numbers"), past.field])].filter(Boolean);
+    const others = [...past.names("texts"), ...names].filter((name) => name !== past.field);
+    offer(field, names.map((name) => [name, name]), past.field);
+    offer(by, [...new Set(["", ...others, by.value])].map((name) => [name, name ? `topic and ${name}` : "topic"]), by.value);
+    [form.hidden, box.hidden, labels[2].hidden, labels[3].hidden] = [false, !lines.length, names.length < 2, !past.field || by.length < 2];
+    numbers.draw(lines);
+    update(caption, past.all && extremes(past, tenant, /[+#]/.test(filter)));
+    update(said, el("p.count", remarks(past, lines), goesOn ? " Reading …" :
+      past.more && el("button.link", {type: "button", onclick: () => attempt(readChart)}, "Read earlier ones")));
+  };
+  const readChart = async (mine) => {
+    const {past, query} = mine;
+    for (let page = 1; page <= kPages && past.more; ++page) {
+      past.add(await ask("chart", {...query, field: past.field ?? field.value, by: by.value, steps: kSteps, after: past.next}, signal));
+      if (mine !== now) return;
+      draw(mine, past.more && page < kPages);
+    }
+  };
+  const readList = async (mine) => {
+    const page = await ask("history", {...mine.query, newest_first: true, limit: mine.next ? kListedMore : kListed, after: mine.next}, signal);
+    Object.assign(mine, {rows: mine.rows.concat(page.messages), next: page.next});
+    if (mine !== now) return;
+    update(listed, mine.rows.length && list(mine.rows, filter, tenant),
+      page.more && el("p.count", `The newest ${count(mine.rows.length)}. `, el("button.link", {type: "button", onclick: () => attempt(readList)}, "Show more")));
+  };
+  const attempt = async (...steps) => {
+    const mine = now;
+    if (mine.isBusy) return;
+    mine.isBusy = true;
+    try {
+      for (const step of steps) await step(mine);
+    } catch (error) {
+      if (signal.aborted || mine !== now) return;
+      mine.lacksStream = form.hidden = error.message.startsWith("no stream");
+      box.hidden = true;
+      update(listed);
+      update(said, mine.lacksStream ? withoutStream(error, filter, tenant) : notice(error.message, "bad"));
+    }
+    mine.isBusy = false;
   };
   const begin = () => {
-    const mine = past = new Past();
-    for (const label of endLabels) label.hidden = range.value !== "";
+    labels[0].hidden = labels[1].hidden = range.value !== "";
     const [since, until] = range.value ? [range.value] : ends.map((one) => one.value && new Date(one.value).toISOString());
-    const read = async () => {
-      below.replaceChildren(empty("Reading …"));
-      try {
-        for (let page = 0; page < kPages && mine.more && mine === past; ++page) {
-          mine.add(await ask("history", {filter, tenant, since, until, newest_first: true, limit: 1000, after: mine.next}, signal));
-        }
-        if (mine === past) show(read);
-      } catch (error) {
-        if (signal.aborted || mine !== past) return;
-        draw();
-        const lacksStream = error.message.startsWith("no stream");
-        form.hidden = lacksStream;
-        below.replaceChildren(lacksStream ? empty(`N${error.message.slice(1)}`) : notice(error.message, "bad"));
-      }
-    };
-    read();
+    now = {query: {filter, tenant, since, until}, past: new Reduced(), rows: []};
+    return attempt(readList, readChart);
   };
-  for (const control of [range, ...ends]) control.addEventListener("change", begin);
-  field.addEventListener("change", draw);
-  const form = el("div.filters", el("label", "Time", range), endLabels, fieldLabel,
-    el("button", {type: "button", onclick: begin}, "Refresh"));
-  begin();
-  return el("section.history", el("h2", "History"), form, numbers.box, below);
+  const form = el("div.filters", {hidden: true, onchange: begin}, el("label", "Time", range), labels, el("button", {type: "button", onclick: begin}, "Refresh"));
+  repeat(kEveryMs, signal, said, async () => {
+    const isCheap = now?.past.pages.length <= 1 && now.past.total("messages") <= kFollowedMax;
+    if (!now || (isCheap && range.value && !now.isBusy && !now.lacksStream && now.rows.length <= kListed)) await begin();
+  });
+  return el("section.history", el("h2", "History"), form, box, said, listed);
 }

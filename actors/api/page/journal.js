@@ -5,7 +5,7 @@ import {reloading} from "./manage.js";
 import {colourOf} from "./problems.js";
 import {time} from "./words.js";
 
-const kKinds = {"": "All", problem: "Problems", command: "Commands", read: "Reads", refusal: "Refusals",
+const kKinds = {"": "Events", problem: "Problems", command: "Commands", read: "Reads", refusal: "Refusals",
   election: "Elections", node: "Nodes"};
 const kPagesMax = 20;
 
@@ -13,12 +13,13 @@ export const textOf = ({text, by, count}) => text + (by && ` by ${by}`) + (count
 export const colourOfEntry = ({kind, text}) =>
   ({problem: colourOf(text.split(" ")[0]), resolved: "good", gap: "warn"}[kind] ?? "soft");
 
-/** The newest entries first: at least `wanted`, if there are as many. `next` is set if more may follow. */
+/** The newest entries first: at least `wanted`, if there are as many. `next` is set if more may follow.
+    Reads of payloads come only on request, because this page causes many. */
 export async function readJournal({after, ...query}, wanted, signal) {
   const entries = [];
   for (let pages = 0; pages < kPagesMax && entries.length < wanted && (after || !pages); ++pages) {
     const page = await ask("journal", {...query, after, newest_first: true, limit: pages ? "" : wanted}, signal);
-    entries.push(...page.entries);
+    entries.push(...page.entries.filter((one) => query.kind || one.kind !== "read"));
     after = page.more ? page.next : "";
   }
   return {entries: entries.sort((one, other) => other.at_ms - one.at_ms), next: after};
@@ -31,7 +32,7 @@ export function show(page, {kind = "", until = "", after}, signal) {
     const {entries, next} = await readJournal({since: "31d", until, kind, after}, 100, signal);
     return [!entries.length ? empty("The journal has no such entry.") : table([
       ["Time", (one) => time(one.at_ms), "time"],
-      ["Node", (one) => one.node],
+      ["Node", (one) => one.node, "time"],
       ["Kind", (one) => el(`span.state.${colourOfEntry(one)}`, one.kind)],
       ["What", textOf],
     ], entries, {label: "Journal"}),

@@ -1,6 +1,7 @@
 // The parts that the views of users, bans and nodes share: forms, commands, and lists that reload.
 import {command, mayOperate} from "./api.js";
 import {el, empty, notice} from "./dom.js";
+import {rate} from "./words.js";
 
 /** {name, title, hint?, value?, required?, type?, rows?, options?: [[value, title]]} */
 export function field({title, hint, value = "", options, rows, ...rest}) {
@@ -17,6 +18,9 @@ function secretsOf({text, secrets}) {
     el("p.hint", "Skald keeps only a hash of a secret, and cannot show it again."),
     el("div.actions", el("button.primary", "Close")));
 }
+
+/** The words of a refusal. They differ from its message if the node would obey after a second click. */
+export const askingAgain = (error, word) => error.message.replace(/\nnothing is done without --yes$/, `. Click "${word}" again to go on.`);
 
 /** A button that opens a form. `request` makes [operation, parameters] of its values; `then` gets the answer.
     The form stays open after a refusal. Null for a token that may not operate. */
@@ -45,7 +49,7 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
         }
         then(done);
       } catch (error) {
-        const words = error.message.replace(/\nnothing is done without --yes$/, `. Click "${word}" again to go on.`);
+        const words = askingAgain(error, word);
         refused = words === error.message ? "" : JSON.stringify(values);
         outcome.replaceChildren(notice(words, "bad"));
         yes.disabled = false;
@@ -74,8 +78,18 @@ export function reloading(page, signal, draw) {
   reload();
 }
 
+/** Returns a function that makes the rate of a counter, from its call before with the same key. */
+export function meter() {
+  const before = new Map();
+  return (key, value) => {
+    const [old, ms] = before.get(key) ?? [];
+    before.set(key, [value, performance.now()]);
+    return rate(value >= old ? (value - old) * 1000 / (performance.now() - ms) : null);
+  };
+}
+
 /** Calls `look` again and again. What it throws is shown in `box`. */
 export async function repeat(everyMs, signal, box, look) {
-  await look().catch((error) => box.replaceChildren(notice(error.message, "bad")));
+  await look().catch((error) => signal.aborted || box.replaceChildren(notice(error.message, "bad")));
   setTimeout(() => signal.aborted || repeat(everyMs, signal, box, look), document.hidden ? 5 * everyMs : everyMs);
 }

@@ -1,11 +1,11 @@
-// The nodes with their versions and drains, their listeners, bridges and sinks.
+// The nodes with their versions and drains, listeners and backups.
 import {ask} from "./api.js";
 import {backupsSection} from "./backups.js";
 import {missing} from "./clients.js";
-import {el, empty, table} from "./dom.js";
+import {el, table} from "./dom.js";
 import {apiSection} from "./http.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
-import {count, duration, nodeName, time, withRemoteText} from "./words.js";
+import {duration, nodeName, time} from "./words.js";
 
 const kSoonS = 30 * 86400;  // for the end of a certificate
 
@@ -31,8 +31,8 @@ function certificate({certificate_ends_ms: ends}) {
 export function show(page, _, signal) {
   page.append(el("h1", "Nodes"));
   reloading(page, signal, async (reload) => {
-    const [status, versions, {listeners}, {bridges}, {sinks}, stats, backups] =
-      await Promise.all(["status", "versions", "listeners", "bridges", "sinks", "stats", "backups"]
+    const [status, versions, {listeners}, stats, backups] =
+      await Promise.all(["status", "versions", "listeners", "stats", "backups"]
         .map((name) => ask(name, {}, signal)));
     const node = ["Node", (one) => nodeName(status, one.node)];
     return [missing(versions.scope, status), table([
@@ -47,23 +47,6 @@ export function show(page, _, signal) {
       ["Protocol", (one) => one.protocol + (one.tls ? " over TLS" : "") + (one.proxy ? ", behind a proxy" : "")],
       ["Certificate", certificate],
     ], listeners.sort((a, b) => node[1](a).localeCompare(node[1](b))), {label: "Listeners"}),
-    backupsSection(backups, status), apiSection(stats, status),
-    el("h2", "Bridges"), !bridges.length ? empty("No bridge is configured.") : table([
-      ["Bridge", (one) => one.name], node,
-      ["State", (one) => (one.up || one.troubles.length ? state(one.up, "up", "down", "bad") : el("span.state", "not connected"))],
-      ...["Sent", "Received", "Dropped"].map((title) => [title, (one) => count(one[title.toLowerCase()]), "number"]),
-      ["Trouble", (one) => [...one.troubles, one.remote_text && `the other broker last said: ${one.remote_text}`]
-        .filter(Boolean).join("; ") || "–"],
-    ], bridges, {label: "Bridges"}),
-    el("h2", "Sinks"), !sinks.length ? empty("No sink is configured.") : table([
-      ["Sink", (one) => one.name], ["Type", (one) => one.type || "–"],
-      ["Node", (one) => (["standby", "removed"].includes(one.state) ? "–" : node[1](one))],
-      ["State", (one) => state(one.state === "running", one.state, one.state, one.state === "failing" ? "bad" : "warn")],
-      ["Lag", (one) => `${count(one.lag_messages)} (${duration(one.lag_s)})`, "number"],
-      ["Delivered", (one) => count(one.delivered), "number"], ["Dead letters", (one) => count(one.dead_letters), "number"],
-      ["No row", (one) => count(one.without_rows), "number"], ["No field", (one) => count(one.without_fields), "number"],
-      ["Blocked by", (one) => (one.blocked_id ? `${one.blocked_id} on ${one.blocked_topic}` : "–")],
-      ["Last error", (one) => (one.last_error ? `${time(one.last_error_ms)}: ${withRemoteText(one.last_error, one)}` : "–")],
-    ], sinks, {label: "Sinks"})];
+    backupsSection(backups, status), apiSection(stats, status)];
   });
 }

@@ -1,10 +1,10 @@
 // The problems, how much passes, and the nodes.
 import {ask} from "./api.js";
-import {el, table, tabs, to} from "./dom.js";
+import {el, explained, table, tabs, to, update} from "./dom.js";
 import {repeat} from "./manage.js";
 import {problemBox} from "./problems.js";
 import {chart, kCounters, readPast} from "./timeline.js";
-import {count, duration, nodeName, plural, rate, size} from "./words.js";
+import {count, duration, nodeName, rate, size} from "./words.js";
 
 const kEveryMs = 2000;
 const kStepMs = 10000;  // between two points of a chart
@@ -37,20 +37,18 @@ function speeds(nodes) {
 const sum = (nodes, value) => nodes.reduce((all, node) => all + (value(node) ?? 0), 0);
 
 function tile(title, value, about) {
-  return el("div.tile", el("span.title", title), el("strong", value), about && el("small", about));
+  return el("div.tile", el("span.title", explained("Overview", title)), el("strong", value), about && el("small", about));
 }
 
 function tiles(nodes) {
   return el("div.tiles",
     tile("Clients", count(sum(nodes, (n) => n.clients)), "connected now"),
-    tile("Received", rate(sum(nodes, (n) => n.speed.received)), "messages from clients"),
-    tile("Sent", rate(sum(nodes, (n) => n.speed.sent)), "messages to clients"),
-    tile("Waiting", count(sum(nodes, (n) => n.queued + n.in_queues)), `messages in ${plural(sum(nodes, (n) => n.sessions),
-      "persistent session")}, and ${count(sum(nodes, (n) => n.in_queues))} in queues`),
-    tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics with a retained message"),
-    tile("Dropped", count(ofLastHour("dropped")), "messages in the last hour"),
-    tile("Denied", count(ofLastHour("denied_publishes") + ofLastHour("denied_subscriptions")),
-      "publishes and subscriptions in the last hour"),
+    tile("Received", rate(sum(nodes, (n) => n.speed.received)), "messages"),
+    tile("Sent", rate(sum(nodes, (n) => n.speed.sent)), "messages"),
+    tile("Waiting", count(sum(nodes, (n) => n.queued + n.in_queues)), "messages"),
+    tile("Retained", count(Math.max(0, ...nodes.map((n) => n.retained))), "topics"),
+    tile("Dropped", count(ofLastHour("dropped")), "in the last hour"),
+    tile("Denied", count(ofLastHour("denied_publishes") + ofLastHour("denied_subscriptions")), "in the last hour"),
     tile("Failed logins", count(ofLastHour("failed_logins")), "in the last hour"));
 }
 
@@ -131,16 +129,20 @@ function points() {
   return found;
 }
 
+const welcome = () => el("div.card.welcome", {hidden: true}, el("h2", "Skald runs, and waits for its first message"),
+  el("p", "Connect any MQTT client, or try it right here."),
+  el("a.button.primary", {href: to("topics")}, "Publish a message"));
+
 export function show(page, {span}, signal) {
   const seconds = span in kSpans ? Number(span) : kHourS;
-  const parts = {note: el("div"), numbers: el("div"), nodes: el("div")};
+  const parts = {note: el("div"), numbers: el("div"), nodes: el("div"), welcome: welcome()};
   const charts = [
     chart("Messages a second", [["received", "--one", "received"], ["sent", "--two", "sent"]]),
     chart("Connected clients", [["clients", "--one", "clients"]]),
     chart("Dropped messages a second", [["dropped", "--two", "dropped"]]),
     chart("Failed logins a second", [["failed logins", "--two", "failed_logins"]]),
   ];
-  page.append(el("h1", "Overview"), problemBox(signal), parts.numbers, tabs(kSpans, String(seconds), (one) => to("", {span: one})),
+  page.append(el("h1", "Overview"), problemBox(signal), parts.welcome, parts.numbers, tabs(kSpans, String(seconds), (one) => to("", {span: one})),
     el("div.charts", charts.map((one) => one.box)), parts.note, el("h2", "Nodes"), parts.nodes);
   signal.addEventListener("abort", () => charts.forEach((one) => one.end()));
   let past = {points: [], events: [], stepMs: 60000};
@@ -161,8 +163,9 @@ export function show(page, {span}, signal) {
     askedAt = Date.now();
     stats.nodes = remember(stats.nodes);
     speeds(stats.nodes);
-    parts.numbers.replaceChildren(tiles(stats.nodes));
-    parts.nodes.replaceChildren(nodeTable(status, stats));
+    update(parts.numbers, tiles(stats.nodes));
+    parts.welcome.hidden = !stats.nodes.length || sum(stats.nodes, (n) => n.clients + n.received + n.retained + n.sessions) > 0;
+    update(parts.nodes, nodeTable(status, stats));
     draw();
   });
 }

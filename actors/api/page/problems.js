@@ -1,13 +1,12 @@
 // The list of problems, and the reference entry of each kind.
 import {ask, ownTenant} from "./api.js";
-import {el, empty, facts, notice, to} from "./dom.js";
+import {el, empty, facts, notice, to, withCode} from "./dom.js";
 import {action, reloading, repeat} from "./manage.js";
 import {clientName, plural, time} from "./words.js";
 
 const kMuteTimes = [["1h", "an hour"], ["12h", "12 hours"], ["1d", "a day"], ["7d", "a week"]];
 
 const titleOf = (kind) => kind[0].toUpperCase() + kind.slice(1).replaceAll("_", " ");
-const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? el("code", part) : part));
 export const colourOf = (severity) => (severity === "error" ? "bad" : "warn");
 
 function muteButton({kind, tenant, subject, muted_until_ms: until}) {

@@ -1,28 +1,30 @@
-// One topic: who gets its messages, which one is kept, its past, and what is published now.
+// The tree of topics, and beside it one topic or filter: its last value, its past, its receivers, and live messages.
 import {ask, askNodes, command, mayOperate, mayWatch, ownTenant, send} from "./api.js";
 import {clearRetained} from "./cleaning.js";
-import {confirm, el, empty, notice, table, to} from "./dom.js";
+import {confirm, el, empty, notice, table, to, update} from "./dom.js";
 import {history} from "./history.js";
-import {clientName, count, nodeName, plural} from "./words.js";
-import {messages, missing} from "./clients.js";
+import {repeat} from "./manage.js";
+import {Tree} from "./tree.js";
+import {count, nodeName, payloadText, plural, size, time} from "./words.js";
+import {clientLink, messages, missing} from "./clients.js";
 
 const kShown = 100;  // live messages
 
 const hasWildcard = (text) => /[+#]/.test(text);
 
 function receivers(answer, status, tenant) {
-  if (!answer.receivers.length) return empty("Nobody has subscribed to this topic.");
-  const groups = answer.receivers.some((one) => one.group && one.way !== "into the stream");
+  const rows = answer.receivers.filter((one) => one.client !== "(rule)");  // a remark; each rule has a row of its own
+  if (!rows.length) return empty("Nobody has subscribed to this topic.");
+  const groups = rows.some((one) => one.group && !one.group.startsWith("sink:") && one.way !== "into the stream");
   return el("div", table([
-    ["Client", (one) => (!one.client ? "–" :
-      el("a", {href: to("client", {tenant, id: one.client})}, clientName({tenant, id: one.client})))],
+    ["Client", (one) => (one.client ? clientLink(tenant, one.client) : "–")],
     ["Because of", (one) => el("code", one.filter)],
     ["Gets it", (one) => (one.way === "connected" ? "at once" : one.way) +
       (one.no_local ? ", not its own messages" : "")],
     ["Group", (one) => one.group || "–"],
     ["Node", (one) => nodeName(status, one.node)],
     ["QoS", (one) => one.qos, "number"],
-  ], answer.receivers, {label: "Receivers"}),
+  ], rows, {label: "Receivers"}),
   groups && el("p.count", "One member of each group gets a message."),
   answer.more && el("p.count", `The first ${count(answer.receivers.length)}.`));
 }
@@ -93,15 +95,16 @@ function live(topic, tenant, signal) {
 }
 
 function publisher(topic, tenant, done) {
-  const payload = el("textarea", {id: "payload", rows: "2", spellcheck: "false"});
+  const target = el("input", {id: "target", value: topic, required: true, spellcheck: "false", autocapitalize: "off", placeholder: "sensors/kitchen"});
+  const payload = el("textarea.code", {id: "payload", rows: "2", spellcheck: "false", placeholder: '{"celsius": 21.5}'});
   const qos = el("select", {id: "qos"}, [0, 1, 2].map((level) =>
     el("option", {value: String(level), selected: level === 1}, String(level))));
   const retain = el("input", {type: "checkbox", id: "retain"});
   const result = el("div", {"aria-live": "polite"});
-  return el("details", el("summary", "Publish a message"), el("form.publish", {onsubmit: async (event) => {
+  return el("details", {open: !topic}, el("summary", "Publish a message"), el("form.publish", {onsubmit: async (event) => {
     event.preventDefault();
     try {
-      const answer = await command("publish", {tenant, topic, payload: payload.value, qos: Number(qos.value),
+      const answer = await command("publish", {tenant, topic: target.value, payload: payload.value, qos: Number(qos.value),
         retain: retain.checked});
       result.replaceChildren(notice(`Done: ${answer.text}.`, "good"));
       done();
@@ -109,7 +112,7 @@ function publisher(topic, tenant, done) {
       result.replaceChildren(notice(error.message, "bad"));
     }
   }},
-  el("label", {for: "payload"}, "Payload"), payload,
+  !topic && el("label.field", "Topic", target), el("label.field", "Payload", payload),
   el("div.row", el("label", {for: "qos"}, "QoS"), qos, el("label", retain, " keep it for new subscribers"),
     el("button.primary", {type: "submit"}, "Publish")), result));
 }
@@ -128,42 +131,80 @@ function kept(answer, topic, tenant, done, fail) {
     exact && el("div.actions", el("button", {type: "button", onclick: clear}, "Remove")));
 }
 
-export function show(page, {topic = "", tenant = ownTenant()}, signal) {
-  const field = el("input", {type: "search", id: "topic", value: topic, spellcheck: "false",
-    placeholder: "home/kitchen/temperature, or home/#"});
-  const owner = el("input", {type: "search", id: "tenant", value: tenant, spellcheck: "false", placeholder: "default",
-    readOnly: Boolean(ownTenant())});
-  page.append(el("h1", "Topics"), el("form.search", {role: "search", onsubmit: (event) => {
-    event.preventDefault();
-    location.hash = to("topics", {...(field.value && {topic: field.value}), ...(owner.value && {tenant: owner.value})});
-  }}, el("label", {for: "topic"}, "Topic"), field, el("label", {for: "tenant"}, "Tenant"), owner,
-  el("button.primary", {type: "submit"}, "Look")));
-  const error = el("div");
-  const routes = el("div");
-  const retained = el("div", empty("Asking the node …"));
-  const followed = el("div");
-  const fail = (reason) => {
-    if (!signal.aborted) error.replaceChildren(notice(reason.message, "bad"));
-  };
+function lastValue(topic, tenant, signal) {
+  const box = el("div");
+  repeat(2000, signal, box, async () => {
+    const [one] = (await ask("latest", {filter: topic, tenant}, signal)).messages;
+    update(box, one && el("div.card.last", one.payload && el(`code.payload.${one.bytes > 24 ? "long" : "short"}`, payloadText(one, 1000)),
+      el("p.hint", `${size(one.bytes)} at ${time(one.received_ms)}, from `, clientLink(tenant, one.client))));
+  });
+  return box;
+}
+
+function detail(topic, tenant, signal, tree) {
+  const isExact = topic !== "" && !hasWildcard(topic);
+  const [error, routes, retained] = [el("div"), el("div"), el("div")];
+  const fail = (reason) => signal.aborted || error.replaceChildren(notice(reason.message, "bad"));
   const load = async () => {
     error.replaceChildren();
     const [status, retainedNow, route] = await Promise.all([askNodes(signal),
-      ask("retained", {filter: topic || "#", tenant, limit: 50}, signal),
-      topic && !hasWildcard(topic) ? ask("route", {topic, tenant, limit: 200}, signal) : null]);
-    retained.replaceChildren(kept(retainedNow, topic || "#", tenant, load, fail));
-    // Only an answer tells the role of the token.
-    if (!followed.firstChild) {
-      followed.append(topic && mayWatch() ? history(topic, tenant, signal) : "", live(topic || "#", tenant, signal));
-    }
-    if (route) {
-      routes.replaceChildren(...[el("h2", "Who gets a message"), missing(route.scope, status),
-        receivers(route, status, tenant)].filter(Boolean));
-    }
-    if (topic && !hasWildcard(topic) && mayOperate() && !page.querySelector("details")) {
-      error.after(publisher(topic, tenant, () => load().catch(fail)));
-    }
+      ask("retained", {filter: topic || "#", tenant, limit: 10}, signal), isExact && ask("route", {topic, tenant, limit: 200}, signal)]);
+    retained.replaceChildren(kept(retainedNow, topic || "#", tenant, changed, fail));
+    if (route) update(routes, el("h2", "Who gets a message"), missing(route.scope, status), receivers(route, status, tenant));
   };
-  page.append(error, routes, el("h2", topic ? "Retained" : "All retained messages"), retained,
-    el("div.tools", clearRetained(topic, tenant, () => load().catch(fail))), followed);
+  const changed = () => {
+    tree.refresh();
+    load().catch(fail);
+  };
   load().catch(fail);
+  const flowButton = (kind) => el("a.button", {href: to("flow", {kind, filter: topic, tenant})}, `New ${kind}`);
+  return [
+    topic ? el("div", el("p.back", el("a", {href: to("topics", {tenant})}, "All topics")),
+      el("div.title", el("h1.name", topic), mayOperate() && !ownTenant() && el("div.actions", ["rule", "sink"].map(flowButton)))) :
+      el("div", el("h1", "Topics"), el("p.hint", "Choose a topic or a branch to see its past, its chart and its receivers.")),
+    error, isExact && lastValue(topic, tenant, signal), !hasWildcard(topic) && mayOperate() && publisher(topic, tenant, changed),
+    topic && mayWatch() && history(topic, tenant, signal), live(topic || "#", tenant, signal), routes,
+    el("div.heading", el("h2", "Retained messages"), clearRetained(topic, tenant, changed)), retained].filter(Boolean);
+}
+
+function searchForm(tree, tenant, signal) {
+  let timer;
+  const field = el("input", {type: "search", id: "topic", "aria-label": "Topic", spellcheck: "false", autocapitalize: "off", autocomplete: "off",
+    placeholder: "Search, or enter a filter", oninput: () => {
+      clearTimeout(timer);
+      timer = setTimeout(() => tree.search(hasWildcard(field.value) ? "" : field.value), 250);
+    }});
+  const names = el("datalist", {id: "tenants"});
+  const owner = el("input", {id: "tenant", value: tenant, list: "tenants", "aria-label": "Tenant", placeholder: "Tenant", hidden: Boolean(ownTenant()),
+    onchange: () => location.assign(to("topics", {tenant: owner.value}))});
+  ask("tenants", {}, signal).then(({tenants}) => names.append(...tenants.map((one) => el("option", one.name))), () => {});
+  return el("div.finder", el("form", {role: "search", onsubmit: (event) => {
+    event.preventDefault();
+    location.hash = to("topics", {topic: field.value, tenant});
+  }}, field), owner, names);
+}
+
+/** Returns a function that shows another topic of the tenant, and leaves the tree as it is. */
+export function show(page, first, signal) {
+  const tenantOf = (parameters) => (parameters.tenant === "default" ? "" : parameters.tenant) || ownTenant();
+  const tenant = tenantOf(first);
+  const tree = new Tree(tenant, signal);
+  const beside = el("div.detail");
+  const both = el("div.explorer", el("aside", {"aria-label": "Tree of topics"}, searchForm(tree, tenant, signal), tree.box,
+    el("p.hint", "Last values, and the rates of the last minute. Under a heavy load they come from a sample, and rare topics may be missing.")), beside);
+  page.append(both);
+  let shown;
+  signal.addEventListener("abort", () => shown.abort());
+  const choose = ({topic = "", ...rest}) => {
+    if (tenantOf(rest) !== tenant) return false;
+    shown?.abort();
+    shown = new AbortController();
+    tree.choose(topic);
+    both.classList.toggle("chosen", topic !== "");
+    beside.replaceChildren(...detail(topic, tenant, shown.signal, tree));
+    scrollTo(0, 0);
+    return true;
+  };
+  choose(first);
+  return choose;
 }

@@ -1,34 +1,16 @@
-// The busiest clients and topics, and the tree of the topics that were used lately.
+// The busiest clients and topics.
 import {ask, askNodes, ownTenant} from "./api.js";
-import {missing} from "./clients.js";
-import {el, empty, notice, table, to} from "./dom.js";
+import {clientLink, missing} from "./clients.js";
+import {el, empty, table, to} from "./dom.js";
 import {reloading} from "./manage.js";
-import {clientName, count, rate, size, time} from "./words.js";
+import {clientName, count, hourly, kOwnIds, size, time} from "./words.js";
 
 const kSpans = [["1m", "the last minute"], ["10m", "10 minutes"], ["1h", "an hour"]];
 
-function messages({messages_per_hour: hourly}) {
-  const [divisor, unit] = hourly >= 3600 ? [3600, "s"] : hourly >= 60 ? [60, "min"] : [1, "h"];
-  return rate(hourly / divisor).replace("/s", `/${unit}`);
-}
+const messages = (one) => hourly(one.messages_per_hour);
 const bytes = (one) => `${size(one.bytes_per_hour / 3600)}/s`;
-const clientLink = ({tenant, name}) => el("a", {href: to("client", {tenant, id: name})}, clientName({tenant, id: name}));
+const link = ({tenant, name}) => clientLink(tenant, name);
 const topicLink = ({tenant, name}, text) => el("a", {href: to("topics", {topic: name, tenant})}, el("code", text));
-
-/** The topics and branches right below `prefix`. A branch asks for its own when it is opened. */
-async function branch(prefix, parameters, signal) {
-  const answer = await ask("topics", {...parameters, prefix}, signal);
-  const item = (one) => {
-    const level = one.name.slice(prefix.length);
-    const rates = el("span.rates", `${messages(one)}, ${bytes(one)}, last ${time(one.last_ms)}`);
-    if (!level.endsWith("/")) return el("li", topicLink(one, level || "(empty)"), rates);
-    const open = ({target}) => target.open && branch(one.name, parameters, signal)
-      .catch((error) => notice(error.message, "bad")).then((below) => target.lastChild.replaceChildren(below));
-    return el("li", el("details", {ontoggle: open}, el("summary", el("code", level), rates), el("div")));
-  };
-  if (!answer.topics.length) return empty("No topic was seen in that time.");
-  return el("ul.tree", answer.topics.map(item), answer.more && el("li.count", `The busiest ${count(answer.topics.length)}.`));
-}
 
 function filters({tenant, last, by}) {
   const choice = (id, now, options) => el("select", {id, onchange: () => form.requestSubmit()},
@@ -50,8 +32,7 @@ export function show(page, {tenant = ownTenant(), last = "1m", by = "messages"},
   const parameters = {tenant, last, by};
   page.append(el("h1", "Traffic"), filters(parameters));
   reloading(page, signal, async () => {
-    const [status, all, tree] =
-      await Promise.all([askNodes(signal), ask("busiest", parameters, signal), branch("", parameters, signal)]);
+    const [status, all] = await Promise.all([askNodes(signal), ask("busiest", parameters, signal)]);
     const field = `${by}_per_hour`;
     const busiest = (label, first, rows) => [el("h2", label), !rows.length ? empty("Nothing was published.") : table([
       first, ["Messages", messages, "number"], ["Bytes", bytes, "number"],
@@ -59,11 +40,10 @@ export function show(page, {tenant = ownTenant(), last = "1m", by = "messages"},
     ], rows, {label})];
     return [missing(all.scope, status),
       el("p.count", `In all ${messages(all)} and ${bytes(all)}. Under a heavy load, these are estimates, and rare topics may be missing.`),
-      ...busiest("Busiest clients", ["Client", clientLink], all.clients),
+      ...busiest("Busiest clients", ["Client", link], all.clients.filter((one) => !one.name.startsWith(kOwnIds))),
       ...busiest("Busiest topics", ["Topic", (one) => topicLink(one, clientName({tenant: one.tenant, id: one.name}))], all.topics),
       el("h2", "Most reconnects"), !all.reconnects.length ? empty("No client has connected twice.") : table([
-        ["Client", clientLink], ["Connects", (one) => count(one.connects), "number"], ["Last", (one) => time(one.last_ms), "time"],
-      ], all.reconnects, {label: "Most reconnects"}),
-      el("h2", `Topics of the tenant ${tenant || "default"}`), tree];
+        ["Client", link], ["Connects", (one) => count(one.connects), "number"], ["Last", (one) => time(one.last_ms), "time"],
+      ], all.reconnects, {label: "Most reconnects"})];
   });
 }

@@ -21,8 +21,11 @@ function full(one) {
   return el(`span.state.${one.full ? "bad" : one.full_in_s && one.full_in_s < kSoonS ? "warn" : "good"}`, when);
 }
 
-const holder = ({kind, tenant, name}) => el("a",
-  {href: kind === "queue" ? to("queues", {tenant, name}) : to("client", {tenant, id: name})}, clientName({tenant, id: name}));
+/** A stream is listed by its partitions, as NAME/INDEX. */
+function holder({kind, tenant, name}) {
+  const href = {queue: to("queues", {tenant, name}), stream: to("flow", {kind, tenant, name: name.split("/")[0]})}[kind];
+  return el("a", {href: href ?? to("client", {tenant, id: name})}, clientName({tenant, id: name}));
+}
 
 export function show(page, {tenant}, signal) {
   page.append(el("h1", tenant ? `Usage of ${tenant}` : "Usage"));

@@ -1,7 +1,7 @@
 // Users, roles, tenants, tokens of the API, and what was denied.
 import {ask, ownTenant} from "./api.js";
 import {purgeTenant} from "./cleaning.js";
-import {el, empty, table, tabs, to} from "./dom.js";
+import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
 import {count, duration} from "./words.js";
 
@@ -79,12 +79,12 @@ const kLists = {
   ]],
 };
 
+export const lists = () => (ownTenant() ? ["users", "denials"] : Object.keys(kLists));
+
 export function show(page, {list: wanted, prefix = "", after}, signal) {
-  const lists = ownTenant() ? ["users", "denials"] : Object.keys(kLists);
-  const list = lists.includes(wanted) ? wanted : "users";
+  const list = lists().includes(wanted) ? wanted : "users";
   const title = (name) => name[0].toUpperCase() + name.slice(1);
-  page.append(el("h1", title(list)),
-    tabs(Object.fromEntries(lists.map((name) => [name, title(name)])), list, (name) => to("users", {list: name})));
+  page.append(el("h1", title(list)));
   const field = el("input", {type: "search", value: prefix, "aria-label": "Name", placeholder: "Name begins with …"});
   const search = !["tokens", "denials"].includes(list) && el("form", {role: "search", onsubmit: (event) => {
     event.preventDefault();

@@ -12,6 +12,22 @@ export function rate(value) {
   return `${value < 100 ? short.format(value) : whole.format(value)}/s`;
 }
 
+/** In the unit that suits a slow sensor, too. */
+export function hourly(perHour) {
+  const [divisor, unit] = perHour >= 3600 ? [3600, "s"] : perHour >= 60 ? [60, "min"] : [1, "h"];
+  return rate(perHour / divisor).replace("/s", `/${unit}`);
+}
+
+/** Such as "3 full, 1 expired". */
+export const counted = (counts) => Object.entries(counts).filter(([, value]) => value)
+  .map(([name, value]) => `${count(value)} ${name.replace("_", " ")}`).join(", ") || "–";
+
+export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** The beginning of the payload of a row that may have an `encoding`. */
+export const payloadText = ({payload, encoding}, most = 256) =>
+  (encoding === "base64" ? "Base64: " : "") + payload.slice(0, most) + (payload.length > most ? " …" : "");
+
 export function size(bytes) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   let unit = 0;
@@ -43,6 +59,15 @@ export function time(ms) {
 
 /** A tenant is named only if it is not the default one. */
 export const clientName = ({tenant, id}) => (tenant && tenant !== "default" ? `${tenant} / ${id}` : id);
+
+/** The node's own clients have ids that begin so, and no others can. */
+export const kOwnIds = "$bridge/";
+
+/** A link or list names an own client by what it serves. */
+export function ownName(id) {
+  const rest = id.slice(kOwnIds.length);
+  return rest.startsWith("$") ? "an operator" : rest.includes(":") ? `the ${rest.replace(":", " ")}` : `the bridge ${rest}`;
+}
 
 export const kStores = {
   dist: {title: "Subscriptions", about: "Which session or node gets the messages of a topic."},

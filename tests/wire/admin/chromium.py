@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import re
 import select
 import shutil
 import subprocess
@@ -129,7 +130,9 @@ class Chromium:
             if event.get("method") == "Log.entryAdded" and about["entry"]["level"] == "error":
                 found.append(about["entry"]["text"] + " " + about["entry"].get("url", ""))
         # Without a stream, the API refuses a topic's history, and the page shows its advice.
-        return [one for one in found if not ("status of 409" in one and "/api/history?" in one)]
+        # The page's first request has no token, because a proxy may add one.
+        expected = r"status of 409.*/api/history\?|status of 401.*/api/tenants\?limit=1$"
+        return [one for one in found if not re.search(expected, one)]
 
     def requested(self):
         """The addresses of all requests."""

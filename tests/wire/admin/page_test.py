@@ -10,7 +10,6 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, slow
-from tests.wire.tenants.helpers import publish_many
 from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers
@@ -88,9 +87,9 @@ def views(page, publisher, name):
     page.until("document.body.innerText.includes('kitchen: smoke')")
     check("Away since" in page.text() and "connection broke" in page.text(), "since when, and why")
     keep(page, f"{name}-client")
-    page.run("location.hash = '#/queues'")
+    page.run("location.hash = '#/flows'")
     page.until("document.body.innerText.includes('0/s')")
-    keep(page, f"{name}-queues")
+    keep(page, f"{name}-flows")
     page.run("document.querySelector('tbody a').click()")
     page.until("document.body.innerText.includes('kitchen: smoke')")
     keep(page, f"{name}-queue")
@@ -110,7 +109,8 @@ def views(page, publisher, name):
 
     def live():
         publisher.send(publish("home/kitchen/temperature", "22.0 °C".encode(), 0))
-        return "22.0 °C" in page.text()
+        return page.run("document.querySelector('[aria-label=\"Live messages\"]')"
+                        "?.innerText.includes('22.0 °C')")
     until(live, "a live message")
     keep(page, f"{name}-topic")
     wide = page.run("document.documentElement.scrollWidth - document.documentElement.clientWidth")
@@ -147,47 +147,6 @@ def test_the_overview_knows_the_time_before_it_was_opened():
         check("Dropped\n7\n" in page.text(), page.text())
         check(page.run("Chart.getChart(document.querySelectorAll('canvas')[2])"
                        ".data.datasets[0].data.some((point) => point.y > 0)"), "drops in the chart")
-
-
-@OWN
-def test_a_topic_shows_its_past_as_a_list_and_a_chart():
-    lines = ("Chart.getChart(document.querySelector('.history canvas')).data.datasets"
-             ".map((set) => [set.label, set.data.map((point) => point.y)])")
-
-    def choose(control, value):
-        page.run(f"document.querySelector({control!r}).value = {value!r}; "
-                 f"document.querySelector({control!r}).dispatchEvent(new Event('change'))")
-
-    def look_at(topic, text):
-        page.run(f"location.hash = '#/topics?topic=' + encodeURIComponent({topic!r})")
-        page.until(f"document.querySelector('.history')?.innerText.includes({text!r})")
-
-    with Served() as broker, Chromium() as page:
-        log_in(page, broker, broker.watcher_token)
-        look_at("home/kitchen", "skald ctl stream add NAME 'home/kitchen'")
-        equal(broker.command("stream-add", name="home", filter="home/#")[0], 200)
-        writer = broker.client()
-        readings = [json.dumps({"celsius": 20 + at / 2, "radio": {"rssi": -at}}) for at in range(3)]
-        publish_many(writer, "home/kitchen", [*readings, HOSTILE, b"\xff"])
-        writer.send(*(publish("home/meter", str(at)) for at in range(2499)))
-        publish_many(writer, "home/meter", ["2499"])
-        look_at("home/meter", "2,500 messages from the stream home")
-        equal(page.run(lines), [["home/meter", list(range(2500))]])
-        look_at("home/kitchen", "5 messages from the stream home")
-        equal(page.run(lines), [["home/kitchen", [20, 20.5, 21]]])
-        check(HOSTILE in page.text() and "Base64: /w==" in page.text(), page.text())
-        choose("#field", "radio.rssi")
-        equal(page.run(lines), [["home/kitchen", [0, -1, -2]]])
-        keep(page, "history")
-        page.size(400)
-        choose("#range", "")
-        choose("#until", "2020-01-01T00:00")
-        page.until("document.querySelector('.history').innerText.includes('0 messages')")
-        equal(page.run(lines), [])
-        choose("#range", "1h")
-        page.until("document.querySelector('.history').innerText.includes('5 messages')")
-        page.until("document.documentElement.scrollWidth <= 400")
-        equal(page.run("document.title"), "Skald")
 
 
 @OWN
@@ -267,7 +226,7 @@ def test_by_keyboard_alone():
     with Served() as broker, Chromium() as page:
         fill(broker)
         log_in(page, broker, broker.token)
-        tab_to(page, "(e) => e.textContent === 'Clients'")
+        tab_to(page, "(e) => e.textContent === 'Clients' && e.closest('nav')")
         page.press("Enter")
         page.until("document.querySelector('#prefix')")
         tab_to(page, "(e) => e.id === 'prefix'")
@@ -334,7 +293,7 @@ def test_users_bans_and_nodes():
             for view, text in (("users", "meter-7"), ("users?list=roles", "%u/config"),
                                ("users?list=tenants", "shop"), ("users?list=tokens", "grafana"),
                                ("", "Access denied"), ("users?list=denials", "role sensor: deny"),
-                               ("nodes", "cloud"), ("nodes", "failing"), ("bans", HOSTILE)):
+                               ("flows", "cloud"), ("flows", "failing"), ("bans", HOSTILE)):
                 page.run(f"location.hash = '#/{view}'")
                 page.until(f"document.body.innerText.includes({text!r})")
                 keep(page, f"{width}-{view.split('=')[-1]}")
@@ -397,7 +356,7 @@ def test_a_node_that_waits_says_for_what():
     try:
         with Chromium() as page:
             log_in(page, broker, broker.token)
-            page.until("document.body.innerText.includes('1 of 2 seeds answers')")
+            page.until("document.body.innerText.includes('1 of 2 seeds answers')", 90)  # after 30 s
             keep(page, "waits")
     finally:
         equal(broker.stop(), 0, "exit code of a node that never served")
@@ -419,7 +378,8 @@ def test_tokens_that_may_not():
         check("End session" not in page.text(), "a reader sees no commands")
         page.run("location.hash = '#/topics'")
         page.until("document.body.innerText.includes('needs the role watch')")
-        check("home/kitchen/temperature" in page.text(), "a reader sees retained topics")
+        page.until("document.body.innerText.includes('home/kitchen/temperature')")
+        page.until("document.querySelector('.tree').innerText.includes('temperature')")
         check("21.5" not in page.text() and "Follow" not in page.text(), "and no payloads")
 
 
@@ -437,10 +397,11 @@ def test_the_token_of_a_tenant():
         page.run("sessionStorage.clear()")
         log_in(page, broker, token, "table")
         equal(page.run("document.querySelector('nav').innerText").split(),
-              ["Overview", "Clients", "Queues", "Usage", "Topics", "Traffic", "Users", "Bans"])
+              ["Overview", "Topics", "Clients", "Flows", "Access"])
         for view, text in (("nodes", "TotalConnections"), ("clients", "shop / till"),
                            ("usage", "Largest holders"),
-                           ("queues", "shop / jobs"), ("queues?name=jobs", "Purge"),
+                           ("flow?kind=queue&name=jobs", "More settings"),
+                           ("flows", "shop / jobs"), ("queues?name=jobs", "Purge"),
                            ("topics?topic=orders", "shop / till"), ("bans", "Nobody is banned"),
                            ("users?list=tokens", "shop/bob"), ("client?id=till", "End session")):
             page.run(f"location.hash = '#/{view}'")

@@ -64,18 +64,19 @@ def test_each_question_takes_at_most_three_clicks():
         shows(page, "[aria-label='Kept presence events']", "connection broke")
         keep(page, "story")
 
-        click(page, "nav a", "Traffic")  # Who is noisy? Which topics exist?
+        click(page, "nav a", "Clients")  # Who is noisy?
+        click(page, ".tabs a", "Traffic")
         shows(page, "[aria-label='Busiest clients'] tbody tr", HOSTILE, "100 %")
         shows(page, "[aria-label='Busiest topics'] tbody tr", "site/hall/door")
-        click(page, ".tree summary", "site/")
-        click(page, ".tree summary", "hall/")
-        shows(page, ".tree", HOSTILE, "door")
         keep(page, "traffic")
+
+        click(page, "nav a", "Topics")  # Which topics exist?
+        shows(page, ".tree", HOSTILE, "door", "open")
         page.size(400)
         equal(page.run("document.documentElement.scrollWidth"), 400, "the width on a phone")
         page.size(1400)
 
-        click(page, "nav a", "Nodes")  # Can my backend use the API? Did the backup work?
+        click(page, "nav a", "Cluster")  # Can my backend use the API? Did the backup work?
         shows(page, "[aria-label='HTTP API']", "has turned nobody away")
         shows(page, "[aria-label='Backups']", "ok", " ago", ".backup")
         keep(page, "backups")

@@ -1,0 +1,116 @@
+"""The tree of topics, and the past of a topic with its chart, in a real browser."""
+import json
+
+from tests.wire.admin.api_test import Served
+from tests.wire.admin.chromium import Chromium
+from tests.wire.admin.page_test import HOSTILE, keep, log_in
+from tests.wire.admin.support_page_test import click, shows
+from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.tenants.helpers import publish_many
+from tools.testbed import check, equal, until
+from tools.testbed.packets import prop, publish
+
+OWN = brokers(None)
+SETS = "Chart.getChart(document.querySelector('.history canvas')).data.datasets"
+
+
+def drawn(page):
+    """For each line: the number of its readings, and the lowest and highest point of its band."""
+    sets = page.run(f"{SETS}.map((set) => [set.label, set.data])")
+    return {name: (sum(one["count"] for one in mean), min(one["y"] for one in low),
+                   max(one["y"] for one in high))
+            for (name, mean), (_, low), (_, high) in zip(sets[::3], sets[1::3], sets[2::3])}
+
+
+def enter(page, selector, value):
+    control = f"document.querySelector({json.dumps(selector)})"
+    page.until(control)
+    page.run(f"{control}.value = {json.dumps(value)}; for (const kind of ['input', 'change']) "
+             f"{control}.dispatchEvent(new Event(kind, {{bubbles: true}}))")
+
+
+def look_at(page, topic, *texts):
+    page.run(f"location.hash = '#/topics?topic=' + encodeURIComponent({topic!r})")
+    shows(page, ".history", *texts)
+
+
+def store(client, messages, **options):
+    """Publishes each (topic, payload), and awaits the acks."""
+    for first in range(0, len(messages), 100):
+        part = messages[first:first + 100]
+        client.send(*(publish(*one, 1, at, **options) for at, one in enumerate(part, 1)))
+        check(all(client.next().reason < 0x80 for _ in part), "all are taken")
+
+
+@OWN
+def test_the_tree_and_the_past_of_a_topic():
+    with Served() as broker, Chromium() as page:
+        log_in(page, broker, broker.watcher_token)
+        look_at(page, "home/hall", "No stream keeps")
+        equal(broker.command("stream-add", name="home", filter="home/#")[0], 200)
+        writer = broker.client("writer")
+        readings = [json.dumps({"id": at % 2, "celsius": 20 + at / 2, "radio": {"rssi": -at},
+                                "model": "x"}) for at in range(3)]
+        publish_many(writer, "home/kitchen", [*readings, b"\xff", HOSTILE],
+                     properties=prop(0x03, "a/type"))
+        click(page, ".tree a", HOSTILE)
+        shows(page, ".history", "5 messages from the stream home", "2 messages without the number",
+              "Text is not drawn: model", HOSTILE, "Base64: /w==", "content_type: a/type")
+        equal(drawn(page), {"home/kitchen": (3, 20, 21)})
+        enter(page, "#field", "radio_rssi")
+        until(lambda: drawn(page) == {"home/kitchen": (3, -2, 0)}, "another number")
+        enter(page, "#by", "id")
+        until(lambda: drawn(page) == {"home/kitchen 0": (2, -2, 0), "home/kitchen 1": (1, -1, -1)},
+              "a line for each sender")
+        keep(page, "history")
+        page.size(390)
+        page.until("document.querySelector('.history canvas').width < 390")
+        page.run("document.querySelector('.history canvas').scrollIntoView({block: 'center'})")
+        y = page.run("document.querySelector('.history canvas').getBoundingClientRect().y") + 100
+        for kind, x in (("mousePressed", 100), ("mouseMoved", 200), ("mouseReleased", 200)):
+            page.call("Input.dispatchMouseEvent", type=kind, button="left", x=x, y=y)
+        page.until("document.querySelector('#from').value")
+        enter(page, "#from", "")
+        enter(page, "#until", "2020-01-01T00:00")
+        shows(page, ".history", "0 messages")
+        equal(drawn(page), {})
+        enter(page, "#range", "1h")
+        shows(page, ".history", "5 messages")
+        page.until("document.documentElement.scrollWidth <= 390")
+        page.size(1280)
+        click(page, ".last a", "writer")
+        shows(page, "[aria-label='Published messages']", "home/kitchen", HOSTILE)
+
+        store(writer, [(f"many/{at:03}", f"value {at}") for at in range(120)], retain=True)
+        click(page, "nav a", "Topics")
+        shows(page, ".branches", "value 49", "The first 50")
+        enter(page, "#topic", "y/119")
+        shows(page, ".tree", "value 119")
+        equal((page.run("document.title"), page.complaints()), ("Skald", []))
+
+
+@slow
+@OWN
+@memory(200)
+def test_large_ranges_are_drawn_whole():
+    with Served() as broker, Chromium() as page:
+        broker.command("stream-add", name="s", filter="s/#")
+        writer = broker.client()
+        store(writer, [("s/day", "99" if at == 50_000 else "20") for at in range(86_400)])
+        log_in(page, broker, broker.watcher_token)
+        look_at(page, "s/day", "86,400 messages")
+        equal(drawn(page), {"s/day": (86_400, 20, 99)})
+        check(page.run(f"{SETS}[0].data.length") <= 802, "the node has reduced them")
+
+        # These exceed the budget of a request, and each page has other topics.
+        for at in range(100, 600):
+            store(writer, [(f"s/many/{at}", str(at) + " " * 70_000)])
+        equal(broker.ask("chart", filter="s/many/#")["more"], True)
+        look_at(page, "s/many/#", "500 messages", "all but the first 8 are drawn as one")
+        equal(drawn(page), {"all others": (492, 108, 599),
+                            **{f"s/many/{at}": (1, at, at) for at in range(100, 108)}})
+        equal(page.complaints(), [], "errors of the page")
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
