@@ -279,6 +279,7 @@ admin::Part LoopQueries::part(const admin::CountBarred& question, const std::str
 
 template <>
 admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::string&) {
+  broker_.traffic().forget_values(command.tenant);
   broker_.stories()->forget(command.tenant, {command.clients.begin(), command.clients.end()},
                             command.user);
   return {admin::Done{}, {}};

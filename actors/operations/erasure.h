@@ -77,7 +77,7 @@ struct EraseData : BulkDeletion {
   }
 };
 
-/// Makes all loops forget the stories of erased clients.
+/// Makes all loops forget the stories of erased clients, and their tenant's last values.
 struct ForgetClients {
   static constexpr OperationInfo kInfo{.name = "forget_clients",
                                        .handler = {Handler::parts, Handler::loops, Handler::all}};

@@ -172,6 +172,7 @@ class Broker final : public ConnectionHost {
   Connections& connections() { return connections_; }
   const std::shared_ptr<Stories>& stories() const { return stories_; }
   const Traffic& traffic() const { return traffic_; }
+  Traffic& traffic() { return traffic_; }
   Subscriptions& subscriptions() { return subscriptions_; }
   StorageAccounts& accounts() { return loop_.accounts; }
   QueueCalls& queues() { return queues_; }

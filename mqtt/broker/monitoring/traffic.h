@@ -52,6 +52,10 @@ class Traffic {
   void keep_value(std::string_view client_id, const mqtt::PublicationView& publication);
   void connected(std::string_view tenant, std::string_view client_id);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
+  void forget_values(std::string_view tenant) {
+    if (const auto own = tenants_.find(tenant); own != tenants_.end())
+      own->second.values.trim(0, now_ms_);
+  }
   void tick();
 
   const ByTenant& tenants() const { return tenants_; }

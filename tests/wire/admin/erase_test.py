@@ -173,10 +173,11 @@ def test_without_a_filter_it_says_what_it_could_not_search():
         put(device := broker.client("d"), "dev/d", "secret", retain=True)
         leave(device)
         ctl(data, "erase", "--client", "d", fails=True)  # nobody has confirmed it
-        check(ask(data, "retained")["messages"], "nothing is erased yet")
+        check(all(ask(data, one)["messages"] for one in ("retained", "latest")), "not erased yet")
         code, out, _ = run("ctl", "--data", data, "--json", "erase", "--client", "d", "--yes")
         equal((code, json.loads(out)["retained"], json.loads(out)["unsearched"]),
               (1, 1, ["the stream all"]))
+        equal(ask(data, "latest")["messages"], [])
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
         check("no session" in run("ctl", "--data", data, "erase", "--user", "u", "--dry-run")[1],
               "a user whose client ids are not known")
