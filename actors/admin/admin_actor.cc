@@ -379,14 +379,20 @@ void AdminActor::handle(std::uint64_t requester, admin::EndSession& command) {
 
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::EraseData& command) {
-  const auto erased = [this, requester, user = command.user](const admin::Answer& found) {
+  const auto erased = [this, requester, command](const admin::Answer& found) {
     const auto* done = found.get_if<admin::Erased>();
     if (done == nullptr || done->more || done->dry_run) return answer(requester, found);
     gather(add([this, requester, found](const admin::Answer&) { answer(requester, found); }),
-           admin::ForgetClients{done->tenant, done->clients, user});
+           admin::ForgetClients{done->tenant, done->clients, command.user, command.filters});
   };
   send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
        OperatorCommand{add(erased), command});
+}
+
+template <>
+void AdminActor::handle(std::uint64_t requester, admin::ListReceipts& question) {
+  if (node_.level >= inbox::kManyLevel) return gather(requester, question);
+  answer(requester, admin::Refused{inbox::kManyNeedsLevel});
 }
 
 /// Looks up the next clients of a command to many, and passes it to the first loop.
@@ -398,7 +404,8 @@ void AdminActor::with_next_clients(std::uint64_t requester, Command command) {
     if (!taken) return answer(requester, admin::Refused{taken.error().message});
     send(node_.loop_actors.front(), OperatorCommand{requester, std::move(command)});
   };
-  gather(add(listed), command.next_clients());
+  admin::ListReceipts next = command.next_clients();
+  handle(add(listed), next);
 }
 
 template <>

@@ -16,6 +16,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/sink/chart.h"
+#include "mqtt/stores/erasure_match.h"
 #include "mqtt/topic/delayed.h"
 
 namespace skald::actors {
@@ -278,7 +279,19 @@ admin::Part LoopQueries::part(const admin::CountBarred& question, const std::str
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::string&) {
+admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::string& resume) {
+  const stores::ErasureMatch match(command.tenant,
+                                   {command.clients, command.user, command.filters});
+  std::string next = each(resume, [&](broker::Connection& connection) {
+    Session& session = connection.session();
+    if (!is_connected(connection) || session.tenant() != command.tenant) return;
+    session.erase_queued([&match](const mqtt::PublicationView& one) { return match.has(one); });
+    if (!connection.peer().own &&
+        match.has_client(session.client_id(), connection.identity()->user))
+      connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
+                       "by an operator");
+  });
+  if (!next.empty()) return {admin::Done{}, std::move(next)};
   broker_.traffic().forget_values(command.tenant);
   broker_.stories()->forget(command.tenant, {command.clients.begin(), command.clients.end()},
                             command.user);

@@ -117,6 +117,17 @@ int check_only_dates(X509_STORE_CTX* check, void*) {
   return error == X509_V_OK;
 }
 
+/// An OpenSSL verify callback that trusts a listed intermediate authority without its root. This
+/// error says that the chain has reached one. With the flag set from the start, the chain would end
+/// at the lowest listed authority, and the revocation of a higher one would go unseen.
+int verify_client(int verified, X509_STORE_CTX* check) {
+  if (verified == 1 || X509_STORE_CTX_get_error(check) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
+    return refuse_revoked(verified, check);
+  X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  return 1;
+}
+
 /// The names only help a client to choose among its certificates (RFC 8446 4.2.4). A long list
 /// would overflow the handshake buffer of a small device. Takes ownership of `names`.
 void name_authorities(STACK_OF(X509_NAME) * names, SSL_CTX* context) {
@@ -132,7 +143,7 @@ Status load_clients(const config::Listener& listener, SSL_CTX* context) {
   if (listener.client_certificate == config::ClientCertificate::no) return {};
   const bool required = listener.client_certificate == config::ClientCertificate::required;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (required ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                     &refuse_revoked);
+                     &verify_client);
   const std::string& authority = listener.client_ca_file;
   if (authority.empty() && listener.user_from == config::UserFrom::fingerprint) {
     SSL_CTX_set_cert_verify_callback(context, &check_only_dates, nullptr);
@@ -144,8 +155,6 @@ Status load_clients(const config::Listener& listener, SSL_CTX* context) {
     return tls_failure("client_ca_file", authority, "holds no certificate in PEM format");
   }
   name_authorities(names, context);
-  // A listed intermediate authority is trusted without its root.
-  X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
   if (listener.revoked_file.empty()) return {};
   if (Status loaded = load_revocations(listener.revoked_file, context); !loaded) return loaded;
   // The file must contain an unexpired revocation list from the issuer of the client's certificate.

@@ -52,6 +52,10 @@ struct Edits {
 
   Status set_user(auth::UserEdit edit, bool generates, Exists exists, Saved& saved) {
     if (generates) {
+      // The firmware goes on to log in as before.
+      const std::string_view print = editor.credential_of(edit.login).fingerprint;
+      if (!print.empty() && auth::certificate_in(print).empty() && edit.credentials() == 0)
+        edit.access_token.emplace();
       std::optional<std::string>& secret =
           edit.access_token && edit.access_token->empty() ? edit.access_token : edit.secret;
       secret = hex_text(random_bytes(kUserSecretBytes));
@@ -109,6 +113,9 @@ struct Edits {
         saved.left_out.push_back(edit->login);
         continue;
       }
+      if (edit && q.generate &&
+          !auth::certificate_in(editor.credential_of(edit->login).fingerprint).empty())
+        edit = Error{"the user logs in by a certificate; import its new one, without generating"};
       const Status set = edit ? set_user(*edit, q.generate, exists, saved) : Status(edit.error());
       if (!set) return Refused{"line " + std::to_string(number) + ": " + set.error().message};
     }
@@ -156,7 +163,8 @@ struct Edits {
   }
   Answer operator()(const DeleteTenant& q) {
     return done(editor.delete_tenant(q.name, q.forget), q.name,
-                words_for(q) + ", and its data is purged (from level 2 on)");
+                words_for(q) + (editor.level() >= 2 ? "; its data is being purged"
+                                                    : "; its data stays until level 2"));
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));

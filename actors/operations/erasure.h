@@ -77,7 +77,7 @@ struct EraseData : BulkDeletion {
   }
 };
 
-/// Makes all loops forget the stories of erased clients, and their tenant's last values.
+/// Erases what loops have only in memory: sessions and their queues, stories, and last values.
 struct ForgetClients {
   static constexpr OperationInfo kInfo{.name = "forget_clients",
                                        .handler = {Handler::parts, Handler::loops, Handler::all}};
@@ -85,8 +85,11 @@ struct ForgetClients {
   std::string tenant{};
   std::vector<std::string> clients{};
   std::string user{};
+  std::vector<std::string> filters{};
 
-  Parameters parameters() { return {{"tenant", &tenant}, {"clients", &clients}, {"user", &user}}; }
+  Parameters parameters() {
+    return {{"tenant", &tenant}, {"clients", &clients}, {"user", &user}, {"filters", &filters}};
+  }
 };
 
 }  // namespace skald::admin

@@ -101,8 +101,8 @@ void DirectMessage::add_parameters(Parameters& all) {
 Parameters SendMessage::parameters() {
   Parameters all = of_client();
   add_parameters(all);
-  all.insert(all.end(),
-             {{"id", &id, "--id", "your own name for it; a new one if absent"}, wait_parameter()});
+  all.insert(all.end(), {{"id", &id, "--id", "your own name for it; required for many clients"},
+                         wait_parameter()});
   return all;
 }
 

@@ -10,6 +10,7 @@
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
+#include "mqtt/auth/token.h"
 #include "mqtt/auth/token_uses.h"
 #include "mqtt/records/state.h"
 #include "mqtt/tenant/share.h"
@@ -42,6 +43,7 @@ std::string limits_key(const std::string& tenant) {
 
 /// `text` must outlive the user.
 void give_credential(StoredUser& user, const UserEdit& edit, std::string_view text) {
+  if (edit.keep_old_s == 0 && text == user.credential().text()) return;  // a repeated import
   // While there is an old one, the present one has never been used: the device still has the old.
   if (user.old_until_ms <= edit.now_ms) user.old = user.credential();
   user.old_until_ms = edit.now_ms + std::uint64_t{1000} * edit.keep_old_s;
@@ -159,6 +161,12 @@ bool AccountEditor::is_deleted(const std::string& login) const {
   return who && find_user(table_, who->tenant, who->user).value_or(StoredUser{}).is_deleted();
 }
 
+Credential AccountEditor::credential_of(const std::string& login) const {
+  const Result<Identity> who = identity_of(login);
+  if (!who) return {};
+  return find_user(table_, who->tenant, who->user).value_or(StoredUser{}).credential();
+}
+
 Error AccountEditor::no_such_user(const std::string& login) const {
   const bool may_log_in = users_.admits_unlisted() && !is_deleted(login);
   return about(
@@ -170,8 +178,8 @@ Error AccountEditor::no_such_user(const std::string& login) const {
 
 /// Checks the edit's new credential for the user of this key, and returns its Credential::text().
 Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std::string& key) {
-  constexpr std::size_t kLeastAccessToken =
-      16;  // it has no slow hash, and no name to limit failures by
+  // It has no slow hash, and no name to limit failures by.
+  constexpr std::size_t kLeastAccessToken = 16;
   const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
   if (edit.credentials() > 1)
     return wrong("can have only one of password, generated secret, certificate and access token");
@@ -183,6 +191,9 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
   if (edit.secret) return digest_of(*edit.secret);
   if (edit.access_token && edit.access_token->size() < kLeastAccessToken)
     return wrong("has an access token of less than 16 characters, which could be guessed");
+  if (edit.access_token &&
+      (edit.access_token->starts_with('?') || TokenRules::looks_like_token(*edit.access_token)))
+    return wrong("has an access token that begins with ?, or would be taken for a JWT");
   if (edit.certificate || edit.access_token) {
     const Result<std::string> print = edit.certificate
                                           ? fingerprint_of_certificate(*edit.certificate)

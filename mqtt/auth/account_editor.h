@@ -100,12 +100,15 @@ class AccountEditor {
 
   /// True if the user has left the record of its deletion.
   bool is_deleted(const std::string& login) const;
+  /// That of the stored user; empty if there is none.
+  Credential credential_of(const std::string& login) const;
   bool is_tenant_of_files(const std::string& name) const;
   /// True if a user was disabled, because it has lost the last roles, and they bound its client
   /// ids.
   bool has_disabled() const { return has_disabled_; }
   /// True if the tenant exists and is enabled. Otherwise its tokens are refused.
   bool is_tenant_active(const std::string& name) const;
+  std::uint32_t level() const { return level_; }
   records::Changes take_changes() { return std::move(changes_); }
 
  private:

@@ -90,9 +90,26 @@ void Session::recount_output() {
   if (waiting_bytes() == 0) queue_.reset();
 }
 
+/// Takes a message that leaves the queue out of all counts.
 inline void Session::give_back(const Queued& queued) {
-  queue_->account.remove(sizeof(Queued) + std::span(queued.subscription_ids).size_bytes() +
-                         workspace_->payloads.remove(*queued.publication));
+  const std::size_t own_bytes = sizeof(Queued) + std::span(queued.subscription_ids).size_bytes();
+  const std::size_t bytes = own_bytes + queued.publication->size_bytes();
+  if (queued.qos == QoS::at_most_once) --queue_->at_most_once;
+  if (queued.owed) {
+    --queue_->retained;
+    queue_->retained_bytes -= bytes;
+  }
+  queue_->bytes -= bytes;
+  queue_->account.remove(own_bytes + workspace_->payloads.remove(*queued.publication));
+}
+
+void Session::erase_queued(absl::FunctionRef<bool(const mqtt::PublicationView&)> is_erased) {
+  if (!queue_) return;
+  std::erase_if(queue_->messages, [&](const Queued& one) {
+    const bool goes = is_erased(mqtt::PublicationView::of(one.publication));
+    if (goes) give_back(one);
+    return goes;
+  });
 }
 
 bool Session::behind(bool qos0) const {
@@ -303,8 +320,6 @@ void Session::pump(mqtt::TimeMs now_ms) {
   if (state_ != State::connected) return;
   while (!queue_->messages.empty() && output_.size() <= limits_->output_max_bytes) {
     Queued& next = queue_->messages.front();
-    const std::size_t bytes = next.publication->size_bytes() + sizeof(Queued) +
-                              std::span(next.subscription_ids).size_bytes();
     const mqtt::PublicationInfo& info = next.publication->info();
     if (info.expiry_ms != 0 && info.expiry_ms <= now_ms) {
       lose(kExpired, *next.publication);  // [MQTT-3.3.2-5]
@@ -324,12 +339,6 @@ void Session::pump(mqtt::TimeMs now_ms) {
         if (has_id) window_.release(packet_id);
       }
     }
-    if (next.qos == QoS::at_most_once) --queue_->at_most_once;
-    if (next.owed) {
-      --queue_->retained;
-      queue_->retained_bytes -= bytes;
-    }
-    queue_->bytes -= bytes;
     give_back(next);
     queue_->messages.pop_front();
   }

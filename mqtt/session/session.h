@@ -13,6 +13,7 @@
 
 #include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
+#include <absl/functional/function_ref.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -242,6 +243,8 @@ class Session {
   }
   /// Drops the queued messages. Call it after the session has closed.
   void drop_queued();
+  /// Takes these messages out of the queue in memory. They count as no loss.
+  void erase_queued(absl::FunctionRef<bool(const mqtt::PublicationView&)> is_erased);
   /// A progress marker for detecting a stalled client; it changes with each message sent. It is
   /// present only while messages are waiting and the send window is full.
   std::optional<std::uint32_t> stalled_at() const;

@@ -92,9 +92,10 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
 void Cleanups::end_round_of_erasure(Job& job) {
   Cleanup& cleanup = *job.cleanup;
   const inbox::ErasureTarget& target = *job.order.erasure;
-  if (!target.user.empty() && target.filters.empty() && cleanup.counts.clients.empty())
+  if (!target.user.empty() && cleanup.counts.clients.empty())
     cleanup.counts.unsearched.insert(
-        "all that names only a client id, because the user has no session");
+        "what the user's clients have sent beyond the filters; it has no session, so name them by "
+        "id");
   if (job.order.dry_run) cleanup.counts.hits = 0;
   if (job.order.dry_run || job.rounds == kRoundsMax) return;
   if (++job.rounds == 1 || (cleanup.counts.hits > 0 && job.rounds < kRoundsMax)) {

@@ -48,6 +48,8 @@ class ErasureSearch {
   // These take about as long as reading so many bytes.
   static constexpr std::size_t kRecordCost = 256;
   static constexpr std::size_t kLookupCost = 2048;
+  // Keeps a command near 64 KiB, because other clients wait while it crosses a thin link.
+  static constexpr std::size_t kProposedByteCost = 16;
 
   static std::string behind(std::string_view prefix) { return std::string(prefix) + '\xff'; }
 
@@ -135,8 +137,11 @@ class ErasureSearch {
     }
     const stream::Partition* const partition = machine_.streams().find(prefix_);
     if (partition == nullptr || question_.what == For::blocks) return awaits_removal();
-    if (match_.filters().empty()) cannot_search("the stream " + partition->stream());
-    const std::uint64_t next = next_block(*partition);
+    // Only presence events name their client.
+    const bool has_authors = config::names_presence(partition->declaration().settings.filter);
+    if (match_.filters().empty() && !has_authors)
+      cannot_search("the stream " + partition->stream());
+    const std::uint64_t next = has_authors ? number_ : next_block(*partition);
     if (next != number_) return stream::record_key(prefix_, stream::Tag::block, next);
     search_block(*partition);
     return {};
@@ -221,11 +226,15 @@ class ErasureSearch {
   }
 
   void search_receipt() {
+    if (name_.client_id == inbox::kWholeFleet) return;  // only marks an id as cancelled
     inbox::Receipt receipt;
     answer.is_done &= inbox::kReceiptFormat.read(value(), receipt).ok();
     if (!match_.has_client(name_.client_id) && !match_.has_topic(receipt.topic) &&
-        !(receipt.answer && match_.has_topic(receipt.response_topic)))
+        !(receipt.answer && match_.has_topic(receipt.response_topic))) {
+      if (receipt.answer && receipt.lacks_response_topic() && !match_.filters().empty())
+        cannot_search("answers to commands from before level 3; name their clients");
       return;
+    }
     ++answer.receipts;
     erase(Erase::OfReceipt{number_});
   }
@@ -248,8 +257,9 @@ class ErasureSearch {
     auto& all = command.operations;
     if (all.empty() || std::get<Erase>(all.back()).name != name_)
       erase(queue::Blank{birth, blanks});
-    if (!all.empty())
-      std::get<queue::Blank>(std::get<Erase>(all.back()).what).blocks.push_back(std::move(block));
+    if (all.empty()) return;
+    cost_bytes_ += kProposedByteCost * block.value.size();
+    std::get<queue::Blank>(std::get<Erase>(all.back()).what).blocks.push_back(std::move(block));
   }
 
   void search_block(const queue::Queue& queue) {

@@ -28,7 +28,8 @@ Result<typename Question::Answer> ask_patiently(const Question& question, const 
 /// Asks for all pages, with a part of `list` in each, and then shows the receipts.
 int page_through(auto command, const std::set<std::string>& list, const Invocation& call) {
   constexpr std::size_t kListBytes = 16 << 10;
-  for (admin::SentToMany all{.more = true}; all.more;) {
+  admin::SentToMany all{.more = true};
+  while (all.more) {
     command.clients.clear();
     auto next = list.upper_bound(command.after);
     for (std::size_t bytes = 0; next != list.end() && bytes < kListBytes; ++next)
@@ -43,7 +44,11 @@ int page_through(auto command, const std::set<std::string>& list, const Invocati
     if (!all.more || !command.after.empty())
       std::fputs(admin::CommandToMany::view(all, call.status).c_str(), stderr);
   }
-  return show_receipts({{command.tenant, command.id}, command.next_clients().prefix, {}, 10}, call);
+  const int code =
+      show_receipts({{command.tenant, command.id}, command.next_clients().prefix, {}, 10}, call);
+  constexpr bool kSends = std::is_same_v<decltype(command), admin::SendToMany>;
+  return kSends && all.done + all.repeated == 0 ? call.fail("no client has taken the message")
+                                                : code;
 }
 
 }  // namespace

@@ -3,7 +3,7 @@ import {ask, ownTenant} from "./api.js";
 import {purgeTenant} from "./cleaning.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
-import {count, duration} from "./words.js";
+import {count, duration, time} from "./words.js";
 
 const kName = {name: "name", title: "Name", required: true};
 const kRoles = {name: "roles", title: "Roles", hint: "Separated by commas. all and none are built in. A new user without one gets the default role."};
@@ -11,10 +11,11 @@ const kClientId = {name: "client_id", title: "Client id", hint: "The only client
 const kPassword = {name: "password", title: "Password", type: "password", hint: "Empty: Skald generates a secret, which is best for devices."};
 const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
   hint: "One per line: allow|deny publish|subscribe|all FILTER. The first matching rule decides."};
-const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "publish", "disabled"].map((one) => [one, one])};
+const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "publish", "send", "disabled"].map((one) => [one, one])};
 const kRestrictions = [
   {name: "tenant", title: "Tenant", hint: "The only tenant that the token reaches. Leave empty for the whole cluster."},
-  {name: "topics", title: "Topics", hint: "For the role publish: topic filters, separated by commas. Leave empty for #."}];
+  {name: "topics", title: "Topics", hint: "For the roles publish and send: topic filters, separated by commas. Leave empty for #."},
+  {name: "expires", title: "Expires after", hint: "Such as 90d. Leave empty for never."}];
 
 const short = (name) => name.replace(/^default\/(?=[^/]*$)/, "");
 const enabled = (one) => state(!one.disabled, "enabled", "disabled");
@@ -67,6 +68,8 @@ const kLists = {
   tokens: (then) => [[adder("Add token", "token-add", [kName, kTokenRole, ...kRestrictions], then)], [
     ["Token", (one) => one.name], ["Role", (one) => one.role], ["Tenant", (one) => one.tenant || "–"],
     ["Topics", (one) => one.topics || "–"], ["Source", source],
+    ["Expires", (one) => (one.expired ? "expired" : one.expires_ms ? time(one.expires_ms) : "never"), "time"],
+    ["Last used", (one) => (one.used_ms ? time(one.used_ms) : "–"), "time"],
     ...ifStored(({name, role}) => [
       action("Change", {title: `Change ${name}`, fields: [{...kTokenRole, value: role}],
         request: (values) => ["token-change", {name, ...values}]}, then),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/keys.h"
 #include "mqtt/broker/loop_state.h"
 
 namespace skald::broker {
@@ -77,7 +78,15 @@ void FleetCommands::call_clients(Job& job) {
       calls_.ask({client, message.id, true}, 0, heard_by(job, count), {{}, true});
     } else if (fill_in_client(message.topic, client.client_id) &&
                fill_in_client(message.response_topic, client.client_id)) {
-      calls_.send(client, std::move(message), 0, heard_by(job, count), {{}, true});
+      // Otherwise the receipt of another message would count in this one's sum.
+      const auto checked = [heard = heard_by(job, count), name = message.topic,
+                            id = client.client_id](const Result<inbox::ReceiptAnswer>& answer) {
+        if (!answer || answer->receipts.empty() || answer->receipts[0].topic == name)
+          return heard(answer);
+        heard(Error{"for the client " + config::quoted(id) +
+                    ", this id belongs to a message of another topic"});
+      };
+      calls_.send(client, std::move(message), 0, checked, {{}, true});
     }
   }
 }

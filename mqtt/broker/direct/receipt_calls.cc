@@ -54,7 +54,7 @@ std::uint64_t ReceiptCalls::begin(Call call) {
   } else if (inbox_.level_for(call.client) < inbox::kReceiptLevel) {
     why = std::string("a receipt needs") + Declarations::kRaiseLevel;
   } else if (call.caller.is_for_many && inbox_.level_for(call.client) < inbox::kManyLevel) {
-    why = "a command to many needs level 3; when all nodes are upgraded, run `skald ctl level 3`";
+    why = inbox::kManyNeedsLevel;
   } else if (std::size_t& open = open_by_tenant_[call.client.tenant]; open < kOpenMax) {
     ++open;
     return open_.emplace(++last_number_, std::move(call)).first->first;
@@ -162,6 +162,7 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
     return ask_again(number, call);
   }
   const auto is_hidden = [&call](const Receipt& one) {
+    if (one.lacks_response_topic()) return !call.caller.topics.empty();
     return !inbox::is_within(call.caller.topics, one.topic, one.response_topic);
   };
   if (std::erase_if(answer.receipts, is_hidden) > 0 && !call.id.empty())

@@ -8,13 +8,14 @@ import pathlib
 
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.auth.device_logins_test import node_with
 from tests.wire.auth.stored_users_test import add
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.process.node_test import run
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tests.wire.tenants.helpers import leave
 from tools.testbed import Cluster, check, equal, until
-from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, user
+from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
 
 OWN = brokers(None)
 SET_UP = """
@@ -181,6 +182,36 @@ def test_without_a_filter_it_says_what_it_could_not_search():
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
         check("no session" in run("ctl", "--data", data, "erase", "--user", "u", "--dry-run")[1],
               "a user whose client ids are not known")
+
+
+@OWN
+def test_it_reaches_what_is_only_in_memory():
+    with node() as (broker, data):
+        reader = broker.client("reader", properties=b"\x21\0\1")  # Receive Maximum 1
+        reader.ask(subscribe(1, ("t", 1)))
+        device, neighbour = broker.client("d"), broker.client("n")
+        for client in (neighbour, device, neighbour, device):
+            put(client, "t", client.name)
+        ctl(data, "erase", "--client", "d", "--yes", "--no-wait")
+        equal((take(reader, 2), device.next().reason), ([b"n", b"n"], 0x98))
+        is_quiet(reader)
+        check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
+
+
+@OWN
+def test_presence_events_go_from_streams():
+    topics = "$SYS/brokers/+/clients/#"
+    with folder() as place, node_with(place, "", '[tenant.default]\npresence = "state"') as broker:
+        def clients():
+            return [json.loads(one["payload"])["clientid"]
+                    for one in ask(broker.data, "history", topics)["messages"]]
+
+        ctl(broker.data, "stream", "add", "presence", topics)
+        for name in ("d", "n"):
+            leave(broker.client(name))
+        until(lambda: len(clients()) == 4, "all events")
+        ctl(broker.data, "erase", "--client", "d", "--filter", "d/#", "--yes", "--no-wait")
+        equal(clients(), ["n", "n"])
 
 
 @slow

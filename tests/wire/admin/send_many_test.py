@@ -40,6 +40,7 @@ def test_a_repeat_reaches_only_those_without_a_receipt():
         stalled, other = broker.client("d-stalled", properties=KEPT), device(broker, "other")
         command = ("send", "--prefix", "d-", "cmd/%c", "reboot", "--id", "job")
         check("needs an id" in ctl(data, *command[:-2], fails=True), "without an id")
+        check("no client" in ctl(data, "send", "--prefix", "x", *command[3:], fails=True), "nobody")
         ctl(data, *command)
         for client in online:
             message = client.next()
@@ -57,6 +58,11 @@ def test_a_repeat_reaches_only_those_without_a_receipt():
         ctl(data, "send", "--list", data + ".list", *command[3:])
         equal([one["client"] for one in ask(data, "receipts", "job", "--state", "not_sent")
                ["clients"]], ["unknown"])
+        check("another topic" in ctl(data, "send", "--list", data + ".list", "t", *command[4:],
+                                     fails=True), "the id of another message")
+        ctl(data, "cancel", "--all", "job")
+        ctl(data, "erase", "--filter", "+", "--yes", "--no-wait")
+        check("cancelled" in ctl(data, *command, fails=True), "also after an erasure")
         for client in (*online, other):
             is_quiet(client)
 

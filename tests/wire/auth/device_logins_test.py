@@ -111,6 +111,33 @@ def test_an_intermediate_is_trusted_and_a_long_list_is_left_out():
 
 
 @OWN
+def test_a_revoked_authority_above_a_listed_one_keeps_its_devices_out():
+    with folder() as place:
+        root = Authority(place)
+        issuer = Authority(place, "issuer", middle := Authority(place, "middle", root))
+        listed, lists = pathlib.Path(place, "listed.pem"), pathlib.Path(place, "lists.pem")
+        for authorities in ([root, middle, issuer], [middle, issuer]):
+            listed.write_text("".join(pem_of([one.file]) for one in authorities), encoding="ascii")
+            lists.write_text(pem_of([issuer.revoke()]), encoding="ascii")
+            for is_admitted in (True, False):
+                with node_with(place, tls_listener(root, "common_name")
+                               + f'client_ca_file = "{listed}"\nrevoked_file = "{lists}"') as node:
+                    equal(bool(show(node, issuer.sign("meter"))), is_admitted)
+                lists.write_text(pem_of([lists]) + pem_of([root.revoke(middle.file)]),
+                                 encoding="ascii")
+
+
+@OWN
+def test_an_access_token_is_followed_by_another():
+    with folder() as place, node_with(place, "access_tokens = true") as node:
+        old = add(node.data, "pump", "--access-token")
+        new = ask(node.data, "user", "change", "pump", "--keep-old", "1h")["secrets"][0]["secret"]
+        import_users(node.data, [{"name": "pump", "access_token": new, "roles": "all"}])
+        equal([reason(node, one) for one in (old, new, old)], [0, 0, NOT_AUTHORIZED])
+        import_users(node.data, [{"name": "other", "access_token": "?" + old}], fails=True)
+
+
+@OWN
 def test_names_of_aws_and_tokens_of_thingsboard():
     given = "A1_TEST_TOKEN_OF_20c"
     with folder() as place:
