@@ -185,8 +185,11 @@ class Assignment {
 
   void keep_one_taker() {
     if (with_room_.empty()) return;
-    const auto served =
-        std::ranges::find_if(takers_, [](const Taker& one) { return one.consumer->last != 0; });
+    const auto served = std::ranges::find_if(takers_, [](const Taker& one) {
+      // One that has left without claims is erased at the end of this command.
+      const Consumer& consumer = *one.consumer;
+      return consumer.stage == Stage::active ? consumer.last != 0 : !consumer.claims.empty();
+    });
     const Taker* const kept = served != takers_.end() ? &*served : with_room_.front();
     for (Taker* taker : with_room_) {
       if (taker != kept) taker->room = 0;
