@@ -390,6 +390,14 @@ void AdminActor::handle(std::uint64_t requester, admin::EraseData& command) {
 }
 
 template <>
+void AdminActor::handle(std::uint64_t requester, admin::PurgeTenant& command) {
+  if (!command.dry_run && node_.level >= queue::kErasureLevel)
+    gather(add([](const admin::Answer&) {}), admin::ForgetClients{command.tenant});
+  send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+       OperatorCommand{requester, command});
+}
+
+template <>
 void AdminActor::handle(std::uint64_t requester, admin::ListReceipts& question) {
   if (node_.level >= inbox::kManyLevel) return gather(requester, question);
   answer(requester, admin::Refused{inbox::kManyNeedsLevel});

@@ -47,7 +47,7 @@ Parameters ShowChart::parameters() {
       {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
       {"field", &field, "--field",
        "the number, by its JSON keys joined with _; a bare one is `value`"},
-      {"by", &by, "--by", "a field whose value tells the senders of one topic apart"},
+      {"by", &by, "--by", "comma-separated fields that tell the senders of one topic apart"},
       {"since", &since, "--since", "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
       {"until", &until, "--until", "likewise; the messages before it"},
       {"stream", &stream, "--stream", "read this stream, even if it has only a part of the filter"},

@@ -138,8 +138,7 @@ struct PurgeTenant : BulkDeletion {
       .name = "tenant-purge",
       .help = "delete a tenant's sessions and messages; the tenant stays",
       .details = kDetails,
-      .role = config::Role::operate,
-      .handler = {Handler::store}};
+      .role = config::Role::operate};
 
   Parameters parameters() {
     return {{"name", &tenant, "name", "its name", kRequired}, dry_run_parameter()};

@@ -49,15 +49,10 @@ const MetricNames* Births::take(const SparkplugTopic& topic, const Row& message,
   if (found == births_.end()) return nullptr;
   const Birth& birth = found->second;
   by_use_.splice(by_use_.end(), by_use_, birth.use);
-  const auto is_before = [&message](const Moment& other) {
-    return message.time_us() < other.received_us &&  // saves reading the payload
-           Moment{message.time_us(), MetricReader(message.payload).time_ms()}.is_before(other);
-  };
-  if (is_before(birth.first)) return nullptr;
+  if (message.time_us() < birth.first.received_us) return nullptr;
   // The birth of an edge node ends those of its devices.
   const auto node = births_.find(topic.node_key());
-  const bool has_ended = node != births_.end() && birth.last.is_before(node->second.last) &&
-                         !is_before(node->second.last);
+  const bool has_ended = node != births_.end() && birth.last.is_before(node->second.last);
   return has_ended ? nullptr : &birth.names;
 }
 
@@ -82,7 +77,12 @@ void Births::drop_stale_certificate(const std::string& key, const Birth& birth) 
 
 void Births::replace(const std::string& key, Birth birth, Changes& changes) {
   if (const auto old = births_.find(key); old != births_.end()) {
-    if (birth.last.is_before(old->second.last)) return;
+    if (birth.last.is_before(old->second.last)) {
+      // It is a dead letter that returns, or the node's clock was set back. Unless the sender's
+      // clock confirms the first, nobody knows which names hold until the next birth.
+      if (birth.last.sent_ms != 0 && birth.last.sent_ms <= old->second.last.sent_ms) return;
+      if (birth.names != old->second.names) birth.names = {};
+    }
     if (birth.names == old->second.names && old->second.first.is_before(birth.first))
       birth.first = old->second.first;
     forget(old);

@@ -42,14 +42,12 @@ class Births {
   std::size_t bytes() const { return bytes_ + certificate_bytes_; }
 
  private:
-  /// The time of a message by two clocks. Either may jump, so both must agree on "earlier".
+  /// The time of a message by two clocks. That of receipt gives the order.
   struct Moment {
     std::uint64_t received_us = 0;
     std::uint64_t sent_ms = 0;  // 0: unknown
 
-    bool is_before(const Moment& other) const {
-      return received_us < other.received_us && sent_ms <= other.sent_ms;
-    }
+    bool is_before(const Moment& other) const { return received_us < other.received_us; }
     void fields(auto& f) { f(received_us, sent_ms); }
   };
   struct Birth {

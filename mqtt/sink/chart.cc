@@ -18,6 +18,14 @@ constexpr std::uint64_t kStepLengthsMs[] = {
 
 std::string_view field_name(std::string_view path) { return path.empty() ? "value" : path; }
 
+bool is_listed(std::string_view name, std::string_view list) {
+  for (std::size_t comma = 0; list != name; list.remove_prefix(comma + 1)) {
+    if ((comma = list.find(',')) == list.npos) return false;
+    if (list.substr(0, comma) == name) break;
+  }
+  return true;
+}
+
 /// True if a part of the path is an index.
 bool lies_in_array(std::string_view path) {
   for (std::size_t at = 0; at < path.size();) {
@@ -84,11 +92,13 @@ std::vector<std::string> Chart::Names::all() const {
 void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view payload) {
   ++summary_.messages;
   bytes_ += topic.size() + payload.size();
+  if (payload.size() > kPayloadBytes) return;
   if (summary_.field.empty()) summary_.field = likeliest_reading(payload);
   name_.first = topic;
   name_.second.clear();
   std::optional<double> found;
   visit_payload(payload, [this, &found](std::string_view path, const Value& value) {
+    bytes_ += sizeof value + path.size();
     const std::optional<double> number = reading_of(value);
     Names& names = number ? summary_.numbers : summary_.texts;
     if (path.size() > kNameBytes) {
@@ -98,7 +108,11 @@ void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view 
     const std::string_view name = field_name(path);
     if (number || !path.empty()) names.add(name);
     if (!found && name == summary_.field) found = number;
-    if (name == options_.by) name_.second = whole_characters(value.bytes, kNameBytes);
+    if (std::string& label = name_.second;
+        label.size() < kNameBytes && is_listed(name, options_.by)) {
+      if (!label.empty()) label += ' ';
+      label += whole_characters(value.bytes, kNameBytes - label.size());
+    }
   });
   if (found) plot(time_ms, *found);
 }

@@ -23,12 +23,14 @@ class Chart {
   static constexpr std::size_t kNamesMax = 200;
   /// Values with longer names are left out, and longer labels are cut.
   static constexpr std::size_t kNameBytes = 200;
-  /// After this many bytes of messages, is_spent() holds.
+  /// A larger payload counts as one without numbers, because clients wait while it is read.
+  static constexpr std::size_t kPayloadBytes = 256 << 10;
+  /// After this many bytes of messages and of the names of their values, is_spent() holds.
   static constexpr std::size_t kBudgetBytes = 32 << 20;
 
   struct Options {
     std::string field{};    ///< empty: the likeliest reading of the first message that has numbers
-    std::string by{};       ///< a field whose value tells the senders of one topic apart
+    std::string by{};       ///< comma-separated fields that tell the senders of a topic apart
     std::size_t steps = 2;  ///< the most steps from the first number to the last; at least 2
   };
   struct Step {

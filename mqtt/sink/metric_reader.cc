@@ -164,6 +164,8 @@ Status MetricReader::read_metric(const ProtoFields& metric, Parent parent) {
     return {};
   }
   const DataType& type = data_type(entry->type);
+  if (metric.number(MetricTag::is_null) == 0 && !fits_type(metric, type))
+    return Error{"the value of " + config::quoted(entry->name) + " does not fit its type"};
   const Result<std::string> json = metric_value_json(metric, type);
   if (!json) return json.error();
   return (*visit_)(

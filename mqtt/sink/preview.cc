@@ -49,7 +49,8 @@ Status set_keys(config::SinkOptions& options, const std::vector<std::string>& te
       return Error{name + ": must be " + config::allowed(*key)};
   }
   options = alone.sinks.front();
-  if (options.type == config::SinkType::mqtt && options.select.empty())
+  if (options.type == config::SinkType::mqtt && options.select.empty() &&
+      options.sparkplug != config::SinkSparkplug::metrics)
     return Error{"a rule needs `select`"};
   return {};
 }
@@ -67,7 +68,7 @@ Result<std::string> preview(const config::SinkOptions& options, std::string_view
   if (const Status shaped = shaper->shape(message); !shaped) {
     if (shaper->lacked_birth())
       return Error{config::escaped(shaped.error().message) +
-                   "; `sink test` knows no births, so try one"};
+                   "; a trial takes each message alone, but the running sink remembers births"};
     return Error{"it would become a dead letter: " +
                  config::escaped(whole_characters(shaped.error().message, kPreviewBytes))};
   }

@@ -65,6 +65,8 @@ async function show() {
   }
   if (stays(wanted, parameters)) return;
   leave();
+  const dialog = document.getElementById("dialog");
+  if (!dialog.querySelector(".secret")) dialog.close();  // its question was about the last view
   const until = new AbortController();
   leave = () => until.abort();
   if (known !== token.get()) {

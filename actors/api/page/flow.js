@@ -74,9 +74,10 @@ function editor(kind, fields, row, signal, then) {
     if (row && !fields.some((one) => one.isChanged)) return update(outcome, notice("Nothing has changed."));
     // The node asks by itself only for sinks and bridges.
     const mayErase = row?.bytes > 0 && ["max_bytes", "max_age_s"].some((name) => named(name).isChanged);
-    if (mayErase && !await confirm("Change the limits?", "Messages beyond a lower limit may be erased.", word)) return;
+    if (mayErase && !await confirm(`Change the limits of ${row.name}?`, "Messages beyond a lower limit may be erased.", word)) return;
     const [operation, parameters] = requestOf(kind, fields, row);
     button.disabled = true;
+    update(outcome, el("p.hint", "Waiting for the nodes …"));
     try {
       const {name, tenant} = valuesOf(fields);
       if (!row && kind === "queue" && await find(kind, {name, tenant}, sharedAsks(signal))) throw new Error(`The queue ${name} exists already.`);
@@ -108,7 +109,7 @@ function commands(kind, {name, tenant, state, filter, blocked_id: blocked}, then
       button("Delete", "The stream is deleted with all its messages.", "stream-delete", {tenant}, gone)];
   }
   const section = sectionOf(kind);
-  return [kind === "sink" && button("Test the target", "This node tries to reach the target.", "sink"),
+  return [kind === "sink" && button("Test the target", "This node tries to reach the target, with the saved settings.", "sink"),
     Boolean(blocked) && button("Skip the message", "The message that blocks it becomes a dead letter.", "sink", {action: "skip"}),
     state === "paused" ? button("Resume", "It goes on with the messages that have waited.", `${section}-resume`) :
       button("Pause", "Its messages wait until you resume it.", `${section}-pause`),

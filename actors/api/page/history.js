@@ -38,8 +38,8 @@ function remarks(past, lines) {
     past.more && (past.all ? `Those before ${time(past.fromMs)} are not read yet.` : "Earlier ones are not read yet."),
     lines.some(([, points]) => points.some((one) => one.count > 1)) && `The line is the mean of each ${step}, and the band goes from its minimum to its maximum.`,
     lines.some(([name]) => !name) && `Of at least ${count(Math.max(series, lines.length))} series, all but the first ${lines.length - 1} are drawn as one.`,
-    without > 0 && (past.field ? `Left out: ${plural(without, "message")} without the number ${past.field}.` :
-      "None has a number, bare or in JSON. A rule can decode other payloads, and publish their numbers."),
+    without > 0 && (past.field ? `Left out: ${plural(without, "message")} without the number ${past.field}, or above 256 KiB.` :
+      "None has a number, bare or in JSON of up to 256 KiB. A rule can decode other payloads, and publish their numbers."),
     texts.length > 0 && `Text is not drawn: ${texts.slice(0, 6).join(", ")}${texts.length > 6 ? ` and ${texts.length - 6} more` : ""}.`,
     past.most("more_fields") > 0 && "The messages have more fields than are offered here.",
   ].filter(Boolean).join(" ");

@@ -72,6 +72,15 @@ BOOST_AUTO_TEST_CASE(writers_of_opc_ua_are_told_apart) {
   BOOST_TEST(all.texts.all().at(0) == "Messages_0_DataSetWriterId");
 }
 
+BOOST_AUTO_TEST_CASE(several_fields_name_a_sender_and_huge_payloads_are_only_counted) {
+  Chart chart({.field = "c", .by = "model,id"});
+  for (const char* one : {R"({"model":"a","id":1,"c":5})", R"({"model":"b","id":1,"c":6})"})
+    chart.add(1, "t", one);
+  chart.add(1, "t", R"({"c":7})" + std::string(Chart::kPayloadBytes, ' '));
+  BOOST_TEST(chart.summary().series.contains({"t", "b 1"}));
+  BOOST_TEST((chart.summary().messages == 3 && chart.summary().total.count == 2));
+}
+
 BOOST_AUTO_TEST_CASE(a_long_array_displaces_no_other_field) {
   std::string state = R"({"headerId":1,"nodes":[0)";
   for (int i = 0; i < 2000; ++i) state += ",1";

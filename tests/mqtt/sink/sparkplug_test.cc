@@ -126,9 +126,17 @@ BOOST_FIXTURE_TEST_CASE(dead_letters_that_return_and_clocks_that_jump_get_no_wro
   BOOST_TEST(at(10, 10, "NBIRTH/n", named("old")) == "old=-4 ");
   BOOST_TEST(at(15, 15, "NDATA/n", by_alias()) == "no birth");
   BOOST_TEST(at(25, 25, "NDATA/n", by_alias()) == "new=-5 ");
-  BOOST_TEST(at(5, 35, "NDATA/n", by_alias()) == "new=-5 ");
-  at(6, 36, "NBIRTH/n", named("newer"));
+  BOOST_TEST(at(5, 35, "NDATA/n", by_alias()) == "no birth");
+  at(6, 36, "NBIRTH/n", named("older or newer"));
+  BOOST_TEST(at(40, 1, "NDATA/n", by_alias()) == "no birth");
+  at(7, 37, "NBIRTH/n", named("newer"));
   BOOST_TEST(at(40, 1, "NDATA/n", by_alias()) == "newer=-5 ");
+  at(50, 50, "DBIRTH/n/d", named("ended"));
+  for (const std::uint64_t time_s : {51U, 53U}) at(time_s, time_s, "NBIRTH/n", named("newer"));
+  BOOST_TEST(at(52, 52, "DDATA/n/d", by_alias()) == "no birth");
+  const std::string no_float =
+      field(Tag::name, "f") + field(Tag::type, 9) + field(Tag::int_value, 1);
+  BOOST_TEST(rows("NDATA/n", field(2, no_float)).ends_with("does not fit its type"));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_certificate_replaces_a_lost_birth_from_its_time_on, Plant) {

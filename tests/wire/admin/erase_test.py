@@ -196,6 +196,9 @@ def test_it_reaches_what_is_only_in_memory():
         equal((take(reader, 2), device.next().reason), ([b"n", b"n"], 0x98))
         is_quiet(reader)
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
+        put(neighbour, "other", "last")
+        ctl(data, "tenant", "purge", "default", "--yes")
+        until(lambda: not ask(data, "latest")["messages"], "a purge forgets the last values, too")
 
 
 @OWN
