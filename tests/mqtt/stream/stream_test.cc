@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
+#include "mqtt/publication_codec.h"
 #include "mqtt/stream/scan.h"
 #include "mqtt/stream/start.h"
 #include "tests/mqtt/stream/replica.h"
@@ -67,7 +68,7 @@ BOOST_FIXTURE_TEST_CASE(a_second_erasure_does_not_bring_back_what_the_first_has_
   append({"s/a", "s/b", "s/c"});
   const auto without = [this](std::string_view name) {
     Block block;
-    BOOST_REQUIRE(kFormat.read(records.at(record_key(kPrefix, Tag::block, 0)), block).ok());
+    BOOST_REQUIRE(kFormat.read(records.at(record_key(kPrefix, Tag::block, 0U)), block).ok());
     std::string messages(block.messages);
     mqtt::PublicationView one;
     for (Reader in(messages); mqtt::read_publication(in, one);) {
