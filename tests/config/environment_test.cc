@@ -97,14 +97,14 @@ BOOST_AUTO_TEST_CASE(tokens_of_the_api_have_a_name_a_role_and_a_hash) {
   const std::string place = "node.toml:2: [admin] tokens: ";
   BOOST_TEST(tokens(" read " + hash) == place + "must begin with a name without spaces");
   BOOST_TEST(tokens("ops admin " + hash) ==
-             place + "the role of \"ops\" must be read, watch, operate or publish");
+             place + "the role of \"ops\" must be read, watch, operate, publish or send");
   BOOST_TEST(tokens("till publish " + hash + " tenant=shop topics=a/#, b c/+") == "loaded");
   for (const char* wrong : {" tenant=", " tenant=a/b", " tenants=a", " tenant=a tenant=b",
                             " topics=", " topics=a,", " topics=#/a", " topics=a tenant=shop"}) {
     BOOST_TEST(tokens("till publish " + hash + wrong).starts_with(place + "\"till\": "), wrong);
   }
   BOOST_TEST(tokens("ops operate " + hash + " topics=a") ==
-             place + "\"ops\": only the role publish can have topics");
+             place + "\"ops\": only the roles publish and send can have topics");
   for (const std::string& wrong : {std::string("secret"), hash + "a", std::string(64, 'A')}) {
     BOOST_TEST(tokens("ops read " + wrong) ==
                place + "\"ops\" needs the hash that `skald token` prints");

@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_CASE(listeners) {
       {"protocol = 'ws'\ncertificate_file = 'c'",
        "certificate_file = \"c\": has no effect without protocol = \"tls\" or \"wss\""},
       {tls + "client_certificate = 'optional'",
-       "client_certificate = \"optional\": needs a client_ca_file"},
+       "client_certificate = \"optional\": needs a client_ca_file, or user_from = \"fingerprint\""},
       {tls + "client_ca_file = 'a'",
        "client_ca_file = \"a\": has no effect without client_certificate"},
       {tls + "revoked_file = 'r'",

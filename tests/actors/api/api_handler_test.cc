@@ -59,13 +59,13 @@ int status_of(const ApiHandler::Reply& reply) {
 
 BOOST_AUTO_TEST_SUITE(handler)
 
-/// The HTTP API leaves out ten questions that are meant only for other nodes, or for programs on
+/// The HTTP API leaves out 11 questions that are meant only for other nodes, or for programs on
 /// the node's machine. In particular, `fail` must not be reachable from the network.
-BOOST_AUTO_TEST_CASE(all_questions_but_ten_are_operations) {
-  BOOST_TEST(operations().size() == admin::descriptors().size() - 10);
+BOOST_AUTO_TEST_CASE(all_questions_but_eleven_are_operations) {
+  BOOST_TEST(operations().size() == admin::descriptors().size() - 11);
   for (const std::string name :
        {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients",
-        "skip_blocking_message", "count_barred", "count_behind"}) {
+        "skip_blocking_message", "count_barred", "count_behind", "forget_clients"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(
@@ -179,8 +179,8 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
     ++payloads;
   }
   // Eight payload fields are redacted (queue, two of peek, retained, latest, three of receipts),
-  // two need the role `watch` (messages, history), and four are parameters.
-  BOOST_TEST(payloads == 14U);
+  // two need the role `watch` (messages, history), and five are parameters.
+  BOOST_TEST(payloads == 15U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

@@ -26,16 +26,23 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
     Question question = one.question;
     std::set<std::string_view> names;
     std::set<std::uintptr_t> words;
+    const auto cover = [&words](auto* value) {
+      for (std::size_t i = 0; i < sizeof *value; ++i)
+        words.insert((reinterpret_cast<std::uintptr_t>(value) + i) / 8);
+    };
     for (const Parameter& parameter : one.parameters(question)) {
       BOOST_TEST(names.insert(parameter.name).second, one.name << " " << parameter.name);
       BOOST_TEST((one.help.empty() || *parameter.help != 0), one.name << " " << parameter.name);
-      const auto cover = [&words](auto* value) {
-        for (std::size_t i = 0; i < sizeof *value; ++i)
-          words.insert((reinterpret_cast<std::uintptr_t>(value) + i) / 8);
-      };
       std::visit(cover, parameter.value);
     }
-    with_operation(question, [&]<class Q>(Q&) {
+    with_operation(question, [&]<class Q>([[maybe_unused]] Q& own) {
+      // The node sets these itself, and they never leave it.
+      if constexpr (std::derived_from<Q, OneReceipt>) cover(&own.topics);
+      if constexpr (std::derived_from<Q, CommandToMany>) {
+        cover(&own.topics);
+        cover(&own.has_more);
+      }
+      if constexpr (std::same_as<Q, CancelForAll>) cover(&own.clients);
       // Its parameters are the keys of a table, which live in maps outside the struct.
       if (std::derived_from<Q, EditDefinition>) return;
       BOOST_TEST(words.size() == (std::is_empty_v<Q> ? 0 : (sizeof(Q) + 7) / 8), one.name);

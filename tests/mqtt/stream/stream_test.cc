@@ -67,16 +67,18 @@ BOOST_FIXTURE_TEST_CASE(a_second_erasure_does_not_bring_back_what_the_first_has_
   declare();
   append({"s/a", "s/b", "s/c"});
   const auto without = [this](std::string_view name) {
+    const std::uint64_t number = partition().log().open().first_block;
     Block block;
-    BOOST_REQUIRE(kFormat.read(records.at(record_key(kPrefix, Tag::block, 0U)), block).ok());
+    BOOST_REQUIRE(kFormat.read(records.at(record_key(kPrefix, Tag::block, number)), block).ok());
     std::string messages(block.messages);
     mqtt::PublicationView one;
     for (Reader in(messages); mqtt::read_publication(in, one);) {
       if (one.topic == name) queue::make_placeholder(messages, one);
     }
     block.messages = messages;
-    return queue::Blank{
-        partition().declaration().birth, partition().header().blanks, {{0, block_value(block)}}};
+    return queue::Blank{partition().declaration().birth,
+                        partition().header().blanks,
+                        {{number, block_value(block)}}};
   };
   const auto apply = [this](const queue::Blank& blank) {
     command([&](Step& step) { machine.blank(step, kPrefix, blank); });

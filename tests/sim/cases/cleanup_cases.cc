@@ -174,7 +174,7 @@ Violation an_erasure_goes_on_across_a_split_and_a_crash() {
     world.join("gone").disconnect();
     world.join("stays").disconnect();
     world.retain();
-    if (Violation found = Attic::holds(world.node, "2 1 1 1 1", "I1"); !found.none()) return found;
+    if (Violation found = Attic::holds(world.node, "2 1 1 1 2", "I1"); !found.none()) return found;
     world.begin({.selection = {.tenant = "default"}, .erasure = {{.clients = {"gone", "writer"}}}});
     world.pass(delay);
     for (const auto& one : world.cluster.nodes)
@@ -185,7 +185,7 @@ Violation an_erasure_goes_on_across_a_split_and_a_crash() {
     world.pass(30 * kSecond);
     const auto& notes = world.node.records();
     for (const auto& one : world.cluster.nodes) {
-      if (Violation found = Attic::holds(*one, "1 1 0 0 1", "P9"); !found.none()) return found;
+      if (Violation found = Attic::holds(*one, "1 1 0 0 2", "P9"); !found.none()) return found;
       if (records::noted(notes, records::rewritten_key(one->id())) == 0)
         return {"P9", "a node has not rewritten its files"};
     }
