@@ -40,6 +40,8 @@ REFUSED = (
     *((f"ctl --data data sink test a {other}", "needs a topic")
       for other in ("--payload 1", "--hex", "--select x", "--with a=b")),
     ("ctl --data data sink skip a --topic b", "takes no topic"),
+    ("ctl --data data send --list a --prefix b t p", "excludes"),
+    ("ctl --data data cancel a b --all c", "excludes"),
     ("ctl --data data tune a b 1 --reset", "excludes"),
     ("ctl --data data user add bob --generate --ask-password", "excludes"),
     ("ctl --data data user import a --generate --algorithm plain", "excludes"),
@@ -62,14 +64,14 @@ ALWAYS = {
     "node": "--config --port --data",
     "cert": "--dir --device",
     "init": "--dir --env",
-    "token": "--role --tenant --topics",
+    "token": "--role --tenant --topics --expires",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
            "--url --token --ca-file --filter --prune --unset --client --field --steps "
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "
-           "--key-levels --id --expiry-s --wait "
+           "--key-levels --id --expiry-s --wait --expires --certificate --access-token --keep-old "
            "--utf8 --encoding --message-expiry-s --content-type --response-topic "
            "--correlation-data --user-property --last --contains --kind --for "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
