@@ -25,6 +25,8 @@ CONFINED = {
     "denials": {}, "usage": {}, "may": {"name": "bob", "action": "publish", "topic": "a"},
     "send": {"client": "away", "topic": "news/a", "id": "a"}, "receipt": {"client": "away"},
     "cancel": {"client": "away", "id": "a"},
+    "send-many": {"prefix": "a", "topic": "news/a", "id": "b"}, "receipts": {"id": "b"},
+    "cancel-all": {"id": "b"},
     "publish": {"topic": "news/a", "payload": "x", "retain": True},
     "publish-batch": {"messages": [{"topic": "news/b", "retain": True, "payload": "x"}]},
     "subscribe": {"id": "away", "filter": "more"},
@@ -39,6 +41,7 @@ CONFINED = {
     "user-add": {"name": "new"}, "user-change": {"name": "bob", "client_id": "x"},
     "user-disable": {"name": "bob"}, "user-enable": {"name": "locked"},
     "user-import": {"lines": "imported", "generate": True}, "user-delete": {"name": "bob"},
+    "erase": {"clients": ["away"], "filters": ["#"]},
 }
 
 
