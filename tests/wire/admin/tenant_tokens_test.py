@@ -72,7 +72,8 @@ def populate(site, tenant, mark):
 def state_of(site, tenant):
     def rows(operation, field, **parameters):
         return [{key: value for key, value in row.items()
-                 if key not in ("silent_ms", "oldest_age_s", "node", "used", "counted", "since_ms")}
+                 if key not in ("silent_ms", "oldest_age_s", "node", "used", "counted", "since_ms",
+                                "used_ms")}
                 for row in site.ask(operation, **parameters)[field]]
     return [*(rows(name, name, tenant=tenant) for name in ("clients", "queues", "limits")),
             [(one["name"], one["messages"], one["max_age_s"])
