@@ -25,8 +25,10 @@ def test_the_output_is_that_of_the_socket():
         equal(reader.next().payload, b"%41&+=\xff")
         remote(site, "operate", "role", "set", "meter", "allow publish +/%u", "deny all #")
         remote(site, "operate", "declare", "jobs", "jobs/#")
-        for words in (["roles"], ["--json", "roles"], ["tokens"], ["listeners"]):
+        for words in (["roles"], ["--json", "roles"], ["listeners"]):
             equal(remote(site, "read", *words), site.ctl(*words))
+        # The last use of a token can be noted between the two.
+        until(lambda: remote(site, "read", "tokens") == site.ctl("tokens"), "the same tokens")
         equal(remote(site, "operate", "log", "x", fails=True), site.ctl("log", "x", fails=True))
         check("--data" in remote(site, "operate", "rebalance", fails=True), "not in the API")
         check("does not know" in remote(site, "wrong", "status", fails=True), "a wrong token")
