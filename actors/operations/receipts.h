@@ -145,7 +145,7 @@ struct ReceiptSum {
   void count(const std::string& state, std::uint64_t more_clients);
 };
 
-/// What the next three operations have in common.
+/// The parameters that the next three operations share.
 struct ManyReceipts {
   std::string tenant{};
   std::string id{};
