@@ -17,6 +17,8 @@ test('chaos', executable('chaos_test',
 
 test('chaos_driver', python, env: python_env, args: files('driver_test.py'))
 test('chaos_report', python, env: python_env, args: files('report_test.py'))
+test('soak_checker', python, env: python_env,
+  args: [files('../soak/checker_test.py'), skald_program])
 test('chaos_ports', python, env: python_env, args: files('ports_test.py'))
 test('chaos_relay', python, env: python_env, args: files('relay_test.py'))
 

@@ -1,193 +1,208 @@
-"""Months in minutes: a greedy tenant and a modest one share three small nodes, which are killed and
-whose clocks are set. Needs root. tests/soak/README.md explains the verdict."""
+"""Months in an hour: a thousand tenants use every feature of three small nodes, which are upgraded,
+killed and damaged meanwhile. Needs root. tests/soak/README.md explains the verdict."""
 import argparse
-import itertools
+import json
 import os
+import pathlib
 import random
-import re
 import signal
 import sys
-import tempfile
 import threading
 import time
-import traceback
 
-from tests.soak.machines import TENANTS, Machines
-from tests.soak.tenants import DAY, Greedy, Modest
+from tests.soak import plant, report
+from tests.soak.checker import Checker
+from tests.soak.clients import role
+from tests.soak.faults import Faults
+from tests.soak.machines import NODES, TENANTS, Machines
+from tests.soak.monitor import SAMPLE_S, Monitor
+from tests.soak.tenants import Greedy, Modest, SmallTenants
 from tests.wire.harness import MB, Skip
-from tools.testbed import Node, WireError, check
+from tools.testbed import ROOT, Node, WireError, check
 
-DISKS = (192 * MB, 256 * MB, 384 * MB)
+DISKS = (256 * MB, 320 * MB, 384 * MB)
 MEMORY = 384 * MB
 DISK_BUFFERS, MEMORY_BUFFERS = 16 * MB, 64 * MB
-LONGEST_WAIT = 30  # seconds without an ack for the modest tenant
-NODES = range(len(DISKS))
-REFUSALS_COUNTED = re.compile(r"^(skald_(?:refused_by_limits|retained_refused|messages_dropped)"
-                              r'_total\{tenant="modest"(?!,reason="expired").*) (\S+)$', re.M)
-REMEMBERED = re.compile(r"^skald_(?:story|traffic_sample)_bytes (\d+)$", re.M)
+LONGEST_WAIT = 30  # seconds for an ack
+LONGEST_PROBLEM = 660  # seconds after its last case (docs/reference/problems.md)
 REFUSAL = "(OUT_OF_TENANT_RESOURCE|OVERFLOWED)"
-REFUSALS_LOGGED = rf"{REFUSAL}( tenant=modest|: \d+ more were not)|the tenant modest has used up"
+REFUSALS_LOGGED = (rf"{REFUSAL}( tenant=(?!greedy)|: \d+ more were not)"
+                   r"|the tenant (?!greedy)\S+ has used up")
+PLOTTED = (plant.STREAM, plant.WORKERS, plant.RULE, plant.SINK, plant.BRIDGE, plant.VALVES)
 
 
 def mib(amounts):
     return ", ".join(f"{one / MB:.0f}" for one in amounts) + " MiB"
 
 
+def examples(lines):
+    return f"{len(lines)} {lines[:3] + lines[3:][-3:] or ''}"
+
+
 class Soak:
     def __init__(self, machines, minutes):
-        self.machines, self.minutes, self.began = machines, minutes, time.monotonic()
-        self.empty = self.sizes()
-        self.modest, self.greedy = Modest(machines), Greedy(machines, self.say)
-        self.errors, self.has_failed = [], False
-
-    def say(self, text):
-        minutes, seconds = divmod(int(time.monotonic() - self.began), 60)
-        print(f"{minutes:3}:{seconds:02} {text}", flush=True)
+        self.machines, self.minutes, self.empty = machines, minutes, machines.sizes()
+        self.checker, self.verdict = Checker(), []
+        self.modest, *_ = self.served = [kind(machines, self.checker)
+                                         for kind in (Modest, SmallTenants, plant.Plant)]
+        self.monitor = Monitor(machines)
+        self.greedy = Greedy(machines, self.monitor.say)
+        self.faults = Faults(machines, self.monitor)
 
     def judge(self, holds, text):
-        self.has_failed |= not holds
+        self.verdict.append((bool(holds), text))
         print("ok    " if holds else "FAILED", text, flush=True)
 
-    def remembered(self, index):
-        """The bytes of stories and samples. They have limits of their own, and outlast a purge."""
-        return sum(map(int, REMEMBERED.findall(self.machines.metrics(index))))
+    def start(self, *tenants):
+        return [self.monitor.spawn(one) for tenant in tenants for one in list(tenant.roles())]
 
-    def sizes(self):
-        return [[measure(index) for index in NODES]
-                for measure in (self.machines.disk, self.machines.heap)]
+    def join(self, threads):
+        check(self.monitor.wait(300, lambda: not any(one.is_alive() for one in threads)),
+              "a client hangs")
 
-    def spawn(self, role):
-        def run():
-            try:
-                role()
-            except Exception:  # wait() ends the soak with it
-                self.errors.append(traceback.format_exc())
-        thread = threading.Thread(target=run, daemon=True)
-        thread.start()
-        return thread
-
-    def wait(self, seconds, condition=lambda: False):
-        """Watches nodes and threads until the condition holds, and returns whether it does."""
-        end = time.monotonic() + seconds
-        while not (holds := condition()) and time.monotonic() < end:
-            time.sleep(0.25)
-            self.machines.watch()
-            check(not self.errors, "".join(self.errors))
-        return holds
-
-    def note_counters(self, index):
-        """Counters end with their process, so they are read before each kill, too."""
-        self.modest.refusals += [
-            f"node{index + 1}: {name} {value}"
-            for name, value in REFUSALS_COUNTED.findall(self.machines.metrics(index))
-            if float(value)]
-
-    def kill(self):
-        index = random.choice(NODES[:-1])  # the last node runs throughout, so that a leak adds up
-        self.say(f"node{index + 1} is killed; disks %s, memory %s" % tuple(map(mib, self.sizes())))
-        self.note_counters(index)
-        self.machines.cluster.kill(index)
-        self.wait(random.choice([1, 5, min(30, 5 * self.minutes)]))
-        self.machines.start(index)
-        check(self.wait(300, lambda: self.machines.cluster.readyz(index)[0] == 200),
-              f"node{index + 1} is not ready again: {self.machines.cluster.readyz(index)[1]}")
-
-    def set_clock(self):
-        index, days = random.choice(NODES), random.choice([-30, -2, 0, 2, 30])
-        self.say(f"the clock of node{index + 1} is set to {days:+} days")
-        self.machines.clocks[index].step(days * DAY)
-
-    def load(self):
-        threads = [self.spawn(role) for role in self.modest.roles() + self.greedy.roles()]
-        end, cpu = time.monotonic() + 60 * self.minutes, self.cpu_seconds()
-        for fault in itertools.cycle((self.set_clock, self.kill)):
-            pause = random.uniform(0.5, 1) * min(40, 20 * self.minutes)
-            if self.wait(pause, lambda: time.monotonic() > end):
-                break
-            fault()
-        self.modest.end_wait()
-        self.modest.stopping.set()
+    def trouble(self):
+        """Each kind of fault comes once before any repeats."""
+        end, threads = time.monotonic() + 60 * self.minutes, self.start(self.greedy)
+        self.faults.cause(self.faults.upgrade)
+        due = []
+        while not self.monitor.wait(random.uniform(5, 20), lambda: time.monotonic() > end):
+            due = due or random.sample(self.faults.kinds, len(self.faults.kinds))
+            self.faults.cause(due.pop())
         self.greedy.stopping.set()
-        cores = (self.cpu_seconds() - cpu) / (time.monotonic() - self.began)
-        self.say(f"the load ends; nodes and clients have used {cores:.2f} cores")
-        threads[0].join()  # the modest publisher
-        self.wait(60, lambda: not self.modest.missing())
-        self.modest.drained.set()
-        check(self.wait(300, lambda: not any(one.is_alive() for one in threads)), "a client hangs")
+        self.join(threads)
+        self.machines.ctl("tenant", "purge", "greedy", "--yes")
+        for clock in self.machines.clocks:
+            clock.step(0)
+        self.monitor.say("the faults end")
 
-    def cpu_seconds(self):
-        return sum(os.times()[:4]) + sum(node.cpu_seconds() for node in self.machines.nodes)
+    def judge_problems(self):
+        counts = {kind: len(spans) for kind, spans in sorted(self.monitor.faults.items())}
+        self.judge(all(one.__name__ in counts for one in self.faults.kinds),
+                   f"each kind of fault has come: {counts}")
+        unnamed = [problem for problem, seconds in self.faults.named if seconds is None]
+        slowest = max((seconds or 0 for _, seconds in self.faults.named), default=0)
+        self.judge(not unnamed, f"{len(self.faults.named)} lasting faults were listed as problems "
+                   f"within {slowest:.0f} s, except {examples(unnamed)}")
+        is_clear = self.monitor.wait(LONGEST_PROBLEM, lambda: not self.monitor.listed and all(
+            self.monitor.problems_of(index) == {} for index in NODES))
+        self.judge(is_clear, f"no problem is left {'' if is_clear else self.monitor.listed}")
 
-    def judge_tenants(self):
-        modest, counts = self.modest, self.greedy.counts
-        for index in NODES:
-            self.note_counters(index)
-        for index, node in self.machines.runs:
-            modest.refusals += [f"node{index + 1}: {line}" for line in node.logged(REFUSALS_LOGGED)]
-        lost, least = modest.losses + modest.missing(), max(1, int(self.minutes / 6))
+    def judge_waits(self):
+        now = time.monotonic()
+        waits = {kind: max(delay for _, delay in acks) for kind, acks in self.checker.acks.items()}
+        for topic in self.checker.topics.values():
+            if pending := topic.pending:
+                waits[topic.kind] = max(waits.get(topic.kind, 0), now - pending[1])
+        # A publisher that cannot connect has no pending message.
+        for kind, acks in self.checker.acks.items():
+            times = [at for at, _ in acks] + [now]
+            waits[kind] = max(waits[kind], *(end - begin for begin, end in zip(times, times[1:])))
+        self.judge(max(waits.values()) < LONGEST_WAIT and self.modest.counts["new devices"]
+                   and set(waits) == {topic.kind for topic in self.checker.topics.values()},
+                   "the longest waits for an ack: "
+                   + ", ".join(f"{kind} {wait:.1f} s" for kind, wait in sorted(waits.items())))
+
+    def judge_messages(self, threads):
+        for tenant in self.served:
+            tenant.stopping.set()
+        self.monitor.wait(LONGEST_WAIT)  # for the last acks
+        self.monitor.wait(180, lambda: not self.checker.missing())
+        for tenant in self.served:
+            tenant.drained.set()
+        self.join(threads)
+        counts = {name: len(all_) for name, all_ in sorted(self.checker.deliveries.items())}
+        missing, violations = self.checker.missing(), self.checker.violations
+        self.judge(not missing, f"{sum(map(len, self.checker.acks.values()))} messages were "
+                   f"acknowledged; delivered: {counts}; lost: {examples(missing)}")
+        self.judge(not violations, f"other violations: {examples(violations)}")
+        scrub = self.machines.try_ctl("scrub")
+        self.judge(scrub.returncode == 0, "; ".join(scrub.stdout.splitlines()[-4:]) + scrub.stderr)
+
+    def judge_room(self):
+        machines, counts, least = self.machines, self.greedy.counts, max(1, int(self.minutes / 6))
         self.judge(all(counts[budget] >= least for budget in Greedy.BUDGETS),
                    f"greedy reaches both shares at least {least} times: {dict(counts)}")
-        self.judge(any(node.logged(f"{REFUSAL} tenant=greedy")
-                       for _, node in self.machines.runs), "the logs show the refusals of greedy")
-        self.judge(not lost, f"modest loses nothing: {len(lost)} of {modest.acknowledged} messages "
-                   f"{lost[:5] or ''}")
-        self.judge(not modest.refusals, f"modest is never refused for room: {len(modest.refusals)} "
-                   f"signs of it {modest.refusals[:3] + modest.refusals[3:][-3:] or ''}")
-        self.judge(modest.longest_wait < LONGEST_WAIT and modest.counts["new devices"],
-                   f"modest is served: {modest.longest_wait:.1f} s at most without an ack, "
-                   f"{dict(modest.counts)}")
+        self.judge(machines.logged(f"{REFUSAL} tenant=greedy"), "the logs show its refusals")
+        for index in NODES:
+            machines.note_refusals(index)
+        signs = [line for one in (*self.served, machines) for line in one.refusals]
+        signs += machines.logged(REFUSALS_LOGGED)
+        self.judge(not signs, f"signs that others were refused for room: {examples(signs)}")
+        for one in json.loads(machines.ctl("--json", "streams"))["streams"]:
+            self.judge(one["bytes"] <= one["max_bytes"] and one["messages"] < one["appended"],
+                       "the stream {name} keeps {messages} of {appended} messages, in {bytes} of "
+                       "{max_bytes} bytes".format(**one))
 
     def clean_up(self):
+        machines = self.machines
+        file = pathlib.Path(machines.folder, "nothing.toml")
+        file.write_text("".join(f"{kind} = []\n" for kind in ("stream", "queue", "sink", "bridge")))
+        machines.ctl("apply", str(file), "--prune", "--yes")
         for tenant in TENANTS:
-            self.machines.ctl("tenant", "purge", tenant, "--yes")
+            machines.ctl("tenant", "purge", tenant, "--yes")
 
         def fits(kind, buffers):
             return all(now <= empty + buffers
-                       for now, empty in zip(self.sizes()[kind], self.empty[kind]))
+                       for now, empty in zip(machines.sizes()[kind], self.empty[kind]))
 
         def held():
             return {(tenant, budget): one["held"] for tenant in TENANTS
-                    for budget, one in self.machines.shares(tenant).items()}
-        self.wait(180, lambda: fits(0, DISK_BUFFERS) and fits(1, MEMORY_BUFFERS) and not held())
-        self.judge(not held(), f"after the cleanup, no tenant holds anything {held() or ''}")
-        print(f"       stories and samples in the heap: {mib(list(map(self.remembered, NODES)))}")
+                    for budget, one in machines.shares(tenant).items()}
+        self.monitor.wait(180, lambda: fits(0, DISK_BUFFERS) and fits(1, MEMORY_BUFFERS)
+                          and not held())
+        self.judge(not held(), f"the purged tenants hold nothing {held() or ''}")
         for kind, name, buffers in ((0, "disk", DISK_BUFFERS), (1, "memory", MEMORY_BUFFERS)):
-            self.judge(fits(kind, buffers), f"{name} after the cleanup: {mib(self.sizes()[kind])}; "
+            self.judge(fits(kind, buffers), f"{name} after that: {mib(machines.sizes()[kind])}; "
                        f"empty {mib(self.empty[kind])}, buffers {mib([buffers])}")
+        self.judge(max(machines.peaks) <= MEMORY, "no node runs out of memory: at most "
+                   f"{mib(machines.peaks)} of {mib([MEMORY])}")
 
-    def run(self):
+    def run(self, folder):
+        over = threading.Event()
+        self.monitor.spawn(role(over, SAMPLE_S, self.monitor.sample))
         try:
-            self.load()
-            self.judge_tenants()
+            threads = self.start(*self.served)
+            self.trouble()
+            self.judge_problems()
+            self.judge_waits()
+            self.judge_messages(threads)
+            self.judge_room()
             self.clean_up()
-            self.judge(max(self.machines.peaks) <= MEMORY, "no node runs out of memory: at most "
-                       f"{mib(self.machines.peaks)} of {mib([MEMORY])}")
-        except (WireError, RuntimeError, OSError) as error:
-            self.judge(False, error)
-        if self.has_failed:
-            place = tempfile.mkdtemp(prefix="skald-soak-")
-            for index, node in self.machines.runs:
-                with open(f"{place}/node{index + 1}.log", "a", encoding="utf-8") as file:
-                    file.writelines(list(node.log))
-            print("The logs are in", place)
-        return int(self.has_failed)
+        except (WireError, RuntimeError, OSError, KeyboardInterrupt) as error:
+            self.judge(False, f"{error!r}; violations so far: {examples(self.checker.violations)}")
+        over.set()
+        with self.checker.lock:
+            deliveries = {one.name: self.checker.deliveries[one.name] for one in PLOTTED}
+            (folder / "report.html").write_text(
+                report.page(self.monitor, self.checker.acks, deliveries, self.verdict))
+        print("The report and the logs are in", folder)
+        return int(not all(holds for holds, _ in self.verdict))
+
+
+def program(path):
+    if not os.access(path, os.X_OK):
+        raise argparse.ArgumentTypeError(f"{path} is not a program")
+    return os.path.abspath(path)
 
 
 def main():
     parser = argparse.ArgumentParser(prog="./dev soak", description=__doc__)
-    parser.add_argument("program", nargs="?", default=Node.program,
-                        help="a binary of Skald, as the first argument; without it, one is built")
-    parser.add_argument("--minutes", type=float, default=30, help="of load; default 30")
+    parser.add_argument("program", type=program, help="Skald; without it, both are built")
+    parser.add_argument("old", type=program, nargs="?",
+                        help="the last release, with which the nodes begin; default: the program")
+    parser.add_argument("--minutes", type=float, default=60, help="of faults; default 60")
+    parser.add_argument("--report", type=pathlib.Path, default=f"{ROOT}/build/soak", metavar="DIR",
+                        help="for report.html and the logs; default build/soak")
     options = parser.parse_args()
     if not options.minutes > 0:
         parser.error("--minutes must be above 0")
-    if not os.access(options.program, os.X_OK):
-        parser.error(f"{options.program} is not a program")
-    Node.program = os.path.abspath(options.program)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that disks and cgroups are removed
+    Node.program = options.program
+    options.report.mkdir(parents=True, exist_ok=True)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that disks and cgroups go
     try:
-        with Machines(DISKS, MEMORY) as machines:
-            return Soak(machines, options.minutes).run()
+        with Machines(DISKS, MEMORY, options.old or options.program, plant.definitions(),
+                      options.report) as machines:
+            return Soak(machines, options.minutes).run(options.report)
     except Skip as missing:
         return f"The soak cannot run: {missing}"
 

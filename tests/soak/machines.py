@@ -1,8 +1,10 @@
-"""Three nodes, each with a small disk, a limit of memory and a clock of its own."""
+"""Three nodes, each with a small disk, a limit of memory and a clock of its own, and the network
+around them."""
 import contextlib
 import json
 import os
 import pathlib
+import random
 import re
 import subprocess
 import time
@@ -10,12 +12,23 @@ import urllib.request
 
 from tests.wire.attacks.state_and_clock_attack_test import WallClock
 from tests.wire.auth.auth_test import user
+from tests.wire.certificates import Authority
 from tests.wire.harness import MB, Skip
+from tests.wire.listeners.listener_test import TlsClient, tls_listener
 from tests.wire.storage.disk_test import SmallDisk
-from tools.testbed import Cluster, Node, WireError, check
+from tools.testbed import Node, WireError, check, until
+from tools.testbed.cluster import SPREAD_KEY
+from tools.testbed.network import Network
+from tools.testbed.sites import HostedCluster
 
 RESERVE = 48 * MB
-TENANTS = ("greedy", "modest")
+TENANTS = ("greedy", "modest", "plant")
+SMALL_TENANTS = [f"small-{number}" for number in range(1000)]
+NODES, WAREHOUSE, CLOUD, FIELDS = range(3), 3, 4, range(5, 9)  # the hosts
+TLS_PORT = 8883
+REFUSALS_COUNTED = re.compile(
+    r"^(skald_(?:refused_by_limits|retained_refused|messages_dropped)_total"
+    r'\{tenant="(?!greedy)[^"]*"(?!,reason="expired").*) (\S+)$', re.M)
 
 
 class MemoryGroup:
@@ -52,64 +65,109 @@ class MemoryGroup:
 
 class Machines(contextlib.ExitStack):
     """The pages of a tmpfs count in the cgroup of their writer, so each cgroup allows `memory` plus
-    the disk. A process could use the empty part of that disk, too; `peaks` shows whether it did."""
+    the disk. A process could use the empty part of that disk, too; `peaks` shows whether it did.
+    Nodes start with `program`, and log into the folder `logs`."""
 
-    def __init__(self, disks, memory):
+    def __init__(self, disks, memory, program, definitions, logs):
         super().__init__()
-        self.memory, self.peaks = memory, [0] * len(disks)
-        self.runs = []  # (index, Node) of every start
-        self.cluster = Cluster(len(disks), start=False, admin=True, spread=True)
-        self.nodes = self.cluster.nodes
+        self.disk_sizes, self.memory, self.program = disks, memory, program
+        self.peaks, self.refusals = [0] * len(disks), []
+        self.logs = [logs / f"node{index + 1}.log" for index in NODES]
         with contextlib.ExitStack() as stack:
-            stack.enter_context(self.cluster.folder)
+            self.network = stack.enter_context(Network(FIELDS.stop))
+            self.network.all().set(round_trip_ms=2)
+            self.network.around(CLOUD).set(round_trip_ms=80, rate_kbit=1000, loss=0.005)
+            for host in FIELDS:
+                self.network.around(host).set(round_trip_ms=300, rate_kbit=64, loss=0.01)
+            self.cluster = HostedCluster(self.network, count=len(NODES), loops=2, tls=True)
+            self.nodes, self.folder = self.cluster.nodes, stack.enter_context(self.cluster.folder)
+            self.authority = Authority(self.folder)
+            self.write_files(definitions)
             self.groups, self.clocks = [], []
             for config, size in zip(self.cluster.configs, disks):
                 group = MemoryGroup(f"skald-soak-{os.getpid()}-{config.name}", memory + size)
                 self.groups.append(stack.enter_context(contextlib.closing(group)))
-                config.write(preamble="".join(user(f"{tenant}/u") for tenant in TENANTS))
                 os.mkdir(place := os.path.join(config.folder, f"clock-{config.number}"))
                 self.clocks.append(WallClock(place))
             self.disks = [stack.enter_context(SmallDisk(size, 0)) for size in disks]
-            for index in range(len(disks)):
+            for index in NODES:
+                self.logs[index].write_text("")
                 self.start(index)
-            self.cluster.wait()
             self.cluster.wait_until_ready()
+            until(lambda: self.ctl("streams").count("plant") == 2, "the streams exist")
             self.push(stack.pop_all())
+
+    def write_files(self, definitions):
+        entry = user("TENANT/u")
+        users = "".join(entry.replace("TENANT/", f"{name}/") for name in (*TENANTS, *SMALL_TENANTS))
+        listener = (f'[[listener]]\nbind = "0.0.0.0"\nport = {TLS_PORT}\n'
+                    + tls_listener(self.authority, file="server"))
+        for config in self.cluster.configs:
+            config.write(port=None, preamble=listener + users + definitions)
 
     def start(self, index):
         clock = self.clocks[index]
         # The budget is the default of a node whose cgroup does not have to hold its disk.
         env = {"node.data_dir": self.disks[index].data, "node.disk_reserve_bytes": RESERVE,
-               "node.queue_memory_bytes": self.memory // 4, "log.level": "notice"}
-        self.runs.append((index, self.cluster.start(
-            index, env=env, wrapper=self.groups[index].wrapper,
-            environment={**os.environ, "LD_PRELOAD": clock.library, "WALL_STEP": clock.file})))
+               "node.queue_memory_bytes": self.memory // 4, "log.level": "notice",
+               "mqtt.allow_anonymous": None, f"store.inbox.balancer.range_leader.{SPREAD_KEY}": 0,
+               "node.rebuilds_per_day": 86_400 if self.program == Node.program else None}
+        self.cluster.start(
+            index, env=env, wrapper=self.groups[index].wrapper, program=self.program,
+            log_file=self.logs[index],
+            environment={**os.environ, "LD_PRELOAD": clock.library, "WALL_STEP": clock.file})
 
-    def ctl(self, *words):
-        """Asks the last node, which is never killed. Retries for a minute, because of elections."""
+    def end(self, index):
+        """Returns the node, which the caller kills or stops."""
+        self.note_refusals(index)
+        node, self.nodes[index] = self.nodes[index], None
+        return node
+
+    def socket(self, host=None):
+        """A connection to any running node, from that node's own host unless `host` is given."""
+        hosts, index = self.network.hosts, random.choice(self.cluster.live())
+        with hosts[index if host is None else host].entered():
+            return TlsClient(TLS_PORT, self.authority, address=hosts[index].address)
+
+    def try_ctl(self, *words, index=NODES[-1]):
+        program = node.program if (node := self.nodes[index]) else self.program
+        return subprocess.run([program, "ctl", "--data", self.disks[index].data, *words],
+                              capture_output=True, text=True, timeout=300, check=False)
+
+    def ctl(self, *words, **options):
+        """Retries for a minute, because of elections."""
         end = time.monotonic() + 60
-        while True:
-            done = subprocess.run([Node.program, "ctl", "--data", self.disks[-1].data, *words],
-                                  capture_output=True, text=True, timeout=300, check=False)
-            if done.returncode == 0:
-                return done.stdout
+        while (done := self.try_ctl(*words, **options)).returncode != 0:
+            text = f"skald ctl {' '.join(words)}: {done.stdout[-300:]}{done.stderr.strip()}"
             if time.monotonic() > end:
-                raise RuntimeError(f"skald ctl {' '.join(words)}: {done.stderr}")
-            time.sleep(1)
+                raise RuntimeError(text)
+            print("                    repeating", text, flush=True)
+            time.sleep(3)
+        return done.stdout
+
+    def logged(self, pattern):
+        return [f"{log.stem}: {line}" for log in self.logs
+                for line in log.read_text(errors="replace").splitlines()
+                if re.search(pattern, line)]
 
     def shares(self, tenant):
         """The tenant's rows of `skald ctl usage`, by budget."""
         answer = json.loads(self.ctl("--json", "usage", "--tenant", tenant))
         return {one["budget"]: one for one in answer["tenants"]}
 
-    def metrics(self, index):
+    def note_refusals(self, index):
+        """Counters end with their process, so they are read before each kill, too."""
         url = f"http://127.0.0.1:{self.cluster.configs[index].admin_port}/metrics"
-        with urllib.request.urlopen(url, timeout=20) as got:
-            return got.read().decode()
+        with self.network.hosts[index].entered(), urllib.request.urlopen(url, timeout=20) as got:
+            self.refusals += [f"node{index + 1}: {name} {value}" for name, value
+                              in REFUSALS_COUNTED.findall(got.read().decode()) if float(value)]
+
+    def sizes(self):
+        return [[measure(index) for index in NODES] for measure in (self.disk, self.heap)]
 
     def heap(self, index):
         """Resident bytes, without mapped files."""
-        return self.nodes[index].status("RssAnon")
+        return node.status("RssAnon") if (node := self.nodes[index]) else 0
 
     def disk(self, index):
         """Bytes of the data directory, without the ballast, which is a part of the reserve."""

@@ -49,11 +49,12 @@ class LoneNode(HostedNode):
 
 class HostedCluster(Cluster):
     """Has the files for a node on each host, of which the first three are the seeds. No node runs
-    before add(). `settings`: for all nodes, as `env` of Node. `zones`: of the nodes, in order."""
+    before add(). `settings`: for all nodes, as `env` of Node. `zones`: of the nodes, in order.
+    `count`: only the first hosts have nodes."""
 
-    def __init__(self, network, settings=None, zones=()):
+    def __init__(self, network, settings=None, zones=(), count=None, loops=1, **options):
         self.network, self.settings, self.zones = network, settings or {}, dict(enumerate(zones))
-        super().__init__(len(network.hosts), 1, start=False, admin=True,
+        super().__init__(count or len(network.hosts), loops, start=False, admin=True, **options,
                          hosts={index: host.address for index, host in enumerate(network.hosts)})
 
     def configure(self, index, seeds):

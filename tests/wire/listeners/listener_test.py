@@ -42,10 +42,10 @@ class Listening(Node):
 
 
 class TlsClient(Client):
-    """A client over TLS; `options`: certificate and key of its own."""
+    """A client over TLS; `own`: its certificate and key."""
 
-    def __init__(self, port, authority, version=5, own=None, tls12=False):
-        super().__init__(port, version)
+    def __init__(self, port, authority, version=5, own=None, tls12=False, **options):
+        super().__init__(port, version, **options)
         context = ssl.create_default_context(cafile=authority.file)
         if own:
             context.load_cert_chain(*own)
