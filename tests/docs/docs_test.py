@@ -13,6 +13,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import tomllib
 
 from tests.docs import elsewhere
 from tests.docs.page import blocks, guides, prose, read
@@ -25,7 +26,7 @@ PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
 # Each of these lists continues first-cluster.md on a cluster of its own.
 ON_A_CLUSTER = {
     "newcomer": ["queues", "sinks", "backup"],
-    "operator": ["machines", "maintenance", "upgrades", "replace-nodes"],
+    "operator": ["settings", "machines", "maintenance", "upgrades", "replace-nodes"],
     "disaster": ["damage", "recovery"],
 }
 DATA = {"json", "yaml", "sql", "csv"}  # languages of blocks that hold no command
@@ -123,6 +124,26 @@ def test_commands_in_running_text_exist():
                 elif subcommands and word.islower():
                     check(f"\n  {word} " in subcommands, f"{page}: skald {command}: {word}")
                     path.append(word)
+
+
+def settings_in(toml):
+    """The values by `table.key`. Of an array of tables, the first counts."""
+    return {f"{name}.{key}": value for name, table in tomllib.loads(toml).items()
+            for key, value in (table[0] if isinstance(table, list) else table).items()}
+
+
+@OWN
+def test_the_20_settings_match_their_example_and_the_defaults():
+    page = "docs/guides/settings.md"
+    rows = re.findall(r"^\| `([\w.]+)` \| `([^`]+)`", prose(page), re.M)
+    check(len(rows) == 20, f"{page} explains {len(rows)} settings")
+    example = list(settings_in(blocks(page)[0].text))
+    check([key for key, _ in rows] == example, f"{page}: the example sets {example}")
+    defaults = settings_in(subprocess.check_output(
+        [Node.program, "node", "--config", os.devnull, "--print-config"], text=True))
+    for key, shown in rows:
+        check(tomllib.loads(f"value = {shown}")["value"] == defaults[key],
+              f"{page}: the default of {key} is {defaults[key]!r}, not {shown}")
 
 
 @OWN
