@@ -60,8 +60,11 @@ class Batcher {
   std::optional<Batch> next(std::uint64_t now_ms);
   Settled answered(const Outcome& outcome, std::uint64_t now_ms);
 
-  /// The message that blocks the sink, or null.
-  const Message* blocking() const { return tries_ > 0 ? waiting_.front().get() : nullptr; }
+  /// The message that blocks the sink, or null. One unanswered try does not count, because every
+  /// outage of an open connection begins with one.
+  const Message* blocking() const {
+    return blamed_tries_ > 0 || tries_ > 1 ? waiting_.front().get() : nullptr;
+  }
   /// How often that message has failed alone.
   std::uint32_t tries() const { return tries_; }
   /// Removes that message, and ends the pause. Requires: there is one.

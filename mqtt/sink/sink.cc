@@ -175,10 +175,7 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   if (target_fails_) {
     ++stats_.failures;
     last_failure_ = outcome;
-    const std::string blocked =
-        blocking() == nullptr ? "" : "the message " + std::string(blocking()->id) + " blocks it: ";
-    note_error(blocked + printable_reason(outcome.why), now_ms,
-               printable_reason(outcome.remote_text));
+    note_error(printable_reason(outcome.why), now_ms, printable_reason(outcome.remote_text));
   } else if (std::exchange(has_warned_, false)) {
     notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
   }
@@ -207,7 +204,10 @@ void Sink::note_error(std::string text, std::uint64_t now_ms, std::string remote
     log_ms_ = now_ms + kLogEveryMs;
     has_warned_ = target_fails_;
     const char* const hint = remote_text.empty() ? "" : "; `skald ctl sinks` shows the details";
-    notices_.push_back({Notice::Level::warning, "sink " + options_.name + ": " + text + hint});
+    const std::string blocked =
+        blocking() == nullptr ? "" : ": the message " + std::string(blocking()->id) + " blocks it";
+    notices_.push_back(
+        {Notice::Level::warning, "sink " + options_.name + blocked + ": " + text + hint});
   }
   stats_.last_error = std::move(text);
   stats_.remote_text = std::move(remote_text);

@@ -193,6 +193,7 @@ BOOST_AUTO_TEST_CASE(only_the_errors_of_one_message_count_as_its_tries) {
   };
   fail("abc", Blame::batch, {true});
   for (int i = 0; i < 5; ++i) BOOST_TEST(!fail("b", Blame::none).dead);
+  fail("b", Blame::unclear);
   BOOST_TEST(batcher.blocking() == nullptr);
   for (int i = 0; i < 5; ++i) BOOST_TEST(!fail("b", Blame::unclear).dead);
   BOOST_TEST(batcher.blocking()->packet_id == 1);
