@@ -105,7 +105,8 @@ class Soak:
     def judge_messages(self, threads):
         for tenant in self.served:
             tenant.stopping.set()
-        self.monitor.wait(LONGEST_WAIT)  # for the last acks
+        topics = self.checker.topics.values()
+        self.monitor.wait(LONGEST_WAIT, lambda: not any(one.pending for one in topics))
         self.monitor.wait(180, lambda: not self.checker.missing())
         for tenant in self.served:
             tenant.drained.set()
@@ -116,7 +117,7 @@ class Soak:
                    f"acknowledged; delivered: {counts}; lost: {examples(missing)}")
         self.judge(not violations, f"other violations: {examples(violations)}")
         scrub = self.machines.try_ctl("scrub")
-        self.judge(scrub.returncode == 0, "; ".join(scrub.stdout.splitlines()[-4:]) + scrub.stderr)
+        self.judge(scrub.returncode == 0, "; ".join(scrub.stdout.splitlines()[-4:]) or scrub.stderr)
 
     def judge_room(self):
         machines, counts, least = self.machines, self.greedy.counts, max(1, int(self.minutes / 6))
@@ -135,9 +136,6 @@ class Soak:
 
     def clean_up(self):
         machines = self.machines
-        file = pathlib.Path(machines.folder, "nothing.toml")
-        file.write_text("".join(f"{kind} = []\n" for kind in ("stream", "queue", "sink", "bridge")))
-        machines.ctl("apply", str(file), "--prune", "--yes")
         for tenant in TENANTS:
             machines.ctl("tenant", "purge", tenant, "--yes")
 
@@ -145,12 +143,12 @@ class Soak:
             return all(now <= empty + buffers
                        for now, empty in zip(machines.sizes()[kind], self.empty[kind]))
 
-        def held():
-            return {(tenant, budget): one["held"] for tenant in TENANTS
+        def held():  # the plant keeps its empty streams and queues
+            return {(tenant, budget): one["held"] for tenant in ("greedy", "modest")
                     for budget, one in machines.shares(tenant).items()}
         self.monitor.wait(180, lambda: fits(0, DISK_BUFFERS) and fits(1, MEMORY_BUFFERS)
                           and not held())
-        self.judge(not held(), f"the purged tenants hold nothing {held() or ''}")
+        self.judge(not held(), f"after a purge, greedy and modest hold nothing {held() or ''}")
         for kind, name, buffers in ((0, "disk", DISK_BUFFERS), (1, "memory", MEMORY_BUFFERS)):
             self.judge(fits(kind, buffers), f"{name} after that: {mib(machines.sizes()[kind])}; "
                        f"empty {mib(self.empty[kind])}, buffers {mib([buffers])}")

@@ -59,6 +59,7 @@ class Checker:
 
     def violation(self, text):
         self.violations.append(f"{time.strftime('%X')} {text}")
+        print(self.violations[-1], flush=True)
 
     def _fault_of(self, tenant, receiver, payload):
         words = payload.decode("latin1").split(" ")
