@@ -225,7 +225,7 @@ void LoopRights::report_denial(Connection& client, Action action, std::string_vi
         return (identity.user.empty() ? "an anonymous client"
                                       : "the user " + problem::shown(identity.user)) +
                (publishes ? " may not publish to " : " may not subscribe to ") +
-               problem::shown(topic);
+               problem::shown(topic) + (why != nullptr ? ": " + std::string(why) : "");
       });
   loop_.node.client_log.denied(
       now_ms_, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow, client,

@@ -159,6 +159,7 @@ def test_subscriptions_that_are_refused():
         subscribe_all(broker.user("red/other"), forms[0], codes=[BAD_FILTER])
         for words in ("no queue of this name", "another filter", "receive its whole filter"):
             broker.wait_for_log(words)
+        broker.wait_for_log("problem: .*access_denied.*no queue of this name")
 
 
 @slow
