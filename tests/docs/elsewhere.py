@@ -9,6 +9,9 @@ from tests.docs.page import blocks
 DEB_TEST = "tests/tools/deb/deb_test.py"  # ./dev deb-test
 IMAGE_TEST = "tests/tools/deploy/image_test.py"  # ./dev pods
 PODS_TEST = "tests/tools/deploy/pods_test.py"  # ./dev pods
+VM_IMAGE = "tests/vm/image.py"  # ./dev vm
+VM_PACKAGE = "tests/vm/package.py"  # ./dev vm
+VM_SANDBOX = "tests/vm/sandbox.py"  # ./dev vm
 
 # DEB_TEST reads this from the page, and runs it in a chroot.
 APT_INSTALL = r"sudo apt install [a-z -]+"
@@ -36,6 +39,15 @@ TESTED_BY = [
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=3",
      PODS_TEST, "def next_release("),
     (r"skald ctl level 3", "tests/upgrade/pinned_test.py", '"level", "3"'),  # needs a lower one
+    # These read the block from the page, and run it under a real systemd or Podman.
+    (r"systemctl status skald", VM_PACKAGE, 'follow("systemctl status skald"'),
+    (r"sudo (systemctl reload|journalctl -u) skald.*", VM_PACKAGE, 'follow("systemctl reload'),
+    (r"sudo systemctl (set-property|restart) skald.*", VM_PACKAGE, 'follow("MemoryMax=1G")'),
+    (r"(?s)sudo (install .*/backups/skald|\w+ .*/skald.service.d.*|systemctl daemon-reload)",
+     VM_SANDBOX, 'follow("ReadWritePaths=")'),
+    (r"systemctl restart --no-block skald", VM_SANDBOX, 'follow("systemctl restart --no-block")'),
+    (r"skopeo copy \S+ containers-storage:\S+", VM_IMAGE, 'follow("containers-storage:")'),
+    (r"systemctl start podman.socket|export DOCKER_HOST=\S+", VM_IMAGE, 'follow("podman.socket")'),
 ]
 
 # Another test reads the first block of this language from the page, and runs it. For
@@ -54,9 +66,7 @@ READ_BY = {
 NOT_RUN = [
     # It runs this test.
     r"\./dev test",
-    # They need a running systemd.
-    r"systemctl (status|restart --no-block) skald",
-    # It needs a container engine.
+    # It needs Docker.
     r"skopeo copy oci-archive:build/skald-image.tar docker-daemon:\S+",
 ]
 
