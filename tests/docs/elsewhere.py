@@ -46,7 +46,7 @@ TESTED_BY = [
     (r"(?s)sudo (install .*/backups/skald|\w+ .*/skald.service.d.*|systemctl daemon-reload)",
      VM_SANDBOX, 'follow("ReadWritePaths=")'),
     (r"systemctl restart --no-block skald", VM_SANDBOX, 'follow("systemctl restart --no-block")'),
-    (r"skopeo copy \S+ containers-storage:\S+", VM_IMAGE, 'follow("containers-storage:")'),
+    (r"podman tag .*podman pull .*", VM_IMAGE, 'follow("podman pull")'),
     (r"systemctl start podman.socket|export DOCKER_HOST=\S+", VM_IMAGE, 'follow("podman.socket")'),
 ]
 

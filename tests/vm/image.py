@@ -44,11 +44,10 @@ def check_retained(machine, password):
 
 
 def one_container(machine):
-    machine.follow("containers-storage:")
+    machine.follow("podman pull")
     password = retain(machine, machine.follow("docker run", placeholders=PODMAN | PATIENT))
     status = machine.run("podman exec skald cat /proc/1/status")
     check("Uid:\t10001" in status and "Seccomp:\t2" in status, status)
-    print(machine.attempt("podman healthcheck run skald"))
     machine.run("podman stop skald")
     equal(machine.run("podman wait skald"), "0", "the exit code")
     machine.run("""podman rm skald; podman run -d --name skald -m 512m -e SKALD_ADMIN__PORT=9883 \
@@ -95,13 +94,15 @@ def test(_):
 
 def run_cases(machine):
     machine.boot()
-    print(machine.run("podman --version; /mnt/docker-compose version"))
+    print(machine.run("podman --version"))
     one_container(machine)
     print("ok one container")
     machine.follow("podman.socket")
     machine.run(HAPROXY)
-    machine.run(r"""cp -r /mnt/tools /srv  # three nodes on one emulated CPU need longer timeouts
-        sed -i '/^\[cluster/a time_scale = 10' /srv/tools/deploy/compose/three/config/skald.toml""")
+    # One emulated CPU needs longer timeouts, and fewer health checks.
+    machine.run(r"""cp -r /mnt/tools /srv; cd /srv/tools/deploy/compose
+        sed -i '/^\[cluster/a time_scale = 10' three/config/skald.toml
+        sed -Ei 's/(interval|timeout): .*/\1: 90s/' */compose.yaml""")
     for project, service in (("one", "skald"), ("three", "node1")):
         compose(machine, project, service)
         print(f"ok compose/{project}")

@@ -17,6 +17,18 @@ from .machine import PATIENCE
 
 SILENCE = 60  # seconds without a packet, after which a missing message counts as lost
 SMALL, MIXED, LARGE = (20, 200), (20, 200, 3000), (20, 3000, 100_000, 400_000)  # bytes
+# Clients try again after these. A wrong message is an AssertionError, which ends the test.
+BROKEN = (WireError, OSError, http.client.HTTPException)
+
+
+def patiently(action):
+    """A node that lacks CPU turns clients away as "server busy"."""
+    for _ in range(4):
+        try:
+            return action()
+        except BROKEN as error:
+            print(f"{action.__qualname__} tries again: {error}")
+    return action()
 
 
 class Flow:
@@ -24,7 +36,7 @@ class Flow:
         self.service, self.name, self.sizes, self.qos = service, name, sizes, qos
         self.number, self.acknowledged = 0, set()
 
-    def connect(self, role, persistent=True):
+    def connect(self, role="writer", persistent=True):
         client = Client(self.service.machine.port)
         client.socket.settimeout(SILENCE)
         client.send(mqtt.connect(f"{self.name}-{role}", clean=not persistent,
@@ -179,7 +191,7 @@ class Subscriptions(Flow):
 
     def lost(self):
         missing, probe = set(self.acknowledged), random.randbytes(8)
-        with self.connect("writer") as client:
+        with self.connect() as client:
             client.send(*(mqtt.publish(f"{self.name}/{number}", probe) for number in missing))
             while missing and (client.data or client.readable(SILENCE)):
                 if (packet := client.next(SILENCE)).payload == probe:
@@ -208,34 +220,28 @@ class Load:
                       Delayed(service, "delayed", MIXED), Retained(service, "retained", MIXED),
                       Subscriptions(service, "subscriptions"), Commands(service, "commands")]
         for flow in self.flows:
-            flow.set_up()
+            patiently(flow.set_up)
 
     def run(self, count, interruption, consume=False):
-        """Calls `interruption` amid the load, when the first flow has got `count` more acks. It
-        must end all connections. With `consume`, the sessions and the queue are read meanwhile."""
-        goal = len(self.flows[0].acknowledged) + count
-        is_interrupted, has_ended = threading.Event(), threading.Event()
+        """Calls `interruption` amid the load, when the first flow has got `count` more acks, and
+        every other flow one. With `consume`, the sessions and the queue are read meanwhile."""
+        goals = {flow: len(flow.acknowledged) + 1 for flow in self.flows}
+        goals[self.flows[0]] += count - 1
+        has_ended = threading.Event()
 
-        def repeat(step, client):
-            try:
-                while not has_ended.is_set():
-                    step(client)
-            except (WireError, OSError, http.client.HTTPException):
-                if not is_interrupted.is_set():
-                    raise
+        def repeat(step, connect):
+            while not has_ended.wait(0.5):
+                with contextlib.suppress(*BROKEN), connect() as client:
+                    while not has_ended.is_set():
+                        step(client)
 
-        with contextlib.ExitStack() as clients, concurrent.futures.ThreadPoolExecutor(16) as pool:
-            steps = [(one.write, clients.enter_context(one.connect("writer")))
-                     for one in self.flows]
-            for write, client in steps:
-                write(client)
-            steps += [(one.consume, clients.enter_context(one.reader()))
-                      for one in self.flows if consume and isinstance(one, Session)]
-            running = [pool.submit(repeat, *step) for step in steps]
+        with concurrent.futures.ThreadPoolExecutor(2 * len(self.flows)) as pool:
+            running = [pool.submit(repeat, one.write, one.connect) for one in self.flows]
+            running += [pool.submit(repeat, one.consume, one.reader)
+                        for one in self.flows if consume and isinstance(one, Session)]
             try:
-                until(lambda: len(self.flows[0].acknowledged) >= goal
-                      or any(one.done() for one in running), "the load", PATIENCE)
-                is_interrupted.set()
+                until(lambda: all(len(flow.acknowledged) >= goal for flow, goal in goals.items()),
+                      "every flow gets its acks", PATIENCE)
                 interruption()
             finally:
                 has_ended.set()
@@ -248,5 +254,5 @@ class Load:
     def lost(self):
         """How many acknowledged operations are missing, for each flow that misses any."""
         with concurrent.futures.ThreadPoolExecutor(len(self.flows)) as pool:
-            found = pool.map(lambda flow: (flow.name, len(flow.lost())), self.flows)
+            found = pool.map(lambda flow: (flow.name, len(patiently(flow.lost))), self.flows)
             return {name: count for name, count in found if count}

@@ -19,7 +19,7 @@ FILE_SYSTEMS = ("ext4", "xfs")
 def install(machine, options):
     service = Service(machine, options.program)
     machine.boot()
-    machine.run("systemctl mask --runtime skald; dpkg -i /mnt/build/*.deb")  # until the next boot
+    machine.run("dpkg -i /mnt/build/*.deb; systemctl stop skald")
     service.configure()
     machine.run("sync")
     return service
@@ -72,7 +72,7 @@ def cuts_on(service, file_system, cuts, rng):
 
     for cut in range(1, cuts + 1):
         files = files_of(machine)
-        load.run(rng.randint(5, 120), cut_power, consume=rng.random() < 0.5)
+        load.run(rng.randint(5, 50), cut_power, consume=rng.random() < 0.5)
         if cut % 3 == 2:
             boot_until_recovery(machine)
             elapse(rng.uniform(0, recovery_seconds))

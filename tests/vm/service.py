@@ -58,8 +58,8 @@ class Service:
 
     def wait_until_it_serves(self):
         """For the first start after a boot."""
-        ended = until(lambda: re.search(r"Started skald|skald.service: Failed|Failed to start skald",
-                                        self.machine.journal()), "the node starts", PATIENCE)
+        pattern = "Started skald|skald.service: Failed|Failed to start skald"
+        ended = until(lambda: re.search(pattern, self.machine.journal()), "the start", PATIENCE)
         equal(ended[0], "Started skald", self.machine.journal()[-2000:])
 
     def ctl(self, *words):

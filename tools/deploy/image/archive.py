@@ -120,6 +120,8 @@ def write_archive(programs, version, path):
         platform = {"architecture": ARCHITECTURES.get(system.arch, system.arch), "os": "linux"}
         config = blob("config.v1+json", {
             **platform, "config": SETTINGS,
+            # Podman needs an entry for each layer to derive images from this one.
+            "history": [{"created": "1970-01-01T00:00:00Z", "created_by": "./dev image"}],
             "rootfs": {"type": "layers", "diff_ids": [digest(layer)]}})
         layers = [blob("layer.v1.tar+gzip", gzip.compress(layer, 6, mtime=0))]
         return document("manifest.v1+json", config=config, layers=layers) | {"platform": platform}

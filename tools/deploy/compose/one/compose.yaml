@@ -12,6 +12,12 @@ services:
       - data:/var/lib/skald
       # A folder, because a file that is mounted by itself misses the changes of most editors.
       - ./config:/etc/skald:ro,z
+    # The image has the same check, but Podman ignores that one, and `up --wait` would not wait.
+    healthcheck:
+      test: [CMD, skald, ctl, health]
+      interval: 10s
+      timeout: 5s
+      start_period: 300s
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

@@ -13,6 +13,12 @@ x-node: &node
   <<: *skald
   restart: unless-stopped
   stop_grace_period: 35s
+  # The image has the same check, but Podman ignores that one, and `up --wait` would not wait.
+  healthcheck:
+    test: [CMD, skald, ctl, health]
+    interval: 10s
+    timeout: 5s
+    start_period: 300s
   depends_on:
     certificates: {condition: service_completed_successfully}
 
