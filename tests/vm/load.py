@@ -7,7 +7,6 @@ import concurrent.futures
 import contextlib
 import http.client
 import random
-import re
 import threading
 
 from tools.testbed import Client, WireError, check, elapse, equal, until
@@ -209,8 +208,11 @@ class Commands(Flow):
         elapse(0.2)  # limits their number
 
     def lost(self):
-        found = re.findall(r"role(\d+)", self.service.ctl("--json", "roles"))
-        return self.acknowledged - set(map(int, found))
+        pages = [self.service.api("roles")]
+        while pages[-1]["more"]:
+            pages.append(self.service.api("roles?after=" + pages[-1]["roles"][-1]["name"]))
+        found = {role["name"] for page in pages for role in page["roles"]}
+        return {number for number in self.acknowledged if f"role{number}" not in found}
 
 
 class Load:

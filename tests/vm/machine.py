@@ -11,12 +11,14 @@ from tools.testbed import Server, check, equal, free_ports
 
 from .disk import FOLDER, GUEST, SYSTEM
 
-PATIENCE = 600  # seconds; emulation on a busy host is slow
+PATIENCE = 1200  # seconds; emulation on a busy host is slow
 FILES = FOLDER / "files.img"  # at /mnt in the guest
 # With norandmaps, qemu translates the code of a library once, and not for each process.
 KERNEL = ("root=/dev/vda rw console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests "
           "norandmaps no_timer_check tsc=reliable init_on_alloc=0 systemd.show_status=0 "
           "systemd.journald.forward_to_console=1")
+# The guest's clock counts instructions, so a busy host causes no timeouts in the guest.
+EMULATION = ["-cpu", "Nehalem,+rdrand", "-icount", "shift=1"]
 INTERRUPT = """set -m; : >/run/printed; {command} &>/run/printed &
 until grep -q {text} /run/printed; do kill -0 $! || ! cat /run/printed || exit; sleep 1; done
 kill -INT -- -$!; wait $! || [ $? = 130 ]"""
@@ -54,7 +56,7 @@ class Machine:
                 f"{folder}/shell", family=socket.AF_UNIX) as listener:
             self.qemu = Server([
                 "qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot", "-m", "2G",
-                *(["-accel", "kvm", "-cpu", "host"] if has_kvm else ["-cpu", "Nehalem,+rdrand"]),
+                *(["-accel", "kvm", "-cpu", "host"] if has_kvm else EMULATION),
                 "-kernel", GUEST / "vmlinuz", "-initrd", GUEST / "boot/initrd", "-append", KERNEL,
                 *drives, "-serial", "stdio", "-chardev", f"socket,id=shell,path={folder}/shell",
                 "-device", "virtio-serial", "-device", "virtserialport,chardev=shell",

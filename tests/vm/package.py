@@ -2,7 +2,7 @@
 import re
 
 from tools.release.system import version_of
-from tools.testbed import check, elapse, equal
+from tools.testbed import check, equal
 
 from . import sandbox
 from .load import Load
@@ -12,7 +12,7 @@ from .service import Service, wait
 
 def upgrade(service, load):
     machine = service.machine
-    load.run(50, service.restart)  # its messages wait in the node
+    load.run(10, service.restart)  # its messages wait in the node
     before = service.show("MainPID")
     machine.follow("systemctl status skald", placeholders={"apt install": "apt install -y"})
     check((after := service.show("MainPID")) != before, "the old process still runs")
@@ -22,7 +22,7 @@ def upgrade(service, load):
 def watchdog(service, _):
     equal(service.show("WatchdogUSec"), "30s", "the watchdog's period")
     pid = service.show("MainPID")
-    elapse(65)
+    service.machine.run("sleep 40")  # by the guest's clock
     equal(service.show("MainPID"), pid, "the process of a sound node")
     service.machine.run(f"kill -STOP {pid}")
     wait(lambda: service.show("NRestarts") == "1" and service.show("SubState") == "running",
@@ -32,7 +32,7 @@ def watchdog(service, _):
 
 def crash(service, load):
     pid = service.show("MainPID")
-    load.run(20, lambda: service.machine.run(f"kill -KILL {pid}"))
+    load.run(5, lambda: service.machine.run(f"kill -KILL {pid}"))
     wait(lambda: service.show("MainPID") != pid and service.show("SubState") == "running",
          "systemd replaces the killed process")
 

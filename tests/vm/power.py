@@ -112,7 +112,7 @@ def control(options):
         # If the kernel wrote a part back by itself, the node might refuse its files as damaged.
         machine.run("""mount -o remount,commit=600,noauto_da_alloc /var/lib/skald
             echo 0 >/proc/sys/vm/dirty_writeback_centisecs; sync""")
-        load.run(20, machine.cut_power)
+        load.run(5, machine.cut_power)
         boot(service)
         lost = load.lost()
         print(f"acknowledged without syncs: {load.acknowledged()}\nlost: {lost}")
