@@ -48,7 +48,7 @@ def boot_with_new_disk(service, file_system):
 
 
 def files_of(machine):
-    return set(machine.run("find /var/lib/skald -type f -printf '%P\\n'").split())
+    return set(machine.run("cd /var/lib/skald; find log stores -ignore_readdir_race").split())
 
 
 def work_between(before, after):
