@@ -102,7 +102,7 @@ def rebuild(service, _):
     machine.run("""for file in $(find /var/lib/skald -name '*.ldb'); do
         echo damage | dd of=$file bs=1 seek=20 conv=notrunc,fsync; done
         skald ctl scrub --no-wait""")
-    wait(lambda: re.search(rf"(?s)empty data directory.*skald\[{pid}\][^\n]*listens on",
+    wait(lambda: re.search(rf"(?s)empties its data.*skald\[{pid}\][^\n]*listens on",
                            machine.journal()), "the same process serves again")
     wait(lambda: machine.attempt("skald ctl health")[0], "the node is ready")
     check(service.api("status")["self"] != before, "the node has kept its id")
