@@ -1,5 +1,6 @@
-"""Load that makes every store write: sessions, queues, retained messages, wills, presence, a sink
-and the records of operators. It notes what was acknowledged, and verify() looks for all of that."""
+"""Load that makes every store write: sessions, queues, retained messages, wills, presence, a
+stream, a sink, a bridge and the records of operators. It notes what was acknowledged, and verify()
+looks for all of that."""
 import collections
 import contextlib
 import itertools
@@ -18,25 +19,31 @@ from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, pu
 PAUSE = 0.2  # seconds between two steps of one kind
 # The filter of each persistent session that must get something. Only the workers stay connected.
 WORKERS = {"worker": "$queue/jobs", "member": "$oshare/live/job/#"}
-READERS = {"backlog": "$share/late/job/#", "wills": "will/#",
+READERS = {"backlog": "$share/late/job/#", "wills": "will/#", "replay": "$stream/log",
            "presence": "$SYS/brokers/+/clients/#"}
 
 
-def configuration(target):
+def configuration(target, far):
     return (user("mixed/load") + '[tenant.mixed]\npresence = "state"\n'
-            '[[queue]]\ntenant = "mixed"\nname = "jobs"\nfilter = "job/#"\n' +
+            '[[queue]]\ntenant = "mixed"\nname = "jobs"\nfilter = "job/#"\n'
+            '[[stream]]\ntenant = "mixed"\nname = "log"\nfilter = "job/#"\n'
+            '[[bridge]]\ntenant = "mixed"\nname = "far"\ntopics = ["job/# out 1"]\n'
+            f'addresses = ["127.0.0.1:{far.port}"]\n' +
             sink_table(target, tenant="mixed", filter="job/#"))
 
 
 class MixedLoad:
-    """`owed` and `got` hold the last two levels of topics, by reader."""
+    """`owed` and `got` hold the last two levels of topics, by reader. `target` is that of the
+    sink, and `far` the node at the other end of the bridge."""
 
-    def __init__(self, cluster, target):
+    def __init__(self, cluster, target, far):
         self.cluster, self.target, self.running = cluster, target, True
         self.owed, self.got = collections.defaultdict(set), collections.defaultdict(set)
         for name, filter_ in {**WORKERS, **READERS}.items():
             with self.client(name) as client:
                 client.exchange(subscribe(1, (filter_, 1)), suback(1, 1))
+        self.bridged = far.subscriber(("job/#", 1))
+        until(self.is_bridged, "the bridge is up", READY)
         steps = [self.job, self.session, self.retained, self.will, self.record]
         self.done = dict.fromkeys(steps, 0)
         self.threads = [threading.Thread(target=self.repeat, args=[step]) for step in steps]
@@ -52,6 +59,11 @@ class MixedLoad:
             equal(client.ask(connect(name, 5, clean, properties=expiry, user_name="mixed/load",
                                      password="sesame", **options)).reason, 0, "CONNACK")
             yield client
+
+    def is_bridged(self):
+        with self.client("jobs", clean=True) as client:
+            acked(client, "job/first", "job")
+        return self.bridged.readable(1)
 
     def repeat(self, step):
         for number in itertools.takewhile(lambda _: self.running, itertools.count()):
@@ -77,7 +89,7 @@ class MixedLoad:
     def job(self, number):
         with self.client("jobs", clean=True) as client:
             acked(client, f"job/{number}", "job", 1 + number % 2)
-        for name in (*WORKERS, "backlog"):
+        for name in (*WORKERS, "backlog", "replay"):
             self.owed[name].add(f"job/{number}")
 
     def session(self, number):
@@ -124,6 +136,8 @@ class MixedLoad:
         """After stop(). Returns a line about what was found."""
         until(lambda: self.owed["worker"] <= {row[1] for row in self.target.rows()},
               "the sink's target has all jobs", READY)
+        while not self.owed["worker"] <= self.got["bridge"]:
+            self.take("bridge", self.bridged)
         for name in self.owed["users"]:
             listed = ask(self.cluster.data(0), "users", name)["users"]
             self.got["users"] |= {one["name"] for one in listed}

@@ -9,6 +9,7 @@ import random
 import shutil
 import signal
 import sys
+import tomllib
 
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
@@ -54,20 +55,20 @@ def read_replicas(cluster, programs):
 
 @contextlib.contextmanager
 def old_cluster():
-    with Http() as target, Cluster(loops=1, admin=True, start=False) as cluster:
+    with Http() as target, Node(1) as far, Cluster(loops=1, admin=True, start=False) as cluster:
         for config, port in zip(cluster.configs, free_ports(3)):
-            config.write(port=port, preamble=user("load") + mixed_load.configuration(target))
+            config.write(port=port, preamble=user("load") + mixed_load.configuration(target, far))
         cluster.start_all(program=BASE, env=None if BASE else AT_BASE_LEVEL)
         cluster.wait_until_ready(READY)
         until(lambda: cluster.has_voters(3), "three voters", READY)
-        yield cluster, target
+        yield cluster, (target, far)
 
 
 @contextlib.contextmanager
-def under_load(cluster, target):
+def under_load(cluster, peers):
     load, mixed = Load(lambda: ("127.0.0.1", random.choice(cluster.configs).port), "sesame"), None
     try:
-        mixed = mixed_load.MixedLoad(cluster, target)
+        mixed = mixed_load.MixedLoad(cluster, *peers)
         mixed.proceed(STEPS)
         yield load, mixed
         mixed.proceed(STEPS)
@@ -89,8 +90,8 @@ def roll_slowly(cluster, mixed, program, indexes=(0, 1, 2)):
 @OWN
 @memory(400)
 def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
-    with old_cluster() as (cluster, target):
-        with under_load(cluster, target) as (load, mixed):
+    with old_cluster() as (cluster, peers):
+        with under_load(cluster, peers) as (load, mixed):
             level_2.store(cluster.data(0), cluster.nodes[1], "load")
             roll_slowly(cluster, mixed, None)
             roll_slowly(cluster, mixed, BASE, (1, 2))  # so both builds apply the last commands
@@ -106,6 +107,19 @@ def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
         await_level(cluster.data(0), BASE_LEVEL)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
+
+
+def export_shows_the_files(cluster):
+    """The files are still those of the last release."""
+    def tables(text):
+        return {(kind, one.get("tenant"), one["name"], one.get("filter"), *one.get("topics", ()))
+                for kind in ("sink", "bridge", "queue", "stream")
+                for one in tomllib.loads(text).get(kind, ())}
+    for config in cluster.configs:
+        wanted = tables(config.text())
+        until(lambda: wanted <= tables(ctl(config.data, "export")), f"export has {wanted}")
+        ctl(config.data, "diff", config.path)
+    print("   export shows:", ", ".join(f"{one[0]} {one[2]}" for one in sorted(wanted)))
 
 
 def features_work(cluster):
@@ -133,14 +147,16 @@ def features_work(cluster):
 @OWN
 @memory(400)
 def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
-    with old_cluster() as (cluster, target):
-        with under_load(cluster, target) as (load, mixed):
+    with old_cluster() as (cluster, peers):
+        with under_load(cluster, peers) as (load, mixed):
             level_2.store(cluster.data(0), cluster.nodes[1], "load")
             for program in (None, BASE, None) if BASE else ():
                 roll_slowly(cluster, mixed, program)
             answers(cluster.data(0), f"the level is {LEVEL}", LEVEL)
             for index in range(3):
                 await_level(cluster.data(index), LEVEL)
+            export_shows_the_files(cluster)
+            mixed.proceed(STEPS)
             features_work(cluster)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
