@@ -11,6 +11,6 @@ endforeach
 test('wire-manual', python, env: python_env,
   args: [files('../tools/deb/manual_test.py'), skald_program],
   suite: 'wire', timeout: 600)
-test('pinned-bytes', executable('pinned_bytes_test', 'pinned_bytes_test.cc',
+test('pinned-bytes', executable('pinned_bytes_test', 'pinned_bytes_test.cc', 'pins_of_level_3.cc',
     dependencies: [services, gossip, setup, sink, tenant, boost_test]),
   args: ['--', files('pinned_bytes.txt')])

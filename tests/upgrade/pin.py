@@ -4,7 +4,7 @@
 VERSION-node.tar.xz has the directory of a single node, and VERSION-cluster.tar.xz those of four.
 The nodes are stopped in between and killed at the end, so both their databases and their logs hold
 data. Each archive also has a backup, a directory that was restored from it but never served, and
-contents.json, which says what clients and operators must find. None of that ever expires.
+contents.json, which says what clients and operators must find.
 """
 import contextlib
 import json
@@ -16,7 +16,7 @@ import sys
 import tarfile
 import threading
 
-from tests.upgrade import level_2, stored
+from tests.upgrade import level_2, level_3, stored
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY, with_defaults
@@ -31,6 +31,8 @@ NEVER = 0xFFFFFFFF
 ACCOUNTS = ("alice", "home/alice")  # two tenants that use the same client ids and topics
 PROPERTIES = (prop(0x01, 1) + prop(0x02, NEVER) + prop(0x03, "text/plain") + prop(0x08, "answer") +
               prop(0x09, b"\0\1\2") + user_property("a", "1") + user_property("a", "2"))
+LISTED_TOKEN = f"former read {'0' * 64} tenant=home"  # its record outlasts the setting
+LEFT_OUT = ("LOCK", "LOG", "BALLAST")
 LISTS = ("users", "roles", "tenants", "tokens", "bans")
 
 
@@ -247,11 +249,12 @@ def reshape(cluster):
     manage(cluster.data(0), "split", ask(cluster.data(0), "ranges")[1]["id"])
 
 
-def start(cluster, release, spare):
+def start(cluster, release, spare, tokens):
     """The node `spare` gives its inboxes away, which leaves tombstones of replicas."""
     for index in range(len(cluster.nodes)):
-        cluster.start(index, program=release,
-                      env={"store.inbox.hold_replicas": "false"} if index == spare else None)
+        cluster.start(index, program=release, env={
+            "store.inbox.hold_replicas": "false" if index == spare else None,
+            "admin.tokens": tokens})
     cluster.wait_until_ready(READY)
     cluster.wait()
     if spare is not None:
@@ -269,20 +272,22 @@ def fill(cluster, release):
     """Returns whether the short-lived records were caught."""
     place, data, is_cluster = cluster.folder.name, cluster.data(0), len(cluster.nodes) > 1
     accounts = [Account(name) for name in ACCOUNTS]
-    for half, spare in ((first_half, 0), (second_half, 3)):
-        start(cluster, release, spare if is_cluster else None)
+    for half, spare, tokens in ((first_half, 0, LISTED_TOKEN), (second_half, 3, None)):
+        start(cluster, release, spare if is_cluster else None, tokens)
         for account in accounts:
             account.broker = cluster.nodes[0]
             half(account)
         if half is first_half:
             secret = operate(data, cluster.nodes[0])
             level_2.store(data, cluster.nodes[0], "alice")
+            secrets = level_3.store(data, cluster.nodes[0], "alice")
             if is_cluster:
                 reshape(cluster)
             cluster.stop()
     contents = {"accounts": {one.name: {"retained": one.retained, "sessions": one.sessions,
                                         "jobs": one.jobs} for one in accounts},
-                "secret": secret, "lists": {name: ask(data, name)[name] for name in LISTS}}
+                "secret": secret, "secrets": secrets,
+                "lists": {name: ask(data, name)[name] for name in LISTS}}
     with open(f"{place}/contents.json", "w", encoding="ascii") as file:
         json.dump(contents, file, indent=1, sort_keys=True)
     with churn(cluster.nodes[:2]) if is_cluster else contextlib.nullcontext():
@@ -303,9 +308,9 @@ def fill(cluster, release):
     return not missing
 
 
-def missing_kinds(place):
+def missing_kinds(place, kinds=stored.KINDS | stored.KINDS_OF_LEVEL_3):
     """The kinds of records that the directories or the backup of a cluster's archive lack."""
-    missing = set(stored.KINDS)
+    missing = set(kinds)
     for name in ("data-1", "data-2", "data-3", "restored"):
         missing -= stored.kinds_of(stored.read_directory(f"{place}/{name}"))
     # A backup has no routes and no state of Raft. Ended epochs arise when it is restored.
@@ -336,7 +341,7 @@ def main():
 
 def only_data(entry):
     """Without sockets, locks and the databases' own logs; nobody's name is in there."""
-    if not (entry.isfile() or entry.isdir()) or os.path.basename(entry.name) in ("LOCK", "LOG"):
+    if not (entry.isfile() or entry.isdir()) or os.path.basename(entry.name) in LEFT_OUT:
         return None
     entry.uid = entry.gid = 0
     entry.uname = entry.gname = ""

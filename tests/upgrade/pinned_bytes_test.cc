@@ -1,5 +1,5 @@
 // Compares every binary format, except those of Cap'n Proto, with the bytes that releases 1.0.0
-// and 1.1.0 write: pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its
+// to 1.2.0 write: pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its
 // line, and must encode to it again after decoding. Never change a line. A new sample fails and
 // prints the line to add.
 #include <boost/test/unit_test.hpp>
@@ -23,7 +23,6 @@
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/record.h"
-#include "mqtt/journal/entry.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/dead_letter.h"
@@ -32,79 +31,14 @@
 #include "mqtt/records/state.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
-#include "mqtt/setup/stored.h"
 #include "mqtt/stream/records.h"
 #include "mqtt/tenant/node_use.h"
 #include "mqtt/tombstones.h"
 #include "mqtt/wire/delivery_item.h"
+#include "tests/upgrade/pins.h"
 
 namespace skald::pinned_bytes_test {
 namespace {
-
-// Each sample is made in four rounds, with other flags, options and enums.
-unsigned round = 0;
-std::set<std::string> written;
-
-/// Flags with different numbers, from 1 to 14, differ in some round, and each has both values.
-bool flag(unsigned number) { return (number >> round & 1) != 0; }
-template <class T>
-std::optional<T> maybe(unsigned number, T value) {
-  return flag(number) ? std::optional(value) : std::nullopt;
-}
-template <class Enum>
-Enum up_to(Enum last) {
-  const auto highest = static_cast<unsigned>(last);
-  return static_cast<Enum>(highest - round % (highest + 1));
-}
-
-void pin(std::string line, std::string_view bytes) {
-  line += ' ';
-  for (const unsigned char byte : bytes) {
-    for (const int shift : {4, 0}) line += "0123456789abcdef"[byte >> shift & 15];
-  }
-  written.insert(line);
-}
-
-template <class T>
-void pin(const std::string& name, const T& value, auto encode, auto decode) {
-  const std::string bytes = encode(value);
-  pin(name, bytes);
-  const auto read = decode(bytes);
-  BOOST_REQUIRE_MESSAGE(static_cast<bool>(read), name + " cannot be decoded");
-  BOOST_CHECK_MESSAGE(encode(*read) == bytes, name + " changes when it is decoded");
-}
-#define OF(expression) [&](const auto& v) { return expression; }
-
-template <class Variant>
-void pin_each(const std::string& name, const std::vector<Variant>& all, auto encode, auto decode) {
-  for (const Variant& one : all) pin(name + "." + std::to_string(one.index()), one, encode, decode);
-}
-void pin_enum(const std::string& name, auto... all) {
-  pin("enum." + name, std::string{static_cast<char>(all)...});
-}
-
-constexpr LivenessEpoch kEpoch{NodeId{0xf102030405060708}, EpochNumber{901}};
-constexpr inbox::Owner kOwner{kEpoch, 902};
-constexpr inbox::Owner kOther{{NodeId{903}, EpochNumber{904}}, 905};
-constexpr inbox::Quota kQuota{906, 1ULL << 40, 907};
-constexpr queue::ConsumerId kConsumer{kEpoch, 908};
-const inbox::Name kName{"tenant", std::string("cli\0ent", 7)};
-
-codec::QoS qos() { return up_to(codec::QoS::exactly_once); }
-inbox::EndReason reason() { return up_to(inbox::EndReason::node_down); }
-mqtt::PublicationRef message() {
-  return mqtt::Publication::make({{kEpoch, 910}, 911, 912, 913, 914, qos(), flag(9)}, "t", "a/b",
-                                 "props", "load");
-}
-codec::SubscriptionOptions options() {
-  return {qos(), flag(10), flag(11), static_cast<codec::RetainHandling>(round % 3)};
-}
-inbox::Insert::Target target() { return {kName, 920, qos(), flag(12), {921, 922}, "group", "f/#"}; }
-queue::Member member() { return {"member", flag(13), 930}; }
-queue::Settings settings() {
-  return {flag(14), 940, 941, up_to(queue::WhenFull::drop_oldest), 942, "dead"};
-}
-queue::Claims claims() { return {kConsumer, 950, 951, 952, 953, flag(7), {954, 955}, "messages"}; }
 
 void pin_enums() {
   {
@@ -299,14 +233,6 @@ void pin_inbox_records() {
   BOOST_CHECK(message_value(to, read_queued(value).value(), content, 1) == value);
 }
 
-template <class T>
-void pin_fields(const std::string& name, const T& value, std::uint32_t level) {
-  pin(name, value, OF(queue::encoded(v, level)), [](std::string_view bytes) {
-    T read{};
-    return queue::decode(bytes, read) ? std::optional(read) : std::nullopt;
-  });
-}
-
 void pin_of_queue(const std::string& name, const auto& value) {
   pin_fields("queue." + name, value, 1);
 }
@@ -456,58 +382,6 @@ void pin_streams() {
   pin_value("fetch", Fetch{207, "f/+", window, 208, flag(1), flag(2)});
   pin_value("fetched", Fetched{up_to(Fetched::Result::beyond), window, flag(1), flag(2), 207, 208,
                                "messages"});
-}
-
-void pin_level_3() {
-  using namespace queue;
-  for (const Operation& one :
-       std::vector<Operation>{Join{kConsumer, member(), qos(), 1, 2, true, "user", "topics"},
-                              Settle{kConsumer, {}, 1, {{301, "words"}}}, Bar{member(), flag(1)}})
-    pin_fields("level3.operation", one, 3);
-  pin_fields("level3.declare", Operation{Declare{{}, flag(1), "filter", 301}}, 3);
-  pin_fields("level3.queue_route", Route{301, flag(1), "dead", "filter", "previous"}, 3);
-  pin_fields("level3.stream",
-             stream::Declaration{1, 2, 3, flag(1), {"filter"}, "first", "previous"}, 3);
-  pin_fields(
-      "level3.origin",
-      setup::Origin{1,
-                    {{2, 3}},
-                    {{NodeId{4}, 5, setup::digests_of(setup::Definition{{"key", {"value"}}})}},
-                    flag(1),
-                    {"topic"}},
-      3);
-  pin_fields("level3.member", Membership{1, {}, "user", "topics", flag(1)}, 3);
-  pin_fields(
-      "level3.returned",
-      Returned{1, false, {}, 2, Returned::Awaits::dead_letters, 3, Reason::rejected, "words"}, 3);
-  pin("level3.node_route", dist::route_value({"t", "f", dist::NodeReceiver{kEpoch, flag(1)}}, 3));
-  inbox::SessionRecord record;
-  record.quota = kQuota;
-  record.routed_after = 301;
-  pin("level3.inbox.session", encoded(record, 3));
-  pin_fields(
-      "level3.inbox.state",
-      inbox::SessionState{.subscriptions = {}, .accepted = {}, .received = {}, .routed_after = 301},
-      3);
-  Claims pushed = claims();
-  pushed.topics = "topics";
-  pin_fields("level3.claims", pushed, 3);
-  const stream::Cut cut{301, 302, 303, 304};
-  pin("level3.command", inbox::encode_command({{},
-                                               {inbox::StreamCall{kName, stream::Trim{305, cut}},
-                                                inbox::Probe{.name = kName, .share = kNoShare}}},
-                                              3));
-  pin("level3.stream.header",
-      stream::kFormat.encode(3, stream::Header{{}, 1, 2, 3, 4, 305, cut, 306, 307}));
-}
-
-void pin_journal() {
-  using namespace journal;
-  pin("journal.event", journal::kFormat.encode(kNoLevel, Event{up_to(Kind::gap), "text", "by",
-                                                               "tenant", 201, 202, "node"}));
-  pin("journal.minute",
-      journal::kFormat.encode(kNoLevel,
-                              Minute{NodeId{201}, 202, 203, {204, 205, 206, 207, 208, 209}, 210}));
 }
 
 void pin_receipts() {
@@ -731,8 +605,7 @@ BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
     for (const auto samples :
          {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
           pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
-          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_journal,
-          pin_level_3})
+          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_level_3})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

@@ -1,6 +1,7 @@
 """The data directories and backups of each release open with all that they hold; pin.py has
 written them. Those of a build before 1.0.0 are refused, and stay as they are."""
 import contextlib
+import functools
 import hashlib
 import json
 import os
@@ -8,12 +9,14 @@ import pathlib
 import shutil
 import sys
 import tarfile
+import time
 
-from tests.upgrade import level_2, pin, stored
+from tests.upgrade import level_2, level_3, pin, stored
 from tests.upgrade.levels_test import await_level
 from tests.wire.admin.ctl_test import ask, ctl
+from tests.wire.attacks.state_and_clock_attack_test import WallClock
 from tests.wire.cluster.cluster_test import READY
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import brokers, folder, main, memory, preloaded, slow
 from tests.wire.process.node_test import run
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
@@ -210,6 +213,7 @@ def all_is_there(cluster, is_restored=False):
     records_are_there(data, nodes[0], contents)
     declared_queues_are_there(data, nodes)
     presence_is_there(nodes)
+    return contents
 
 
 def unpack(name, place):
@@ -219,18 +223,24 @@ def unpack(name, place):
 
 @contextlib.contextmanager
 def unpacked(name, count=1):
+    """For the nodes, the archive is an hour old. Its sessions of MQTT 3 last only 60 days."""
     with pin.configured(count) as cluster:
-        unpack(name, cluster.folder.name)
+        unpack(name, place := cluster.folder.name)
+        clock = WallClock(place)
+        clock.step(int(os.path.getmtime(f"{place}/contents.json") + 3600 - time.time()))
+        with preloaded(clock.library, WALL_STEP=clock.file):
+            cluster.start = functools.partial(cluster.start, environment=dict(os.environ))
         yield cluster
 
 
 @slow
 @OWN
 def test_the_archives_have_every_kind_of_record():
-    for release in ("1.0.0", "1.1.0"):
+    for release, more in (("1.0.0", set()), ("1.1.0", set()), ("1.2.0", stored.KINDS_OF_LEVEL_3)):
         with folder() as place:
             unpack(f"{release}-cluster", place)
-            equal(pin.missing_kinds(place), set(), f"missing in {release}")
+            equal(pin.missing_kinds(place, stored.KINDS | more), set(), f"missing in {release}")
+            equal(any(pathlib.Path(place).glob("data-*/**/*.blob")), bool(more), "blob files")
 
 
 @OWN
@@ -299,21 +309,36 @@ def test_a_node_grows_to_three():
         await_level(cluster.data(1), 1)
 
 
-@slow
-@OWN
-@memory(400)
-def test_a_node_a_cluster_and_a_backup_of_level_2_open():
+def node_cluster_and_backup_open(release, level):
     for name, count, restores in (("node", 1, False), ("cluster", 4, False), ("cluster", 1, True)):
-        with unpacked(f"1.1.0-{name}", count) as cluster:
+        with unpacked(f"{release}-{name}", count) as cluster:
             if restores:
                 shutil.rmtree(cluster.data(0))
             for index in range(count):
                 cluster.start(index, *("--restore", f"{cluster.folder.name}/backup") * restores)
             cluster.wait_until_ready(READY)
             cluster.wait()
-            all_is_there(cluster, restores)
+            contents = all_is_there(cluster, restores)
             level_2.find(cluster.data(0), cluster.nodes[0], "alice")
-            await_level(cluster.data(0), 2)
+            if level >= 3:
+                level_3.find(cluster.data(0), cluster.nodes[0], "alice", contents["secrets"],
+                             restores)
+                ctl(cluster.data(0), "scrub")
+            await_level(cluster.data(0), level)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_2_open():
+    node_cluster_and_backup_open("1.1.0", 2)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_3_open():
+    node_cluster_and_backup_open("1.2.0", 3)
 
 
 def is_refused(data, backup=None, only_log=False):

@@ -19,6 +19,9 @@ TAGS = {**dict(enumerate(("session", "session queue", "subscription", "message",
         **dict(enumerate(("queue header", "member", "segment", "returned", "consumer", "recent",
                           "block"), 16))}
 TAGS_OF_LEVEL_2 = {9: "position", 10: "receipt", **dict.fromkeys(range(24, 31), "stream")}
+TAGS_OF_LEVEL_3 = {23: "sink state"}
+RECORDS_OF_LEVEL_3 = dict(enumerate(("definition", "origin", "listed", "fingerprint", "note"), 8))
+KINDS_OF_LEVEL_3 = {*TAGS_OF_LEVEL_3.values(), *RECORDS_OF_LEVEL_3.values()}
 INTENTS = dict(enumerate(("will", "remove routes", "evict", "reroute", "presence event"), 1))
 LOCAL = {b"s": "stamp", b"l": "channel", b"e": "channel end"}
 KINDS = {*(name for names in (ROUTES, RECORDS, TAGS, INTENTS, LOCAL) for name in names.values()),
@@ -56,13 +59,13 @@ def read_backup(path):
 
 
 def kind_of(item):
-    """One of KINDS or TAGS_OF_LEVEL_2. Raises an exception for any other kind."""
+    """Raises an exception for a kind that has no name above."""
     store, _, part, key, value = item
     if part != "record":
         return {"local": LOCAL.get(key[:1]), "unapplied": f"unapplied {store}"}.get(part, part)
     key = key[1:] if store == "inbox" else key
     if key.startswith(b"\0\0"):
-        return RECORDS[key[2]] if store == "dist" else "ended epoch"
+        return (RECORDS | RECORDS_OF_LEVEL_3)[key[2]] if store == "dist" else "ended epoch"
     if key.startswith(b"\0\2"):
         return "payload"
     _, name, rest = re.fullmatch(ORDERED * 2 + b"(.*)", key, re.DOTALL).groups()
@@ -72,7 +75,8 @@ def kind_of(item):
         return "retained" if name else "retained tombstone" if rest else "retained number"
     if rest[0] == 8:
         return INTENTS[value[1]]
-    return "member tombstone" if rest[:2] == b"\x15\0" else (TAGS | TAGS_OF_LEVEL_2)[rest[0]]
+    tags = TAGS | TAGS_OF_LEVEL_2 | TAGS_OF_LEVEL_3
+    return "member tombstone" if rest[:2] == b"\x15\0" else tags[rest[0]]
 
 
 def kinds_of(items):
