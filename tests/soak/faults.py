@@ -72,7 +72,8 @@ class Faults:
         index, machines = victim(), self.machines
 
         def entries():
-            return set(re.findall(rf".*disk_damaged.*node{index + 1}.*", machines.ctl("journal")))
+            journal = machines.ctl("journal", "--since", "100d")  # clocks differ by up to 60 days
+            return set(re.findall(rf".*error disk_damaged .node{index + 1}.*", journal))
 
         def is_found():
             self.monitor.say(f"node{index + 1}: {damage_any(machines.disks[index].data, random)}")

@@ -66,7 +66,9 @@ def files(work):
     equal(len(listed), len(os.listdir(FILES)) - 1, "files with a checksum")
     rows = [line.split("\t") for line in read(released("*-components.tsv")).splitlines()]
     for arch in ARCHITECTURES:
-        licensed = set(os.listdir(unpacked(arch, work) + "/share/doc"))
+        folder = unpacked(arch, work)
+        check("bin/skald node" in read(f"{folder}/README.txt"), "the README")
+        licensed = set(os.listdir(f"{folder}/share/doc"))
         equal(licensed - {"skald"}, {row[0] for row in rows if row[4:] == [arch, "all"]}, arch)
         check({"libc6", "libssl3", "libcli11-dev"} < licensed, f"the licences: {licensed}")
         print(f"ok {arch}: {len(licensed) - 1} components, each with its licence")
