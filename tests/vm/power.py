@@ -6,12 +6,12 @@ import random
 import re
 import time
 
-from tools.testbed import check, elapse, equal, until
+from tools.testbed import elapse, equal, until
 
 from .disk import make_disk
 from .load import Load
 from .machine import PATIENCE, Machine
-from .service import Service
+from .service import Service, wait
 
 FILE_SYSTEMS = ("ext4", "xfs")
 
@@ -65,14 +65,20 @@ def cuts_on(service, file_system, cuts, rng):
     recovery_seconds = boot_with_new_disk(service, file_system)
     load = Load(service)
 
+    def count_work():
+        nonlocal files
+        before, files = files, files_of(machine)
+        work.update(work_between(before, files))
+        return all(work.values())
+
     def cut_power():
-        work.update(work_between(files, files_of(machine)))
+        wait(lambda: count_work() or cut < cuts, "each kind of file is made and deleted under load")
         elapse(rng.random())  # the cut must not depend on when the shell gets the CPU
         machine.cut_power()
 
     for cut in range(1, cuts + 1):
         files = files_of(machine)
-        load.run(rng.randint(5, 50), cut_power, consume=rng.random() < 0.5)
+        load.run(rng.randint(5, 50), cut_power, consume=rng.random() < 0.5 or cut == cuts)
         if cut % 3 == 2:
             boot_until_recovery(machine)
             elapse(rng.uniform(0, recovery_seconds))
@@ -86,7 +92,6 @@ def cuts_on(service, file_system, cuts, rng):
               f"{sum(load.acknowledged().values())} operations")
     print(f"{file_system}: {cuts} cuts under load, and {in_recovery} during recovery\n"
           f"  acknowledged: {load.acknowledged()}\n  under load, at least: {dict(work)}")
-    check(cuts < 10 or all(work.values()), "the load is too light")
 
 
 def test(options):
