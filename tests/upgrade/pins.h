@@ -1,4 +1,4 @@
-// What the samples of pinned_bytes_test.cc are made with.
+// Helpers and common values for the samples of pinned_bytes_test.cc.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
