@@ -64,7 +64,7 @@ Result<node::BackupNotes> BackupDirectory::read_notes() {
   if (files_.size(notes_path()) == -ENOENT) return notes;
   std::ifstream file(notes_path());
   if (file >> notes.origin >> notes.spared_s >> notes.sent_s) return notes;
-  return Error{notes_path() + ": cannot be read; move the backups that must stay, and delete it"};
+  return Error{notes_path() + ": cannot be read; delete it, and the existing backups will stay"};
 }
 
 Status BackupDirectory::write_notes(const node::BackupNotes& notes) {

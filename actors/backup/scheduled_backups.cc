@@ -127,8 +127,8 @@ Status ScheduledBackups::note_origin(std::uint64_t now_s) {
   const std::uint64_t id = status->cluster ? status->cluster.value : status->self.value;
   if (notes_.continue_with(id, schedule_->last_s(now_s))) {
     spdlog::warn(
-        "backup: {} and older files are of other data than this node has now, so they stay until "
-        "you delete them",
+        "backup: {} and older files may be of other data than this node has now, so they stay "
+        "until you delete them",
         config::escaped(directory_->path_of(notes_.spared_s)));
   }
   return directory_->write_notes(notes_);

@@ -24,9 +24,10 @@ struct BackupNotes {
   std::uint64_t sent_s = 0;    ///< the last backup for which `[backup] command` has succeeded
 
   /// Call it before a backup of `id` follows the one of `last_s`. A node that has lost its data has
-  /// a new id, and its empty backups must not displace the good ones. Returns true in that case.
+  /// a new id, and its empty backups must not displace the good ones. Returns true in that case,
+  /// and also for backups without notes, whose origin is unknown.
   bool continue_with(std::uint64_t id, std::uint64_t last_s) {
-    const bool differs = origin != 0 && origin != id && last_s > spared_s;
+    const bool differs = origin != id && last_s > spared_s;
     if (differs) spared_s = last_s;
     origin = id;
     return differs;

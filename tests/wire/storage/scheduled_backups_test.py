@@ -55,6 +55,12 @@ def test_nodes_share_a_directory_and_rotate_only_their_own_files():
     with folder() as place, Site(3) as site:
         check("No node" in site.ctl("backups"), "no schedule")
         fill(site)
+        site.reload(schedule(place))  # the nodes note that the backups here are of this cluster
+        first = rows_in(site, "ok", 3)
+        site.reload()
+        until(lambda: not site.ask("backups")["backups"], "the schedule has ended")
+        for one in first:
+            os.remove(one["file"])
         old = [f"node1-2020010{day}T000000Z.backup" for day in (1, 2, 3)]
         foreign = ["node1-2-20200101T000000Z.backup", old[0] + ".gz", "notes"]
         for name in (*old, *foreign, old[1] + ".abcdef.part"):
@@ -71,6 +77,16 @@ def test_nodes_share_a_directory_and_rotate_only_their_own_files():
         until(lambda: metric(site, "last_success_timestamp_seconds") * 1000 == last["last_ms"],
               "the metric")
         check(last["file"] in site.ctl("backups"), "the command")
+
+
+@OWN
+def test_backups_of_unknown_origin_stay():
+    with folder() as place:
+        pathlib.Path(place, old := "node1-20200101T000000Z.backup").touch()
+        with Site(1, schedule(place, "keep = 1\n")) as site:
+            site.node.wait_for_log("and verified")
+            rows_in(site, "ok")
+            equal(files_in(place)[0], old)
 
 
 @OWN
