@@ -161,7 +161,7 @@ std::vector<std::string> role_warnings(const Directory& users) {
   if (table.count(records::Kind::role) > 0 && !users.has_access_list() &&
       !users.default_roles().are_complete()) {
     lines.emplace_back(
-        "a client without a role gets the default role all, and may do everything: set "
+        "a client without a role gets the default role all, and may do everything; set "
         "[auth] default_role = \"none\", or \"all\" if that is meant");
   }
   const std::string defaults = users.default_roles().joined();

@@ -38,7 +38,7 @@ std::string login_words(const Directory& users, const Identity& identity);
 
 /// Probable mistakes in the valid text of one role.
 std::vector<std::string> rule_warnings(std::string_view text);
-/// Probable mistakes in roles and default roles, one sentence each.
+/// Probable mistakes in roles and default roles, each as "the mistake; what to do".
 std::vector<std::string> role_warnings(const Directory& users);
 
 }  // namespace skald::auth

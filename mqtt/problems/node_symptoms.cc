@@ -99,8 +99,8 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
     to.add(Kind::file_conflicts, {}, title, "on " + name + ", " + why);
   for (const auto& [title, why] : now.unrunnable) to.add(Kind::cannot_run, {}, title, why);
   for (const std::string& warning : now.role_warnings) {
-    const std::size_t end = warning.find_first_of(",;");
-    to.add(Kind::role_mistake, {}, warning.substr(0, end), warning);
+    const std::size_t end = warning.find("; ");
+    to.add(Kind::role_mistake, {}, warning.substr(0, end), warning.substr(end + 2));
   }
   if (!now.backup_error.empty()) {
     to.add(Kind::backup_failed, {}, name, now.backup_error);
