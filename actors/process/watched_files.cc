@@ -12,6 +12,7 @@
 
 #include "config/accounts.h"
 #include "config/base/hex.h"
+#include "config/definition.h"
 #include "config/file.h"
 #include "config/keys.h"
 
@@ -120,6 +121,10 @@ std::shared_ptr<const std::map<std::string, std::string>> digests_of(const confi
   std::map<std::string, std::string> all;
   if (!options.cluster.leader_zone.empty())
     all["cluster.leader_zone"] = options.cluster.leader_zone;
+  if (!options.backup.directory.empty()) {
+    const config::DefinitionId id{config::DefinitionKind::backup};
+    all[id.title()] = config::toml_of({{id, config::definitions_of(options)[id]}});
+  }
   config::Options one;
   for (const config::UserOptions& user : options.users) {
     (one.users = {user}).front().place = {};
