@@ -24,9 +24,8 @@ constexpr std::string_view kOfLibpq[] = {
     "keepalives",       "keepalives_count", "keepalives_idle",      "keepalives_interval",
     "sslmode",          "tcp_user_timeout", "target_session_attrs", "user"};
 constexpr std::string_view kOfKafka[] = {
-    "batch.num.messages", "batch.size",        "client.id",        "client.rack",
-    "compression.codec",  "compression.level", "compression.type", "enable.idempotence",
-    "linger.ms",          "message.max.bytes", "partitioner",      "request.timeout.ms"};
+    "client.id",        "client.rack",        "compression.codec", "compression.level",
+    "compression.type", "enable.idempotence", "partitioner",       "request.timeout.ms"};
 
 bool has(std::string_view text, std::string_view part) { return text.find(part) != text.npos; }
 bool is_path(std::string_view key) { return key.ends_with("_file") || key.ends_with("_dir"); }

@@ -31,7 +31,7 @@ EVERY_KEY = "".join([
           password_file=PATH, statement='INSERT INTO "t"\n\tSELECT * FROM messages'),
     table("sink", name="log", filter="b", type="kafka", url="kafka://localhost:1", topic="t",
           key="client_id", sasl="SCRAM-SHA-256",
-          properties=["linger.ms: 1", f"ssl.key.password: {SECRET}"]),
+          properties=["client.id: x", f"ssl.key.password: {SECRET}"]),
     *(table("sink", name=key, filter="b", type="influxdb", url="http://localhost:1/write?db=d",
             measurement="m", tags=["a"], text_fields=["b"], resend_s=1, **{key: PATH})
       for key in ("token", "token_file")),
@@ -133,6 +133,7 @@ def test_a_definition_from_outside_names_no_file_or_program():
                                                      "signing_secret_file")),
                 {**hook, "user": "u", "password_file": "/file"}, {**hook, "headers": ["Host: x"]},
                 {"type": "kafka", "url": "kafka://h", "topic": "t", "properties": ["unlisted: x"]},
+                {"type": "kafka", "url": "kafka://h", "topic": "t", "properties": ["linger.ms: 1"]},
                 *({"type": "postgresql", "url": f"postgresql://{rest}"}
                   for rest in ("h/d?unlisted=x", "/d", "%2Ffolder/d"))):
             said = site.apply(table("sink", name="s", filter="a", **keys), fails=True)
