@@ -502,7 +502,11 @@ class Loader {
   }
 
   void check_backup() {
-    const BackupOptions& backup = loaded_.options.backup;
+    BackupOptions& backup = loaded_.options.backup;
+    for (const Key* key : keys_of(DefinitionKind::backup)) {
+      if (loaded_.origins.contains(path_of("backup", key->name, 0)))
+        backup.schedule.text = origin_of("backup", key->name);
+    }
     if (!second_of_day(backup.at)) {
       errors_.push_back(origin_of("backup", "at") + ": [backup] at = " + quoted(backup.at) +
                         ": must be a time of day, such as \"02:30\"");

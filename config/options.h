@@ -415,6 +415,7 @@ struct BackupOptions {
   std::uint32_t command_timeout_s = 3600;
   bool paused = false;
   std::string lacks{};  // as in SinkOptions
+  Place schedule{};     // of a key of the schedule; empty if none is set
 
   bool operator==(const BackupOptions&) const = default;
 };

@@ -38,6 +38,11 @@ State File::own(const Id& id) const {
   return found == tables.end() ? State() : found->second;
 }
 
+bool File::only_implies(const Id& id) const {
+  if (!definitions.contains(id)) return false;
+  return id.kind == Kind::backup ? options.backup.schedule.text.empty() : !tables.contains(id);
+}
+
 Result<Definition> valid(const Id& id, const Definition& definition) {
   Result<Definition> plain = config::checked(id, with_trimmed_rules(definition));
   if (!plain) return plain;

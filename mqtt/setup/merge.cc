@@ -63,7 +63,7 @@ std::vector<Id> removed_from(const File& file, const records::Table& table, Node
 }
 
 Result<Merged> merge(const Id& id, const State& table, const State& present, Origin origin,
-                     const Author& author) {
+                     const Author& author, bool is_implied) {
   if (is_merged(table, origin, author.node)) return Merged{present, std::move(origin)};
   const auto found = std::ranges::find(origin.files, author.node, &Origin::File::node);
   const bool remembers = found != origin.files.end();
@@ -77,7 +77,8 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
     if (ends_with_files(id) && !origin.is_in_a_file() && !origin.is_applied) next.reset();
     origin.add_edits(edited_keys(digests_of(present), digests_of(next)), {});
   } else if (remembers || author.is_alone) {
-    next = with_edits(*table, present, last, origin, author.is_alone);
+    if (!is_implied || !origin.is_applied)
+      next = with_edits(*table, present, last, origin, author.is_alone);
   } else if (origin.revision == 0) {
     if (!present) next = table;
     origin.add_edits(edited_keys({}, digests_of(next)), digests_of(next));

@@ -26,9 +26,10 @@ bool is_merged(const State& table, const Origin& origin, NodeId node);
 std::vector<Id> removed_from(const File& file, const records::Table& table, NodeId node);
 
 /// An edit that conflicts leaves the definition as it is, but is remembered. One that is invalid
-/// fails, and so stays an edit.
+/// fails, and so stays an edit. `is_implied`: see File::only_implies(). Like a removed table, an
+/// implied one leaves an applied definition as it is.
 Result<Merged> merge(const Id& id, const State& table, const State& present, Origin origin,
-                     const Author& author);
+                     const Author& author, bool is_implied = false);
 
 /// Says in which key the table differs from the definition; empty if in none.
 std::string conflict_of(const Id& id, const Definition& table, const State& present);

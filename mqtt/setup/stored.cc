@@ -146,9 +146,8 @@ std::string restored(std::string_view key, std::string_view value, const File& o
   if (kind == records::Kind::definition || kind == records::Kind::origin)
     id = Id::of_path(key.substr(1));
   if (!id) return std::string(value);
-  // A tenant that only its users name has no limits to win with.
   const Definitions& file = own.definitions;
-  const auto named = own.tables.contains(*id) ? file.find(*id) : file.end();
+  const auto named = own.only_implies(*id) ? file.end() : file.find(*id);
   if (kind == records::Kind::origin) {
     auto origin = kOriginFormat.decode<Origin>(value);
     if (named != file.end() || !origin) return {};
@@ -160,7 +159,7 @@ std::string restored(std::string_view key, std::string_view value, const File& o
     if (state != named->second) notes.push_back(id->title() + kFileWins);
     return encoded(id->kind, named->second);
   }
-  if (!state || id->kind < Kind::sink) return std::string(value);
+  if (!state || id->kind < Kind::sink || own.only_implies(*id)) return std::string(value);
   (*state)["paused"] = {"true"};
   notes.push_back(id->title() + ": starts paused, because this node's file lacks it");
   return encoded(id->kind, *state);

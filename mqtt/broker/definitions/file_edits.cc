@@ -104,6 +104,7 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
   const NodeId self = loop_.node.epoch.node;
   const setup::Origin origin = setup::origin_in(table(), id);
   if (setup::is_merged(said, origin, self)) {
+    if (*present && file_->only_implies(id)) return;
     if (std::string why = setup::conflict_of(id, *said, *present); !why.empty())
       pass.outcome.conflicts.push_back(
           {id.title(), why + "; `skald ctl apply FILE` makes the file win", skipped_.contains(id)});
@@ -112,7 +113,8 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
   if (setup::bytes_of(pass.changes) >= setup::kBatchBytes) return;
   const Result<setup::Merged> merged =
       setup::merge(id, said, *present, origin,
-                   {self, loop_.node.in_memory_sessions != nullptr, loop_.node.shared.members()});
+                   {self, loop_.node.in_memory_sessions != nullptr, loop_.node.shared.members()},
+                   file_->only_implies(id));
   if (!merged) {
     const std::string& why = merged.error().message;
     return pass.outcome.conflicts.push_back({id.title(), why.substr(id.title().size() + 2), true});

@@ -128,6 +128,44 @@ def test_a_conflict_skips_one_definition():
 
 @slow
 @OWN
+def test_the_level_rises_only_with_one_backup_schedule():
+    with SetUpSite(3, env={"node.founding_level": 2}) as site:
+        def keep(index, count):
+            # The user lets the last node, which makes no backups, show that it knows the file.
+            site.reload_one(index, user(f"u{index}{count}") +
+                            f"[backup]\ndirectory = '{site.folder.name}'\nkeep = {count}\n")
+            until(lambda: any(len(one["nodes"]) == 3 and one["subject"].endswith(f"u{index}{count}")
+                              for one in site.ask("problems")["problems"]), "the file", 60)
+
+        keep(0, 2)
+        keep(1, 30)
+        check("[backup]" in site.ctl("level", "3", fails=True), "the table")
+        keep(0, 30)
+        site.ctl("level", "3")
+        until(lambda: "keep = 30" in site.ctl("export"), "the schedule")
+
+
+@OWN
+def test_applied_definitions_stay_when_only_users_and_a_directory_are_left():
+    with SetUpSite(1) as site:
+        rest = user("farm/bob") + f"[backup]\ndirectory = '{site.folder.name}'\n"
+        site.reload_one(0, rest + "keep = 100\n[tenant.farm]\nTotalConnections = 5\n")
+        site.apply(text := site.ctl("export"))
+        site.reload_one(0, rest)
+        equal(site.ctl("export"), text)
+        site.ctl("backup", backup := f"{site.folder.name}/backup")
+        site.node.stop()
+        shutil.rmtree(site.data(0))
+        site.restart(0, rest, "--restore", backup)
+        ctl(site.data(0), "reload")
+        equal(site.ctl("export"), text)
+        for keep in (100, 7):  # a default that the file names is an edit
+            site.reload_one(0, rest + f"keep = {keep}\n")
+        check("keep" not in site.ctl("export"), "the default")
+
+
+@slow
+@OWN
 def test_the_level_rises_only_with_equal_files():
     tables = keeping() + table("sink", filter="a/#", **RULE)
     with SetUpSite(3, tables, env={"node.founding_level": 2}) as site:
