@@ -175,7 +175,7 @@ std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_b
     has_had_turn = !port.frames.empty() && (size == left || interleaves);
     if (port.frames.empty()) from.turns.pop_front();
   }
-  if (has_had_turn) std::ranges::rotate(from.turns, from.turns.begin() + 1);
+  if (has_had_turn) std::rotate(from.turns.begin(), from.turns.begin() + 1, from.turns.end());
   return taken;
 }
 

@@ -111,8 +111,8 @@ void Collector::finish(std::string_view tenant, std::size_t fleet_above) {
   if (node_sets_ > 1) {
     std::sort(out_.nodes.begin(), out_.nodes.end());
     // The first route of each node stays, so it has `qos0` only if all have.
-    out_.nodes.erase(std::ranges::unique(out_.nodes, {}, &NodeReceiver::epoch).begin(),
-                     out_.nodes.end());
+    const auto same = [](const auto& one, const auto& other) { return one.epoch == other.epoch; };
+    out_.nodes.erase(std::unique(out_.nodes.begin(), out_.nodes.end(), same), out_.nodes.end());
   }
   std::vector<const InboxRoute*> found;
   for (const InboxRoutes& set : inbox_sets_) {

@@ -236,7 +236,8 @@ void Cleanups::begin_round(Job& job) {
     next.is_unsettled = false;
     // A round clears the retained messages that the round before has listed.
     next.stages = stages_of(job.order, dist_.node().level());
-    std::ranges::rotate(next.stages, std::ranges::find(next.stages, Stage::clear_retained));
+    std::rotate(next.stages.begin(), std::ranges::find(next.stages, Stage::clear_retained),
+                next.stages.end());
     go_on(job);
   };
   dist_.store().request_here({leader()->id(), range::ReadRequest{}}, confirmed);
