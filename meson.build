@@ -27,7 +27,7 @@ if get_option('fail_points')
 endif
 # Everything is instrumented, so that the fuzzer sees the way through the code under test.
 if get_option('fuzz')
-  fuzz_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize-recover=all', '-g']
+  fuzz_args = ['-fsanitize=fuzzer-no-link,address,undefined', '-fno-sanitize-recover=all', '-g1']
   add_project_arguments(fuzz_args, language: 'cpp')
   add_project_link_arguments('-fsanitize=address,undefined', language: 'cpp')
 endif

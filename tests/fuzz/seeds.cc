@@ -5,6 +5,7 @@
 #include <fstream>
 #include <string>
 
+#include "config/base/random.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/peer_messages.h"
@@ -88,6 +89,17 @@ void write_queue(const std::filesystem::path& root) {
   add_bytes(queue::as_dead_letter("\1\1", "jobs"));
   add_bytes(dist::encode_command(
       dist::ChangeRoutes{{{.route = {"t", "a", dist::QueueReceiver{"$share/g/a"}}}}}, 1));
+}
+
+/// Any bytes are a script. Without seeds, the fuzzer would long stay with those of a few bytes.
+void write_session(const std::filesystem::path& root) {
+  Corpus corpus(root, "session");
+  Random random(1);
+  for (std::size_t size = 20; size <= 600; size += 20) {
+    std::string script(size, '\0');
+    for (char& byte : script) byte = static_cast<char>(random.below(256));
+    corpus.add(script);
+  }
 }
 
 void write_stream(const std::filesystem::path& root) {
@@ -196,6 +208,7 @@ int main(int argc, char** argv) {
   skald::fuzz::write_decoder_and_utf8(argv[1]);
   skald::fuzz::write_filter(argv[1]);
   skald::fuzz::write_queue(argv[1]);
+  skald::fuzz::write_session(argv[1]);
   skald::fuzz::write_stream(argv[1]);
   skald::fuzz::write_rights(argv[1]);
   skald::fuzz::write_sink(argv[1]);
