@@ -66,6 +66,7 @@ REFUSED = [
     ("include-cycle", "actors/loop/a.cc", '#include "actors/node/node.h"\n'),
     ("include-cycle", "mqtt/queue/a.cc", '#include "mqtt/sink/sink.h"\n'),
     ("include-cycle", "mqtt/publication.cc", '#include "mqtt/sink/sink.h"\n'),
+    ("subrange", "mqtt/codec/a.cc", "auto rest = std::ranges::unique(all);\n"),
     ("broker-part", "mqtt/broker/queues/a.cc", '#include "mqtt/broker/broker.h"\n'),
     ("actors-root", "actors/a.cc", ""),
     ("include-path", RAFT, '#include "raft.h"\n'),
