@@ -274,13 +274,14 @@ class Loader {
     });
     if (!errors_.empty()) return all_errors();
     Definitions all = definitions_of(loaded_.options);
+    all[{DefinitionKind::backup}];
+    if (origin_of_schedule().empty()) all.erase({DefinitionKind::backup});
     std::set<std::string> others;
     if (!loaded_.options.users.empty()) others.insert("[[user]]");
     for (const auto& [path, origin] : loaded_.origins) {
       const std::string section = path.substr(0, path.find_first_of(".["));
       if (std::ranges::count(kDefinitionSections, section) == 0) others.insert(title_of(section));
       if (section != "backup") continue;
-      all[{DefinitionKind::backup}];
       if (std::ranges::count(keys_of(DefinitionKind::backup), path.substr(section.size() + 1),
                              &Key::name) == 0)
         others.insert(path);
@@ -501,12 +502,18 @@ class Loader {
     }
   }
 
-  void check_backup() {
-    BackupOptions& backup = loaded_.options.backup;
+  /// Empty if no key of the backup's schedule is set. The directory is no such key.
+  std::string origin_of_schedule() {
     for (const Key* key : keys_of(DefinitionKind::backup)) {
       if (loaded_.origins.contains(path_of("backup", key->name, 0)))
-        backup.schedule.text = origin_of("backup", key->name);
+        return origin_of("backup", key->name);
     }
+    return {};
+  }
+
+  void check_backup() {
+    BackupOptions& backup = loaded_.options.backup;
+    backup.schedule.text = origin_of_schedule();
     if (!second_of_day(backup.at)) {
       errors_.push_back(origin_of("backup", "at") + ": [backup] at = " + quoted(backup.at) +
                         ": must be a time of day, such as \"02:30\"");

@@ -138,7 +138,9 @@ Status check_new(const Definition& whole, const std::string& key, const std::str
   if (is_path(key)) return Error{"only a node's file can name a file"};
   if (key == "url") return check_url(text_in(whole, "type"), text);
   if (key == "properties" && (!is_listed(kOfKafka, text) || has(text, kReference)))
-    return Error{"only a node's file can set " + config::escaped(text.substr(0, text.find(':')))};
+    return Error{"a command cannot set " + config::escaped(text.substr(0, text.find(':'))) +
+                 "; Skald fixes the options for batches and acks, and only a node's file can set "
+                 "the others"};
   if (key == "headers" && lower_case(text).starts_with("host:"))
     return Error{"only a node's file can set Host"};
   return {};

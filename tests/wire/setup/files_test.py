@@ -152,6 +152,7 @@ def test_applied_definitions_stay_when_only_users_and_a_directory_are_left():
         site.reload_one(0, rest + "keep = 100\n[tenant.farm]\nTotalConnections = 5\n")
         site.apply(text := site.ctl("export"))
         site.reload_one(0, rest)
+        site.ctl("apply", site.config(0), "--prune")
         equal(site.ctl("export"), text)
         site.ctl("backup", backup := f"{site.folder.name}/backup")
         site.node.stop()
