@@ -160,7 +160,7 @@ def test_applied_definitions_stay_when_only_users_and_a_directory_are_left():
         site.restart(0, rest, "--restore", backup)
         ctl(site.data(0), "reload")
         equal(site.ctl("export"), text)
-        for keep in (100, 7):  # a default that the file names is an edit
+        for keep in (100, 7):  # a change to the default is an edit, too
             site.reload_one(0, rest + f"keep = {keep}\n")
         check("keep" not in site.ctl("export"), "the default")
 
