@@ -469,8 +469,9 @@ def scene_of_files():
                      settings_differ="mqtt.max_inflight: .*node3", cannot_run="sink hook: url",
                      file_conflicts="role r: on node3, .*rules")
         site.ctl("sink", "remove", "hook")
-        until(lambda: "cannot_run" not in site.ctl("status"), "only one error is left", 60)
-        check('backup_failed "node3"' in ctl(site.data(0), "status").splitlines()[0], "status")
+        witness.sees_none("cannot_run")
+        status = ctl(witness.data, "status")
+        check('backup_failed "node3"' in status.splitlines()[0], f"the error is first: {status}")
         change("nonsense")
         witness.sees(reload_failed="node3: .*node3.toml")
         change(backup % place)  # on one node only, as the guide offers
