@@ -12,5 +12,5 @@ test('wire-manual', python, env: python_env,
   args: [files('../tools/deb/manual_test.py'), skald_program],
   suite: 'wire', timeout: 600)
 test('pinned-bytes', executable('pinned_bytes_test', 'pinned_bytes_test.cc', 'pins_of_level_3.cc',
-    dependencies: [services, gossip, setup, sink, tenant, boost_test]),
+    dependencies: [services, gossip, problems, setup, sink, tenant, boost_test]),
   args: ['--', files('pinned_bytes.txt')])

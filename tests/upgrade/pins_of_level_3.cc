@@ -7,6 +7,7 @@
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/journal/entry.h"
+#include "mqtt/problems/watch.h"
 #include "mqtt/records/notes.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/sink/metric_names.h"
@@ -133,11 +134,35 @@ void pin_records_and_reports() {
              3);
 }
 
+/// Stands in for a cluster::Cluster, and pins each entry under its key.
+struct PinnedGossip {
+  PinnedGossip& gossip() { return *this; }
+  PinnedGossip& states() { return *this; }
+  void set(std::string_view key, std::string_view value) { pin(std::string(key), value); }
+  std::map<NodeId, std::string_view> live_entries(std::string_view) { return {}; }
+};
+
+void pin_problems() {
+  using namespace problem;
+  Watch watch(NodeId{1}, "node", 301);
+  Symptoms symptoms;
+  symptoms.add(Kind::messages_dropped, "tenant", "subject", "detail");
+  watch.add(symptoms.take());
+  watch.look({.now = {302'000, 303'000},
+              .state = {.phase = node::Phase::serving},
+              .has_lease = flag(1),
+              .clients = {{"tenant", 304}},
+              .settings = std::make_shared<const Digests>(Digests{{"key", "digest"}})});
+  PinnedGossip cluster;
+  watch.gossip_with(cluster);
+}
+
 }  // namespace
 
 void pin_level_3() {
-  for (const auto samples : {pin_queues_and_sessions, pin_journal, pin_erasure,
-                             pin_commands_to_many, pin_sink_state, pin_records_and_reports})
+  for (const auto samples :
+       {pin_queues_and_sessions, pin_journal, pin_erasure, pin_commands_to_many, pin_sink_state,
+        pin_records_and_reports, pin_problems})
     samples();
 }
 
