@@ -19,11 +19,6 @@ std::size_t inbox_seats(const MqttNode& node) {
   });
 }
 
-std::string nodes_known_to(MqttNode& node) {
-  return *node.command(
-      [](cluster::Cluster& cluster) { return std::to_string(cluster.nodes().size()); });
-}
-
 }  // namespace
 
 /// Guard 449.

@@ -61,13 +61,18 @@ Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
   return site.by.violation();
 }
 
-/// Guard 433: a request to remove a node must be refused while the cluster has no quorum.
+/// Guard 433: a request to remove a node must be refused while a range has no quorum. The dist
+/// range keeps three of its five voters, so it could record the removal.
 Violation no_node_is_removed_without_a_quorum() {
-  Site site(3);
-  site.by.kill(site[2]);
-  site.by.kill(site[3]);
-  site.pass(2 * kSecond);
-  if (!remove_by(site[1], site[3])) return {};
+  Site site(5);
+  const auto replicas = site[1].replicas();
+  const auto inbox =
+      std::ranges::find_if(replicas, [](const auto& one) { return one.first == StoreKind::inbox; });
+  std::set<range::StoreId> others = balancers::membership_of(inbox->second).voters;
+  others.erase(store_of(site[1].id()));
+  for (const range::StoreId one : others) site.by.kill(site.cluster.node(node_of(one)));
+  site.pass(5 * kSecond);
+  if (!remove_by(site[1], site.cluster.node(node_of(*others.begin())))) return {};
   return {"removal", "a removal is accepted that can never be carried out"};
 }
 
@@ -95,14 +100,15 @@ Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
   return site.in_balance();
 }
 
-/// Guard 437: a node that was removed in its absence must learn of the removal when it returns.
+/// Guard 437: a node that was removed in its absence must learn of the removal when it returns,
+/// although no node talks to it any more.
 Violation a_node_that_was_away_learns_of_its_removal() {
   Site site(4);
   site.by.kill(site[4]);
   site[4].is_retired = true;
   site.by.remove(site[4]);
-  site.by.await_balance();
-  site.pass(5 * kSecond);
+  for (MqttNode* one : site.by.members())
+    site.by.await("removal", [one] { return nodes_known_to(*one) == "3" ? "" : "it is known"; });
   site.by.start(site[4]);
   site.by.await("removal", [&] { return site[4].directory().removed.empty() ? "it waits" : ""; });
   return site.by.violation();

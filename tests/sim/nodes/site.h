@@ -2,6 +2,7 @@
 // operator.
 #pragma once
 
+#include "balancers/cluster/cluster.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/nodes/operator.h"
 
@@ -40,5 +41,11 @@ struct Site : broker::World {
     return options;
   }
 };
+
+/// Their number, with the node itself.
+inline std::string nodes_known_to(MqttNode& node) {
+  return *node.command(
+      [](cluster::Cluster& cluster) { return std::to_string(cluster.nodes().size()); });
+}
 
 }  // namespace skald::sim
