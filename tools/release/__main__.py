@@ -17,6 +17,8 @@ from tools.testbed.debian import Debian, why_not
 HOME = f"{ROOT}/build-release"
 FILES = f"{HOME}/files"
 ARCHITECTURES = ("amd64", "arm64")
+DOCUMENTS = ("docs", "README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md",
+             "SECURITY.md")
 
 
 def build(arch, *targets):
@@ -61,6 +63,7 @@ def release(programs, work):
         native = native or f"{folder}/bin/skald"
         version = version or version_of(native)
         output("tools/deb/build", native, FILES, system.arch, folder)
+        output("cp", "-r", *DOCUMENTS, folder)  # the package has them in another place
         name = f"skald-{version}-linux-{system.arch}"
         output("tar", "-C", work, "--sort=name", "--owner=0", "--group=0", "-czf",
                f"{FILES}/{name}.tar.gz", f"--transform=s,^{system.arch},{name},S", system.arch)

@@ -21,7 +21,7 @@ from tests.upgrade.rolling_test import read_replicas
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tools.release.__main__ import ARCHITECTURES, FILES, HOME, build
+from tools.release.__main__ import ARCHITECTURES, DOCUMENTS, FILES, HOME, build
 from tools.testbed import ROOT, Client, Cluster, Node, check, equal, free_ports, packets, until
 from tools.testbed.debian import Debian
 
@@ -93,6 +93,7 @@ def package(work):
     """It was built on Debian 12, and has to do without that release's libraries."""
     deb_test.test("trixie", Debian(fresh("trixie", work)), released("*_amd64.deb"), work)
     run("dpkg-deb", "-x", released("*_arm64.deb"), work)
+    run("mv", *DOCUMENTS, f"{work}/usr/lib/skald", cwd=f"{work}/usr/share/doc/skald")
     run("diff", "-r", f"{work}/usr/lib/skald", unpacked("arm64", work))
     print("ok the package for arm64 has the files of its archive")
 
