@@ -192,17 +192,18 @@ def mixed(work):
     Node.program = f"{work}/native"
     os.symlink(unpacked("amd64", work) + "/bin/skald", Node.program)
     programs, ports = (None, None, emulated(work)), free_ports(3)
-    with Http() as target, Cluster(loops=1, admin=True, tls=True, start=False) as cluster:
+    with (Http() as target, Node(1) as far,
+          Cluster(loops=1, admin=True, tls=True, start=False) as cluster):
+        preamble = user("load") + mixed_load.configuration(target, far)
         for index, port in enumerate(ports):
-            cluster.configs[index].write(port=port,
-                                         preamble=user("load") + mixed_load.configuration(target))
+            cluster.configs[index].write(port=port, preamble=preamble)
             cluster.start(index, program=programs[index])
         cluster.wait_until_ready(SLOWLY)
         until(lambda: cluster.has_voters(3), "three voters", SLOWLY)
         turns = itertools.cycle(ports)
         load, kinds = Load(lambda: ("127.0.0.1", next(turns)), "sesame"), None
         try:
-            kinds = mixed_load.MixedLoad(cluster, target)
+            kinds = mixed_load.MixedLoad(cluster, target, far)
             for store in ("dist", "inbox", "retain"):  # they would undo the transfers
                 ctl(cluster.data(0), "balancer", f"{store}.range_leader", "off")
             for arch, index in (("arm64", 2), ("amd64", 0)):
