@@ -42,7 +42,7 @@ struct Site : broker::World {
   }
 };
 
-/// Their number, with the node itself.
+/// The number of nodes that `node` knows, including itself.
 inline std::string nodes_known_to(MqttNode& node) {
   return *node.command(
       [](cluster::Cluster& cluster) { return std::to_string(cluster.nodes().size()); });
