@@ -12,7 +12,7 @@
 #include "actors/broker/token_checker.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
-#include "mqtt/broker/connections/answer_time.h"
+#include "mqtt/broker/loop/answer_time.h"
 
 namespace skald::actors {
 

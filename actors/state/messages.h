@@ -33,7 +33,7 @@
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/login_scheduler.h"
 #include "mqtt/broker/connections/peer.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
@@ -84,7 +84,7 @@ struct BridgeWanted {
   std::shared_ptr<const bridge::Settings> settings;
 };
 
-// Messages between a loop's broker and the rest of the node; see mqtt/broker/messages.h.
+// Messages between a loop's broker and the rest of the node; see mqtt/broker/interface/messages.h.
 using broker::ClientLeft;
 using broker::CredentialVerdict;
 using broker::Evicted;

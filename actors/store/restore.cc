@@ -17,7 +17,7 @@
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
-#include "mqtt/broker/sessions/restored_sessions.h"
+#include "mqtt/broker/restore/restored_sessions.h"
 #include "mqtt/node/clock_difference.h"
 #include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"

@@ -11,10 +11,10 @@
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/monitoring/refused_clients.h"
+#include "mqtt/broker/connections/refused_clients.h"
+#include "mqtt/broker/loop/changed_filter.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/publishing/sparkplug.h"
-#include "mqtt/broker/queues/changed_filter.h"
 #include "mqtt/records/state.h"
 
 namespace skald::broker {

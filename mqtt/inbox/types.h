@@ -75,7 +75,7 @@ struct Quota {
 };
 
 /// Requests presence events for a connection. The strings are opaque to the state machine; see
-/// mqtt/broker/presence/messages.h.
+/// mqtt/broker/sessions/presence_messages.h.
 struct Presence {
   std::string origin;   // included in both "connected" and "disconnected"
   std::string details;  // included only in the "connected" event

@@ -1,6 +1,6 @@
 #include "mqtt/stores/epoch_ends.h"
 
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/codec.h"
 

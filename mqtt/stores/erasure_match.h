@@ -25,7 +25,7 @@ class ErasureMatch {
         delayed_(queue::publisher_of_delayed(tenant)) {
     for (const std::string& id : target.clients) {
       authors_.insert(mqtt::persistent_epoch(tenant, id));
-      std::string head = "{";  // see mqtt/broker/presence/messages.cc
+      std::string head = "{";  // see mqtt/broker/sessions/presence_messages.cc
       json_writer::Members(head).text("clientid", id);
       presence_heads_.insert(std::move(head));
     }

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "config/problems/kinds.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/wire/delivery_channel.h"

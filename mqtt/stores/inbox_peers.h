@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "config/problems/symptoms.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/stores/erasure_search.h"
 #include "mqtt/stores/inbox_replica.h"

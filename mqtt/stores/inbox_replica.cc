@@ -4,7 +4,7 @@
 
 #include "config/base/assert.h"
 #include "kv/timing.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/inbox/client.h"
 #include "mqtt/inbox/codec.h"

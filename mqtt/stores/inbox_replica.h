@@ -18,7 +18,7 @@
 
 #include "kv/host/replica.h"
 #include "kv/range/load.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 #include "mqtt/inbox/machine.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/queue/block.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "kv/timing.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/dist/codec.h"
 
 namespace skald::stores {

@@ -14,7 +14,7 @@
 
 #include "config/base/store_kind.h"
 #include "kv/host/ready.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 
 namespace skald::stores {
 

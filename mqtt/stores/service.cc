@@ -6,7 +6,7 @@
 #include "config/base/release.h"
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_service.h"

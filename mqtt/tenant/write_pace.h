@@ -4,7 +4,7 @@
 // most half the tenant's room a second, and each only 2 MiB while a store is behind. If the disk
 // reaches its reserve all the same, each loop writes 1 MiB, and beyond that very little.
 //
-// A pure value, owned by the tenant's account (mqtt/broker/access/storage_accounts.h).
+// A pure value, owned by the tenant's account (mqtt/broker/room/storage_accounts.h).
 #pragma once
 
 #include <algorithm>

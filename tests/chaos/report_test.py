@@ -179,7 +179,7 @@ class PageTest(unittest.TestCase):
 class PlantTest(unittest.TestCase):
     def test_their_guards_exist(self):
         known = set()
-        for path in ("kv/raft/guards.h", "kv/range/guards.h", "mqtt/broker/guards.h",
+        for path in ("kv/raft/guards.h", "kv/range/guards.h", "mqtt/broker/loop/guards.h",
                      "mqtt/wire/guards.h", "mqtt/queue/guards.h", "mqtt/process_guards.h"):
             with open(os.path.join(ROOT, path), encoding="utf-8") as file:
                 known |= set(re.findall(r"  X\((\d+),", file.read()))

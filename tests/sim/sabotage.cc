@@ -17,7 +17,7 @@
 #include "gossip/guards.h"
 #include "kv/host/guards.h"
 #include "kv/range/guards.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/node/guards.h"

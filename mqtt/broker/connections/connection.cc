@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "kv/timing.h"
-#include "mqtt/broker/connections/answer_time.h"
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/publishing/lease_barrier.h"
-#include "mqtt/broker/sessions/departures.h"
+#include "mqtt/broker/connections/departures.h"
+#include "mqtt/broker/loop/answer_time.h"
+#include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/loop/lease_barrier.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
 

@@ -6,10 +6,10 @@
 
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/scram.h"
-#include "mqtt/broker/connections/answer_time.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/drain.h"
+#include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/codec/reasons.h"
 #include "mqtt/topic/topic.h"
 

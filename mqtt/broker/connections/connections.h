@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/connections/client_counts.h"
-#include "mqtt/broker/connections/timing_wheel.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
+#include "mqtt/broker/loop/timing_wheel.h"
+#include "mqtt/broker/monitoring/client_counts.h"
 
 namespace skald::broker {
 

@@ -7,7 +7,7 @@
 #include <array>
 
 #include "mqtt/broker/connections/message_source.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/overdue.h"
+#include "mqtt/broker/loop/overdue.h"
 
 namespace skald::broker {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 

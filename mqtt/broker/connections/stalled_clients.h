@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/session/stall_watch.h"
 
 namespace skald::broker {

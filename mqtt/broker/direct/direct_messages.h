@@ -15,7 +15,7 @@
 #include <string>
 
 #include "mqtt/broker/connections/message_source.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/loop/inbox_calls.h"
 
 namespace skald::broker {
 

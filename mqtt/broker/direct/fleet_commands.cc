@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 

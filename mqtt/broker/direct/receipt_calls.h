@@ -12,7 +12,7 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/loop/inbox_calls.h"
 
 namespace skald::broker {
 

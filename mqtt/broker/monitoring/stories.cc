@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "config/base/utf8.h"
-#include "mqtt/broker/presence/messages.h"
+#include "mqtt/broker/sessions/presence_messages.h"
 
 namespace skald::broker {
 

@@ -22,7 +22,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/connections/client_counts.h"
+#include "mqtt/broker/monitoring/client_counts.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
 

@@ -7,8 +7,8 @@
 
 #include <string>
 
-#include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/connections/connections.h"
+#include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/direct/direct_messages.h"
 #include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/broker/publishing/ingress.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/overdue.h"
+#include "mqtt/broker/loop/overdue.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
 
 namespace skald::broker {

@@ -6,7 +6,7 @@
 #include "config/base/assert.h"
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
 

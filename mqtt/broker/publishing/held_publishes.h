@@ -15,12 +15,12 @@
 #include <vector>
 
 #include "kv/route/router.h"
-#include "mqtt/broker/access/stored_limits.h"
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/loop/inbox_calls.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/publishes.h"
-#include "mqtt/broker/queues/queue_appends.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/publishing/queue_appends.h"
+#include "mqtt/broker/publishing/stored_limits.h"
 #include "mqtt/dispatch/retain_hold.h"
 
 namespace skald::broker {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/overdue.h"
+#include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/loop/overdue.h"
 
 namespace skald::broker {
 

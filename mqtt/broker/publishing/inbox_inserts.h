@@ -18,12 +18,12 @@
 #include <set>
 #include <vector>
 
-#include "mqtt/broker/access/stored_limits.h"
-#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/tenant_limits.h"
+#include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/publishing/fleet_slices.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/publishing/stored_limits.h"
 
 namespace skald::broker {
 

@@ -7,7 +7,7 @@
 #include "config/problems/kinds.h"
 #include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 
 namespace skald::broker {
 

@@ -28,7 +28,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/codec/types.h"

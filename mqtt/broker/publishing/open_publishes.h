@@ -8,9 +8,9 @@
 
 #include <absl/container/flat_hash_map.h>
 
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/connections/departures.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/publish.h"
-#include "mqtt/broker/sessions/departures.h"
 #include "mqtt/broker/sessions/persistent_sessions.h"
 
 namespace skald::broker {

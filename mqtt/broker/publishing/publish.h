@@ -12,7 +12,7 @@
 #include <string_view>
 #include <variant>
 
-#include "mqtt/broker/access/demand.h"
+#include "mqtt/broker/room/demand.h"
 #include "mqtt/codec/types.h"
 #include "mqtt/dispatch/match_cache.h"
 #include "mqtt/queue/envelope.h"

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "kv/timing.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 
 namespace skald::broker {
 

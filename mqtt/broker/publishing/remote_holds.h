@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 

@@ -4,7 +4,7 @@
 // A part of the loop's broker. A will stays in its range as an intent until its receivers have it.
 #pragma once
 
-#include "mqtt/broker/access/tenant_limits.h"
+#include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/publishing/ingress.h"
 
 namespace skald::broker {

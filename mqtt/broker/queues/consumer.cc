@@ -4,7 +4,7 @@
 
 #include "config/problems/kinds.h"
 #include "kv/timing.h"
-#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop/timing_wheel.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/guards.h"

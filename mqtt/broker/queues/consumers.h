@@ -19,10 +19,10 @@
 #include <unordered_map>
 #include <vector>
 
+#include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/connections/message_source.h"
 #include "mqtt/broker/queues/consumer.h"
 #include "mqtt/broker/queues/inherited_jobs.h"
-#include "mqtt/broker/sessions/departures.h"
 
 namespace skald::broker {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop/timing_wheel.h"
 
 namespace skald::broker {
 

@@ -14,7 +14,7 @@
 
 #include "config/base/result.h"
 #include "config/options.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 

@@ -11,8 +11,8 @@
 #include <optional>
 #include <string>
 
-#include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/loop/inbox_calls.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::broker {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "mqtt/broker/queues/consumers.h"
-#include "mqtt/broker/subscriptions/retained_feeds.h"
+#include "mqtt/broker/retained/retained_feeds.h"
 
 namespace skald::broker {
 

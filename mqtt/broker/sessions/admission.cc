@@ -1,6 +1,6 @@
 #include "mqtt/broker/sessions/admission.h"
 
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 
 namespace skald::broker {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "config/problems/kinds.h"
-#include "mqtt/broker/access/tenant_limits.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/presence/messages.h"
+#include "mqtt/broker/connections/tenant_limits.h"
+#include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/sessions/presence_messages.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"

@@ -6,7 +6,7 @@
 
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/queues/consumers.h"
 #include "mqtt/queue/names.h"
 

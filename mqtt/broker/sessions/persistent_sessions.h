@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "mqtt/broker/direct/direct_messages.h"
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/inbox_calls.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/publish.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
+#include "mqtt/broker/retained/retained_feeds.h"
 #include "mqtt/broker/sessions/read_ahead.h"
-#include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/session/session.h"
 
 namespace skald::broker {

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <span>
 
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 #include "mqtt/session/stored.h"
 #include "mqtt/tenant/budget.h"
 

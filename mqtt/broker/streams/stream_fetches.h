@@ -13,7 +13,7 @@
 #include <memory>
 #include <string>
 
-#include "mqtt/broker/loop_state.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/stream/scan.h"
 
 namespace skald::broker {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop/timing_wheel.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/stream/guards.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
 

@@ -16,7 +16,7 @@
 
 #include "kv/range/descriptor.h"
 #include "kv/route/router.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/node_routes.h"
 #include "mqtt/dist/types.h"
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 #include "mqtt/tenant/budget_guards.h"

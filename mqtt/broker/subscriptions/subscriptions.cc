@@ -8,8 +8,8 @@
 #include "config/queues.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/guards.h"
-#include "mqtt/broker/queues/changed_filter.h"
+#include "mqtt/broker/loop/changed_filter.h"
+#include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 #include "mqtt/queue/names.h"
 

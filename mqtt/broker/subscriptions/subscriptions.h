@@ -17,15 +17,15 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/access/tenant_limits.h"
-#include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/connections/departures.h"
+#include "mqtt/broker/connections/tenant_limits.h"
+#include "mqtt/broker/interface/messages.h"
+#include "mqtt/broker/loop/inbox_calls.h"
+#include "mqtt/broker/loop/loop_state.h"
+#include "mqtt/broker/loop/persistent_session.h"
 #include "mqtt/broker/queues/consumers.h"
-#include "mqtt/broker/sessions/departures.h"
-#include "mqtt/broker/sessions/inbox_calls.h"
-#include "mqtt/broker/sessions/persistent_session.h"
+#include "mqtt/broker/retained/retained_feeds.h"
 #include "mqtt/broker/streams/stream_readers.h"
-#include "mqtt/broker/subscriptions/retained_feeds.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
 #include "mqtt/topic/topic.h"
 

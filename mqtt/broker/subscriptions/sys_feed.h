@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/broker/loop_state.h"
-#include "mqtt/broker/messages.h"
+#include "mqtt/broker/interface/messages.h"
+#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/publication.h"
 

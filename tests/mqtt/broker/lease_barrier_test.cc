@@ -1,12 +1,12 @@
 // Tests the barrier that holds back frames and wills while the node has no serve lease.
 // tests/sim/cases/lease_loss_cases.cc tests it in whole clusters.
-#include "mqtt/broker/publishing/lease_barrier.h"
+#include "mqtt/broker/loop/lease_barrier.h"
 
 #include <boost/test/unit_test.hpp>
 #include <string>
 
 #include "kv/timing.h"
-#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop/timing_wheel.h"
 
 namespace skald::broker::lease_barrier_test {
 namespace {

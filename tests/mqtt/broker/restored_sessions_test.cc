@@ -1,6 +1,6 @@
 // Tests restoring a backup's sessions into a new cluster: which sessions survive, and which routes
 // are rebuilt for them.
-#include "mqtt/broker/sessions/restored_sessions.h"
+#include "mqtt/broker/restore/restored_sessions.h"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "mqtt/broker/subscriptions/retained_order.h"
+#include "mqtt/broker/retained/retained_order.h"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,5 +1,5 @@
 // Tests the timing wheel with fixed cases, and by comparing it with a plain list of deadlines.
-#include "mqtt/broker/connections/timing_wheel.h"
+#include "mqtt/broker/loop/timing_wheel.h"
 
 #include <algorithm>
 #include <boost/test/unit_test.hpp>

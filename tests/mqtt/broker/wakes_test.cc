@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/broker/idle_mode.h"
+#include "mqtt/broker/loop/idle_mode.h"
 #include "mqtt/stores/dist_service.h"
 #include "tests/mqtt/broker/world.h"
 

@@ -1,5 +1,5 @@
 // Scripted cases in which a node loses its serve lease or its liveness epoch, but keeps running.
-// Guard numbers refer to mqtt/broker/guards.h.
+// Guard numbers refer to mqtt/broker/loop/guards.h.
 #include <string>
 #include <vector>
 

@@ -1,0 +1,65 @@
+#include "mqtt/broker/connections/departures.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "mqtt/broker/connections/connection.h"
+#include "mqtt/inbox/takeover_loop.h"
+
+namespace skald::broker {
+
+void Departures::published(const DeferredAck& publish) {
+  const inbox::Detach* detach = sequencer_.waiting(publish.session);
+  if (detach != nullptr && publish.accepted != 0) {
+    inbox_.submit(
+        inbox::HandedOut{detach->name, detach->incarnation, publish.accepted, publish.sequence});
+  }
+  release(publish.session);
+}
+
+void Departures::evict(const inbox::Evict& evict, std::optional<Displaced> displaced) {
+  const std::uint64_t session = evict.owner.session;
+  const bool connected = displaced.has_value();
+  if (connected && displaced_.insert_or_assign(session, std::move(*displaced)).second) {
+    displaced_line_.push_back(session);
+    if (displaced_line_.size() > kMaxDisplaced) {
+      displaced_.erase(displaced_line_.front());
+      displaced_line_.pop_front();
+    }
+  }
+  carry_out(session, sequencer_.evict(session, evict.to, connected));
+}
+
+void Departures::await_detach(Connection& connection) {
+  awaiting_[connection.session_id] = &connection;
+}
+
+void Departures::completed(const DetachWait& wait, const inbox::Completion&) {
+  carry_out(wait.session, sequencer_.detached(wait.session));
+  if (const auto found = awaiting_.extract(wait.session)) found.mapped()->say_goodbye();
+}
+
+void Departures::in_a_row(std::uint64_t session, std::uint16_t takeovers) {
+  const auto found = displaced_.find(session);
+  if (found == displaced_.end()) return;
+  found->second.takeovers =
+      std::max(found->second.takeovers, inbox::takeovers_in_a_row(takeovers, 0));
+}
+
+void Departures::carry_out(std::uint64_t session, inbox::DetachSequencer::Next next) {
+  if (next.detach) {
+    inbox::InMemorySessions* in_memory_sessions = loop_.node.in_memory_sessions;
+    if (in_memory_sessions != nullptr && in_memory_sessions->detach(next.detach->name, session)) {
+      return carry_out(session, sequencer_.detached(session));
+    }
+    inbox_.submit(std::move(*next.detach), DetachWait{session});
+  }
+  if (next.gone_for.empty()) return;
+  const auto found = displaced_.find(session);
+  const Displaced displaced = found == displaced_.end() ? Displaced{} : found->second;
+  for (const inbox::Owner& owner : next.gone_for) {
+    loop_.ready.gone_for.push_back({owner, displaced.address, displaced.takeovers});
+  }
+}
+
+}  // namespace skald::broker

@@ -1,0 +1,80 @@
+// Authenticates the clients of one loop. It looks users up in its own snapshot of the directory,
+// and leaves the slow checks (passwords, tokens, the HTTP service) to the authenticator actor.
+//
+// A part of the loop's broker. Bound: each connection of the loop has at most one question pending
+// at the authenticator.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "mqtt/auth/admission.h"
+#include "mqtt/auth/authority.h"
+#include "mqtt/auth/scram.h"
+#include "mqtt/broker/interface/messages.h"
+#include "mqtt/broker/interface/ready.h"
+
+namespace skald::broker {
+
+class LoopState;
+
+class LoopAuthority final : public auth::Authority {
+ public:
+  /// `loop` must outlive this object.
+  explicit LoopAuthority(LoopState& loop);
+
+  std::uint64_t on_connect(const codec::Connect& connect, const auth::Origin& origin,
+                           OnConnect done) override;
+  void go_on(std::uint64_t question, const std::string& data) override;
+  void forget(std::uint64_t question) override;
+  void postpone(std::uint64_t question) override;
+
+  void on_verdict(const CredentialVerdict& verdict);
+  void on_login_verdict(const LoginVerdict& result);
+  /// True if the client is the first to use its user's new credential. The next tick then ends the
+  /// old one. Let the client wait for that, because otherwise a crash could leave it valid.
+  bool must_end_old_credential(const auth::Identity& identity);
+  void tick();
+
+  void set_directory(auth::DirectoryRef directory) { directory_ = std::move(directory); }
+  const auth::Directory& directory() const { return *directory_; }
+
+ private:
+  std::uint64_t id_of(std::uint64_t token) const { return question_id(index_, token); }
+
+  /// The user name, password and origin of a CONNECT, kept in case the HTTP service leaves the
+  /// decision to Skald.
+  struct Login {
+    codec::Connect connect;
+    auth::Origin origin;
+  };
+  struct Waiting {
+    OnConnect done;
+    auth::IdentityRef identity;  // null if the user does not exist, or has not been determined yet
+    std::unique_ptr<Login> login{};
+    std::unique_ptr<auth::ScramLogin> exchange{};
+  };
+
+  bool ask(std::uint64_t token, const codec::Connect& connect, const auth::Origin& origin,
+           const auth::Admission& admission, OnConnect done);
+  void check_password(std::uint64_t token, const codec::Connect& connect,
+                      const auth::Origin& origin, const auth::Admission& admission);
+  std::string if_known(const std::string& tenant) const;
+  void hand_to_authenticator(auth::Login login, const auth::Identity* identity);
+
+  LoopState& loop_;
+  const std::uint16_t index_;
+  auth::DirectoryRef directory_;
+  auth::ScramLibrary scram_;
+  absl::flat_hash_map<std::uint64_t, Waiting> waiting_;
+  // The records that wait for that tick, by key: at most 256. Other clients try again.
+  std::map<std::string, std::string> renewed_;
+  std::uint64_t last_token_ = 0;
+};
+
+}  // namespace skald::broker

@@ -1,0 +1,148 @@
+// Sends retained messages to new subscriptions, a few per round.
+//
+// A part of the loop's broker. A *feed* (retain::Feed) tracks the retained messages that one
+// session has yet to get. This class serves the feeds in turn. It hands the messages directly to
+// the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
+// Large payloads come from the retain store, in batches.
+#pragma once
+
+#include <absl/container/flat_hash_map.h>
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "mqtt/broker/connections/message_source.h"
+#include "mqtt/broker/loop/inbox_calls.h"
+#include "mqtt/broker/loop/loop_state.h"
+#include "mqtt/broker/retained/retained_cache.h"
+#include "mqtt/broker/retained/retained_order.h"
+#include "mqtt/retain/feed.h"
+#include "mqtt/session/session.h"
+
+namespace skald::broker {
+
+class RetainedFeeds final : public MessageSource {
+ public:
+  RetainedFeeds(LoopState& loop, InboxCalls& inbox);
+
+  /// Call when the session gains a subscription that wants retained messages. Later, call either
+  /// start() or cancel() for it.
+  void subscribed(std::uint64_t session, const retain::Feed::Wanted& wanted) {
+    order_.subscribed(session, wanted, loop_.now_ms);
+  }
+  /// True if the session should get this live message, which comes straight from its publisher.
+  /// False if a new subscription gets the same or a newer value as a retained message
+  /// (retained_order.h).
+  bool takes_live(const session::Session& session, const mqtt::PublicationView& live) {
+    return live.info.retain_number == 0 || !order_.watches(session.number) || judge(session, live);
+  }
+  /// Like takes_live(), but for a message from the session's inbox. That may be a live publish, or
+  /// a retained message that this class has queued there. `retain` is the RETAIN flag to send.
+  bool takes_stored(const session::Session& session, const mqtt::PublicationView& message,
+                    bool retain) {
+    const mqtt::PublicationInfo& info = message.info;
+    const bool is_fed = retain && info.retain_number == 0 && info.retain;
+    return is_fed ? !is_overtaken(session, message) : takes_live(session, message);
+  }
+  /// Starts sending the retained messages for a subscription. Call just before its SUBACK is
+  /// written.
+  void start(session::Session& session, const retain::Feed::Wanted& wanted);
+  /// When a session reconnects, restarts any unfinished delivery of retained messages. Messages
+  /// published after the SUBSCRIBE are skipped, because the session has received or queued them
+  /// already.
+  void resume(Connection& connection) override;
+  /// Stops sending retained messages for a subscription that was removed or refused.
+  void cancel(std::uint64_t session, std::string_view filter);
+  /// Forgets a session whose connection has ended, even if it has no feed now.
+  void forget(std::uint64_t session) { order_.drop(session); }
+  void drop(Connection& client) override;
+  /// Only lists the client for the next round(), because the search for messages takes time.
+  void send(Connection& client) override { ready(client.session_id); }
+  /// Delivers `message` at once with RETAIN set, regardless of the session's pending feeds.
+  void give(session::Session& session, const mqtt::PublicationRef& message,
+            const retain::Feed::Wanted& wanted);
+
+  /// Sends the next batch of retained messages to a few sessions. Call when Ready::feed is set.
+  void round();
+  void tick() override;
+  void on_read(const RetainedRead& read);
+  void completed(const FeedWait& wait, const inbox::Completion& completion);
+
+  const RetainedOrder& order() const { return order_; }
+  const RetainedCache& cache() const { return cache_; }
+  std::size_t size() const { return owed_.size(); }
+  /// True if the session has yet to get retained messages.
+  bool owes(std::uint64_t session) const;
+  /// False if certainly no retained message matches the filter.
+  bool may_owe(std::string_view tenant, std::string_view filter);
+
+ private:
+  bool is_overtaken(const session::Session& session, const mqtt::PublicationView& fed) const;
+  struct Owed {
+    retain::Feed feed;
+    bool ready = false;  // true while the session is listed in ready_
+    /// True while the client's publishes are paused because we have not yet begun to send its
+    /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
+    /// would reach it before the older retained one.
+    bool holds = false;
+    bool is_reading = false;      ///< it waits for payloads
+    bool has_read_first = false;  ///< for the turn that ends `holds`
+    std::size_t given = 0;        ///< messages since the last read
+  };
+
+  /// A topic to check again later, for one of two reasons:
+  /// * It has changed since the session subscribed. The new message arrives live, unless its
+  ///   publisher's node died between storing and dispatching it.
+  /// * An older message has arrived live after the feed's snapshot was taken.
+  struct Changed {
+    mqtt::TimeMs due_ms = 0;
+    std::uint64_t session = 0;
+    retain::Feed::Changed topic;
+  };
+
+  enum class Recheck : std::uint8_t { done, later, after_read };
+
+  bool judge(const session::Session& session, const mqtt::PublicationView& live);
+  void ready(std::uint64_t session);
+  void release_snapshot();
+  bool is_wanted(const session::Session& session, const std::string& filter) const;
+  void watch_changed(const session::Session& session, retain::Feed& feed);
+  void feed_changed();
+  Recheck feed_changed(session::Session& session, const retain::Entry& entry,
+                       const retain::Feed::Wanted& wanted);
+  void tell_fed(session::Session& session, const std::string& filter);
+  void send_more();
+  void serve(std::uint64_t session);
+  void read_ahead(const session::Session& session, Owed& owed, std::size_t messages);
+  void read(std::uint64_t session, std::vector<retain::Entry> entries);
+  bool feed(session::Session& session, Owed& owed);
+  void let_go(Owed& owed, session::Session& session);
+  bool queue(Connection& connection, const mqtt::PublicationRef& message,
+             const retain::Feed::Wanted& wanted, std::uint64_t& token);
+
+  LoopState& loop_;
+  InboxCalls& inbox_;
+  absl::flat_hash_map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
+  std::deque<std::uint64_t> ready_;     // sessions with room for more messages, without duplicates
+  std::vector<std::uint64_t> waiting_;  // sessions whose feeds resume with the next tick
+  /// Subscriptions that must wait, because this node's copy of the retained messages may be stale.
+  std::vector<std::pair<std::uint64_t, retain::Feed::Wanted>> early_;
+  std::deque<Changed> changed_;  // ordered by due time
+  // The snapshot of retained messages that the feeds read. It is released when no feed has its
+  // turn.
+  std::shared_ptr<const retain::RetainSnapshot> retained_;
+  std::uint64_t retained_version_ = 0;
+  bool reads_changed_ = false;  // the first of changed_ waits for its payload
+  bool more_sent_ = false;      // another round has been requested
+  session::WireForms forms_;
+  RetainedOrder order_;
+  RetainedCache cache_;
+};
+
+}  // namespace skald::broker
