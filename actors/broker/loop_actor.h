@@ -63,15 +63,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   WallTime wall_time() const override { return Clock::wall_time(); }
   session::Stuck stuck_of(const inbox::Name& name, inbox::Incarnation birth) override;
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override;
-  std::string sinks_elsewhere() const override {
-    const auto list = node_.sinks_elsewhere.newest();
-    return list ? *list : std::string();
-  }
-  bool stores_definitions() const override { return node_.stores_definitions(); }
-  setup::FileRef file() const override {
-    const auto rules = node_.tenant_rules.newest();
-    return rules ? rules->file : nullptr;
-  }
+  setup::FileRef file() const override { return node_.tenant_rules.newest()->file; }
   bool has_file_outcome() const override { return node_.file_outcome.newest() != nullptr; }
   std::set<NodeId> members() const override { return node_.author().members; }
   std::uint32_t nodes() const override { return node_.nodes; }

@@ -27,12 +27,16 @@ void Router::learn(const range::Descriptor& descriptor) {
 }
 
 std::uint32_t Router::level_for(std::string_view key) const {
-  if (const range::Descriptor* range = table_.find(key)) return range->level;
-  // A split has left a gap in the table. Its child has the level of a known range, and a command of
-  // a lower level would lose fields, such as the time of a delayed message.
-  std::uint32_t lowest = table_.ranges().empty() ? 1 : UINT32_MAX;
-  for (const auto& [id, range] : table_.ranges()) lowest = std::min(lowest, range.level);
-  return lowest;
+  std::uint32_t level = table_.ranges().empty() ? kOldestLevel : UINT32_MAX;
+  if (const range::Descriptor* range = table_.find(key)) {
+    level = range->level;
+  } else {
+    // A split has left a gap in the table. Its child has the level of a known range, and a command
+    // of a lower level would lose fields.
+    for (const auto& [id, known] : table_.ranges()) level = std::min(level, known.level);
+  }
+  // A descriptor below the oldest level is stale, or its range must refuse our commands.
+  return std::max(level, kOldestLevel);
 }
 
 void Router::submit(std::uint64_t op, std::string key, std::string bytes, bool may_be_lost) {

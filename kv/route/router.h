@@ -28,6 +28,7 @@
 #include <variant>
 #include <vector>
 
+#include "config/base/release.h"
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
 #include "kv/route/route_table.h"
@@ -83,7 +84,7 @@ class Router {
     std::uint64_t op = 0;
     std::string key;
     std::string bytes;
-    std::uint32_t level = 1;
+    std::uint32_t level = kOldestLevel;
     bool may_be_lost = false;
     std::uint64_t seq = 0;  ///< sequence number in the command channel; 0: not assigned yet
     std::uint64_t boundary_ver = 0;  ///< the range's boundary version when `seq` was assigned

@@ -91,7 +91,6 @@ void Broker::take_options(const config::Options& options) {
   loop_.accounts.set(options);
   appends_.set(options);
   declared_.set(options);
-  streams_.set(options);
   edits_.set(loop_.node.shared.file());
   loop_.rights.set_bridges(options.bridges);
   attachments_.set_foreign_session(options.auth.foreign_session);
@@ -147,8 +146,7 @@ bool Broker::needs_ticks() const {
 }
 
 void Broker::tick_lease() {
-  declared_.tick();
-  streams_.tick();
+  declared_.follow_sinks();
   edits_.tick();
   lease_.set_lacks_routes(lacks_routes());
   for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);

@@ -208,9 +208,7 @@ class Broker final : public ConnectionHost {
   void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
-  bool lacks_routes() {
-    return edits_.holds_clients() || declared_.holds_clients() || streams_.holds_clients();
-  }
+  bool lacks_routes() { return edits_.holds_clients(); }
   void flush_dirty();
   void release_publishers();
   void take_options(const config::Options& options);
@@ -224,7 +222,6 @@ class Broker final : public ConnectionHost {
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.
   Attachments& requester(const AttachWait&) { return attachments_; }
-  Attachments& requester(const OwnerWait&) { return attachments_; }
   Departures& requester(const DetachWait&) { return departures_; }
   Subscriptions& requester(const SubscribeWait&) { return subscriptions_; }
   Subscriptions& requester(const UnsubscribeWait&) { return subscriptions_; }
@@ -279,7 +276,7 @@ class Broker final : public ConnectionHost {
   Ingress ingress_{loop_, {admission_, open_, held_, publishes_}};
   ClientPublishes client_publishes_{loop_,
                                     {connections_, traffic_, tenant_limits_, direct_, open_, nodes_,
-                                     queues_, publishes_, held_, ingress_}};
+                                     publishes_, held_, ingress_}};
   Wills wills_{loop_, tenant_limits_, ingress_};
   DueMessages due_{loop_, ingress_};
   QueueIntents intents_{loop_, queues_, appends_, due_};

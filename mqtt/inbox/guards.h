@@ -8,7 +8,6 @@ namespace skald::inbox {
 
 #define SKALD_INBOX_GUARDS(X)                                                                   \
   X(350, OfflineHeld, "a clean start does not end the session of another user", "I1")           \
-  X(351, OwnerAsked, "at level 1, a clean start first asks who owns the session", "I1")         \
   X(352, SentIsInDoubt, "a receipt never calls a message unsent that may have been sent", "I1") \
   X(353, IdSendsOnce, "a direct message with a repeated id is not sent", "I2")                  \
   X(354, UnsentTold, "a dropped message does not count as acknowledged", "I1")                  \

@@ -12,6 +12,8 @@ namespace {
 
 /// Changes by others, and failed writes, are looked at this often.
 constexpr mqtt::TimeMs kLookEveryMs = 1000;
+/// The maximum time for which clients wait at startup.
+constexpr mqtt::TimeMs kHoldClientsMs = 30'000;
 
 setup::Id id_of(const config::QueueOptions& queue) {
   return {setup::Kind::queue, std::string(config::tenant_of(queue)), queue.name};
@@ -35,13 +37,13 @@ bool FileEdits::is_pending(const setup::Id& id, const setup::Definition& said) {
 }
 
 bool FileEdits::holds_clients() {
-  if (!is_starting_ || !is_on()) return false;
+  if (!is_starting_) return false;
   const bool has_work = std::ranges::any_of(
       file_->definitions, [this](const auto& one) { return is_pending(one.first, one.second); });
   if (!loop_.node.shared.leases().may_act()) return has_work;
   if (started_ms_ == 0 && has_work) started_ms_ = loop_.now_ms;
   is_starting_ = started_ms_ != 0 && !loop_.node.shared.has_file_outcome();
-  if (is_starting_ && loop_.now_ms >= started_ms_ + Declarations::kHoldClientsMs) {
+  if (is_starting_ && loop_.now_ms >= started_ms_ + kHoldClientsMs) {
     is_starting_ = false;
     loop_.ready.notices.push_back({Notice::Level::error,
                                    "ranges do not answer, so the file's edits are not in effect "
@@ -51,8 +53,7 @@ bool FileEdits::holds_clients() {
 }
 
 void FileEdits::tick() {
-  if (!is_on() && loop_.node.shared.leases().may_act()) is_starting_ = false;
-  if (loop_.index != 0 || !is_on()) return;
+  if (loop_.index != 0) return;
   is_due_ |= records::revision_of(table()) != revision_ || (is_new_ && !waits_);
   if (loop_.now_ms < looked_ms_ + kLookEveryMs) return;
   looked_ms_ = loop_.now_ms;
@@ -67,7 +68,7 @@ void FileEdits::on_stored(bool is_stored) {
 void FileEdits::look() {
   is_due_ = false;
   // Without the serve lease, this node's records and routes may be stale.
-  if (loop_.index != 0 || !is_on() || is_storing_ || !loop_.node.shared.leases().may_act()) return;
+  if (loop_.index != 0 || is_storing_ || !loop_.node.shared.leases().may_act()) return;
   revision_ = records::revision_of(table());
   Pass pass{{file_}};
   if (file_->options.node.role == config::NodeRole::core) {

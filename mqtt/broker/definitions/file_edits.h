@@ -1,9 +1,9 @@
 // Brings the edits of this node's file into the cluster, and gives each sink its queues
 // (docs/internals/set-up.md).
 //
-// A part of the loop's broker, from setup::kLevel on; Declarations does this work below it. Only
-// the first loop writes. It compares the file with the cluster whenever one of them has changed,
-// and every write is a compare-and-set, so a failed one is simply computed again.
+// A part of the loop's broker. Only the first loop writes. It compares the file with the cluster
+// whenever one of them has changed, and every write is a compare-and-set, so a failed one is simply
+// computed again.
 #pragma once
 
 #include <set>
@@ -38,7 +38,6 @@ class FileEdits {
   };
 
   const records::Table& table() const { return *loop_.authority.directory().records(); }
-  bool is_on() const { return file_ && loop_.node.shared.stores_definitions(); }
   bool is_pending(const setup::Id& id, const setup::Definition& said);
   void look();
   void merge(const setup::Id& id, const setup::State& said, Pass& pass);

@@ -5,7 +5,6 @@
 #include "config/base/random.h"
 #include "config/keys.h"
 #include "mqtt/broker/direct/direct_messages.h"
-#include "mqtt/broker/queues/declarations.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/receipt_table.h"
@@ -51,10 +50,6 @@ std::uint64_t ReceiptCalls::begin(Call call) {
   std::string why;
   if (!loop_.node.shared.leases().may_act()) {
     why = "this node does not reach its cluster; `status` tells why; try again";
-  } else if (inbox_.level_for(call.client) < inbox::kReceiptLevel) {
-    why = std::string("a receipt needs") + Declarations::kRaiseLevel;
-  } else if (call.caller.is_for_many && inbox_.level_for(call.client) < inbox::kManyLevel) {
-    why = inbox::kManyNeedsLevel;
   } else if (std::size_t& open = open_by_tenant_[call.client.tenant]; open < kOpenMax) {
     ++open;
     return open_.emplace(++last_number_, std::move(call)).first->first;

@@ -85,16 +85,12 @@ class Shared {
   /// Records that the client has disconnected once more without acking message `seq`. Pass 0 if
   /// there is no such message.
   virtual void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) = 0;
-  /// True from setup::kLevel on.
-  virtual bool stores_definitions() const { return false; }
-  /// The node's present file; null if the cluster is to record none.
-  virtual std::shared_ptr<const setup::File> file() const { return nullptr; }
+  /// The node's present file. Never null.
+  virtual std::shared_ptr<const setup::File> file() const = 0;
   /// True once the first loop has given a Ready::file_outcome.
-  virtual bool has_file_outcome() const { return false; }
+  virtual bool has_file_outcome() const = 0;
   /// See setup::Author.
   virtual std::set<NodeId> members() const { return {}; }
-  /// See sink::list_of_others().
-  virtual std::string sinks_elsewhere() const { return {}; }
   /// The number of connected nodes, including this one.
   virtual std::uint32_t nodes() const { return 1; }
   /// The time since another node was last heard from; ~0 if it is not connected.

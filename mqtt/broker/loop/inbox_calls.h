@@ -29,12 +29,6 @@ struct AttachWait {
   bool lacks_room = false;
   Reservation room{};
 };
-/// Waits to learn which user owns the session that had this incarnation.
-struct OwnerWait {
-  std::uint64_t session = 0;
-  inbox::Name name;
-  inbox::Incarnation incarnation = 0;
-};
 struct DetachWait {
   std::uint64_t session = 0;
 };
@@ -83,14 +77,13 @@ struct FeedWait {
 
 class InboxCalls {
  public:
-  using Wait = std::variant<AttachWait, OwnerWait, DetachWait, SubscribeWait, UnsubscribeWait,
-                            AcceptWait, InsertWait, ReceivedWait, ReleaseWait, FeedWait, QueueWait>;
+  using Wait = std::variant<AttachWait, DetachWait, SubscribeWait, UnsubscribeWait, AcceptWait,
+                            InsertWait, ReceivedWait, ReleaseWait, FeedWait, QueueWait>;
 
   explicit InboxCalls(LoopState& loop);
 
   void learn(const range::Descriptor& range) { client_.learn(range); }
   RangeId range_for(const inbox::Name& name) const { return client_.range_for(name); }
-  std::uint32_t level_for(const inbox::Name& name) const { return client_.level_for(name); }
 
   /// Submits an operation whose answer is ignored.
   void submit(inbox::Operation operation) { submit_under(0, std::move(operation)); }

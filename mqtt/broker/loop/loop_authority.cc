@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "config/base/release.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/broker/loop/loop_state.h"
@@ -180,7 +181,7 @@ void LoopAuthority::tick() {
     if (table.find(key) != record) continue;
     auth::StoredUser user = auth::StoredUser::decode(record);
     user.end_old();
-    auth::replace_user(table, key, user.encode(auth::kCredentialLevel), loop_.ready.renewed_users);
+    auth::replace_user(table, key, user.encode(kOldestLevel), loop_.ready.renewed_users);
   }
 }
 

@@ -150,8 +150,7 @@ LoopRights::QueueVerdict LoopRights::check_queue(auth::Access& access, std::stri
         return {ReasonCode::topic_filter_invalid, why};
       filter = queue::subscription_of(declared->queue, queue::member_of({}, filter, 0));
     } else if (reads_changed(*declared, filter) ||
-               (access.identity->kind == auth::ClientKind::sink &&
-                loop_.node.shared.stores_definitions())) {
+               access.identity->kind == auth::ClientKind::sink) {
       filter = queue::subscription_of(declared->queue, queue::member_of({}, filter, 0));
     } else if (!filter.starts_with(topic::kQueue)) {
       warn_of_near_miss(access.identity->tenant, client_id, filter, *declared);

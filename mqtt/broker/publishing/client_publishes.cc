@@ -77,17 +77,11 @@ bool ClientPublishes::refuse(Connection& from, const mqtt::PublicationView& publ
 /// only when it is due.
 bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publication) {
   publication.info.retains_later = std::exchange(publication.info.retain, false);
-  const bool has_level =
-      parts_.queues.level_of(publication.tenant, queue::kDelayedId) >= queue::kRetryLevel;
   const char* const why =
-      has_level
-          ? topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms))
-          : "a delay needs level 2; when all nodes are upgraded, run `skald ctl level 2`";
+      topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms));
   if (why == nullptr) return true;
   loop_.rights.report_denial(from, auth::Action::publish, publication.topic, why);
-  return refuse(
-      from, publication,
-      has_level ? ReasonCode::topic_name_invalid : ReasonCode::implementation_specific_error, why);
+  return refuse(from, publication, ReasonCode::topic_name_invalid, why);
 }
 
 /// A resent QoS 2 publish is checked like a new one, because only its packet id says that it is the

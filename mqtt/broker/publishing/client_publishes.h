@@ -25,7 +25,6 @@ class ClientPublishes {
     DirectMessages& direct;
     OpenPublishes& open;
     NodeDeliveries& nodes;
-    const QueueCalls& queues;
     Publishes& publishes;
     const HeldPublishes& held;
     Ingress& ingress;

@@ -133,8 +133,7 @@ bool PublishAdmission::may_ask_sessions(std::string_view tenant) const {
   if (inboxes_->is_fleet() || inboxes_->inboxes.size() > kMostAsked) return false;
   return std::ranges::none_of(inboxes_->inboxes, [&](const auto& one) {
     const inbox::Name name{std::string(tenant), std::string(one.inbox)};
-    return blocked_.contains(inbox::name_hash(name)) ||
-           parts_.inbox.level_for(name) < queue::kShareLevel;
+    return blocked_.contains(inbox::name_hash(name));
   });
 }
 

@@ -241,8 +241,6 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
     pipeline.append.room = room;
-    if (pipeline.marks != queue::kUnmarked && !pipeline.is_stream())
-      pipeline.marks = marks_for(pipeline.tenant, pipeline.id, queue::kUnmarked);
     gathering_.push_back(&pipeline);
   }
   if (publish.once) {
@@ -289,15 +287,16 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
     return queue::add_message(pipeline.append, kept);
   }
   const bool is_delayed = pipeline.kind == queue::Kind::delayed;
+  const std::uint8_t marks = pipeline.is_stream() ? queue::kMarksUnknown : queue::kUnmarked;
   if (!queue::has_envelopes(pipeline.kind)) {
-    publish.publication.info.marks = pipeline.marks;
+    publish.publication.info.marks = marks;
     queue::add_message(pipeline.append, publish.publication);
     publish.publication.info.marks = queue::kMarksUnknown;
     return;
   }
   mqtt::PublicationView copy = with_envelope(publish, pipeline.stamps);
   mqtt::PublicationInfo& info = copy.info;
-  info.marks = pipeline.marks;
+  info.marks = marks;
   if (is_delayed) info.retain = info.retains_later;
   if (!is_delayed)
     info.qos = codec::QoS::at_least_once;  // so that the sink acknowledges each message

@@ -60,7 +60,6 @@ class QueueAppends final : public ReceiverKind {
     tenant::Pool::Holder* memory = nullptr;
     bool is_in_line = false;  // its calls go through AppendLines, until all are answered
     bool is_declared = false;
-    std::uint8_t marks = queue::kMarksUnknown;  // of new messages
     queue::Stamps stamps;
     // From the last answer:
     bool refuses = false;
@@ -85,10 +84,6 @@ class QueueAppends final : public ReceiverKind {
   void expect(std::uint64_t number, const Publish& publish, const dispatch::MatchEntry& match,
               session::Session& publisher);
   void forget_expected(std::uint64_t number);
-  /// The marks (queue/dead_letter.h) with which a message enters the queue `id`.
-  std::uint8_t marks_for(std::string_view tenant, std::string_view id, std::uint8_t marks) const {
-    return calls_.level_of(tenant, id) >= queue::kRetryLevel ? marks : queue::kMarksUnknown;
-  }
 
   // -- for PublishAdmission
 

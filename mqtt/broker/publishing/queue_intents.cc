@@ -141,7 +141,6 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
       return work->settle.add(claim, Outcome::passed);
     }
   }
-  marks = appends_.marks_for(transfer.tenant, target->queue, marks);
   const queue::ConsumerId& consumer = transfer.claims.consumer;
   const mqtt::Publisher publisher{
       {NodeId{dispatch::group_hash(transfer.tenant, transfer.queue)}, consumer.epoch.number},

@@ -15,7 +15,7 @@ void Wills::publish(RangeId range, const inbox::PublishWill& will) {
   const std::string_view topic = will.publication->topic();
   const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
   const session::Limits& limits = limits_.of(identity.tenant);
-  if (topic.starts_with(topic::kDelayed) ||  // Skald 1.0.0 has taken such wills
+  if (topic.starts_with(topic::kDelayed) ||  // a will from level 1 may have such a topic
       (limits.sparkplug && topic.starts_with(kCertificates)) ||
       !loop_.rights.may_publish_will(identity, will.name.client_id, topic)) {
     loop_.stats.done(EventKind::will_dist_error, identity.tenant, topic);

@@ -207,26 +207,12 @@ void Consumer::left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome) {
 
 /// The client has sent a negative ack. That of a sink has a Reason String.
 void Consumer::refused(std::uint64_t claim) {
-  const bool has_level = calls_.level_of(session_.tenant(), queue_) >= queue::kRetryLevel;
   if (queue::kind_of(queue_) == queue::Kind::sink) {
-    bad_.emplace_back(claim, loop_.workspace.ack_words);
-    return discard_bad();
+    settle_.words.emplace_back(claim, loop_.workspace.ack_words);
+  } else if (subscription_.filter.starts_with(topic::kQueue)) {
+    return delays_retries_ ? finish(claim, Outcome::rejected) : rejected_.push_back(claim);
   }
-  if (subscription_.filter.starts_with(topic::kQueue))
-    return has_level && delays_retries_ ? finish(claim, Outcome::rejected)
-                                        : rejected_.push_back(claim);
-  if (has_level) return finish(claim, Outcome::discarded);
-  ++session_.counters().dropped_by_client;  // [MQTT-4.8.2-6]
-  finish(claim, Outcome::done);
-}
-
-/// Below kRetryLevel a queue cannot make these dead letters, so their claims stay open.
-void Consumer::discard_bad() {
-  if (bad_.empty() || calls_.level_of(session_.tenant(), queue_) < queue::kRetryLevel) return;
-  for (auto& one : std::exchange(bad_, {})) {
-    finish(one.first, Outcome::discarded);
-    settle_.words.push_back(std::move(one));
-  }
+  finish(claim, Outcome::discarded);  // [MQTT-4.8.2-6]
 }
 
 void Consumer::finish(std::uint64_t claim, Outcome outcome) {
@@ -248,7 +234,6 @@ void Consumer::settle() {
 }
 
 void Consumer::settle_all() {
-  discard_bad();
   for (const std::uint64_t claim : std::exchange(rejected_, {})) finish(claim, Outcome::rejected);
   if (finished_ > 0) settle();
 }

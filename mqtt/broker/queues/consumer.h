@@ -107,7 +107,6 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   void hand_over(std::uint64_t claim, mqtt::PublicationView& publication);
   void handed_over(std::uint64_t claim, const inbox::OperationResult& result);
   void refused(std::uint64_t claim);
-  void discard_bad();
   void finish(std::uint64_t claim, queue::Outcome outcome);
   void settle();
 
@@ -132,7 +131,6 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   std::map<std::uint64_t, inbox::Seq> handed_;
   // The calls of left_inbox() while a sequence number in handed_ is not known yet.
   std::map<inbox::Seq, inbox::Receipt::Outcome> early_;
-  decltype(queue::Settle::words) bad_;  // the claims that a sink has refused
   std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
   queue::Settle settle_;           // the next Settle to send
   std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_

@@ -22,17 +22,6 @@ std::string declared_id(const QueueOptions& wanted) {
   return queue::id_of(wanted.name, config::filter_of(wanted));
 }
 
-std::string table_of(const QueueOptions& queue) {
-  return config::is_of_a_sink(queue.name) ? "[[sink]]" : "[[queue]]";
-}
-
-std::string place_of(const QueueOptions& queue) {
-  return Declarations::place_of(queue.place, table_of(queue));
-}
-
-constexpr const char* kRaiseLevel = Declarations::kRaiseLevel;
-constexpr const char* kOfLevel2 = "retry_delay_s, ack_timeout_s and prefetch need";
-
 Error no_such_queue(const std::string& name) {
   if (name == queue::kDelayedName) return {"the tenant has no delayed messages"};
   return {"there is no queue " + config::quoted(name) + "; `queues` lists them"};
@@ -121,29 +110,19 @@ const dist::QueueReceiver* DeclaredQueues::find(const QueueOptions& wanted) cons
   return loop_.dispatch.declared(config::tenant_of(wanted), wanted.name);
 }
 
-bool DeclaredQueues::lacks_level(const QueueOptions& wanted) const {
-  const QueueOptions usual;
-  return calls_.level_of(config::tenant_of(wanted), declared_id(wanted)) < queue::kRetryLevel &&
-         (wanted.retry_delay_s != usual.retry_delay_s ||
-          wanted.ack_timeout_s != usual.ack_timeout_s || wanted.prefetch != usual.prefetch);
-}
-
 void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told,
                             std::optional<std::uint64_t> expected) {
   const std::string tenant(config::tenant_of(wanted)), filter = config::filter_of(wanted);
   const auto* const existing = find(wanted);
   const std::string id = existing != nullptr ? existing->queue : declared_id(wanted);
-  const bool has_level = calls_.level_of(tenant, id) >= queue::kFilterLevel;
   if (existing != nullptr && existing->topics() != filter &&
-      !(has_level && may_change_filter(existing->topics(), filter)))
+      !may_change_filter(existing->topics(), filter))
     return told(other_filter(*existing));
   if (existing != nullptr && existing->topics() != filter && declared_id(wanted) != id &&
       has_group(loop_, tenant, declared_id(wanted)))
     return told(
         Error{"clients have subscribed to " + declared_id(wanted) +
               " as a group of their own; let them leave it before the queue gets that filter"});
-  if (expected && existing != nullptr && !has_level)
-    return told(Error{"its range is not at level 3 yet"});
   const auto answered = [this, wanted, tenant, id, told](const Answer& answer) {
     if (answer.result != Answer::Result::done) return told(failure_of(answer, wanted.name));
     if (const auto* first = find(wanted); first != nullptr && first->queue != id) {
@@ -191,62 +170,33 @@ void DeclaredQueues::replace(const QueueOptions& wanted, std::uint64_t version, 
   submit(wanted, true, told, version);
 }
 
-// -- queues from the configuration file
+// -- the queues of sinks
 
 void DeclaredQueues::set(const config::Options& options) {
-  file_ = config::all_queues(options);
-  std::vector<Declarations::Table> tables;
-  for (const QueueOptions& one : file_) {
-    tables.push_back({place_of(one), [this, &one] { return find(one) != nullptr; },
-                      [this, &one](const Told& told) { declare_of_file(one, told); }});
-  }
-  declarations_.set(std::move(tables));
+  in_force_ = config::all_queues(options);
   sinks_ = sink::list_of(options);
   follow_sinks();
 }
 
 void DeclaredQueues::follow_sinks() {
   const records::Table& table = *loop_.authority.directory().records();
-  if (const std::uint64_t now = records::revision_of(table);
-      std::exchange(revision_, now) != now &&
-      table.has_prefix(
-          records::key_of(records::Kind::origin, setup::Id{setup::Kind::sink}.path()))) {
-    stored_sinks_.emplace();
+  if (const std::uint64_t now = records::revision_of(table); std::exchange(revision_, now) != now) {
+    stored_sinks_.clear();
     for (const auto& [id, one] : setup::all_of(table, setup::Kind::sink))
-      *stored_sinks_ += sink::list_of(config::options_with(id, one));
+      stored_sinks_ += sink::list_of(config::options_with(id, one));
   }
   if (SKALD_GUARD(cleanup::Guard::kRemovedSinkUnfed))
-    loop_.dispatch.set_sinks(
-        sinks_ + (stored_sinks_ ? *stored_sinks_ : loop_.node.shared.sinks_elsewhere()));
-}
-
-void DeclaredQueues::tick() {
-  follow_sinks();
-  declarations_.tick();
-}
-
-/// Declares a queue from the configuration file. This bypasses the tenant's TotalQueues limit, so
-/// it succeeds even if clients' shared groups have used up the quota. The file was checked against
-/// that limit when it was loaded.
-void DeclaredQueues::declare_of_file(const QueueOptions& wanted, const Told& told) {
-  if (loop_.index == 0 && lacks_level(wanted))
-    loop_.ready.notices.push_back(
-        {Notice::Level::error, place_of(wanted) + ": " + kOfLevel2 + kRaiseLevel + ", and reload"});
-  submit(wanted, true, told);
+    loop_.dispatch.set_sinks(sinks_ + stored_sinks_);
 }
 
 // -- commands
 
-/// Refuses a command that would be undone: for the queue of a sink, and below level 3, of the file.
-Status DeclaredQueues::check_not_in_file(std::string_view tenant, const std::string& id) const {
-  for (const QueueOptions& one : file_) {
-    if (config::tenant_of(one) != tenant || one.name != queue::name_in(id)) continue;
-    if (loop_.node.shared.stores_definitions()) {
-      if (!config::is_of_a_sink(one.name)) break;
+/// Refuses a command for the queue of a sink, because FileEdits would undo it.
+Status DeclaredQueues::check_not_of_sink(std::string_view tenant, const std::string& id) const {
+  for (const QueueOptions& one : in_force_) {
+    if (config::is_of_a_sink(one.name) && config::tenant_of(one) == tenant &&
+        one.name == queue::name_in(id))
       return Error{"the queue " + one.name + " belongs to a [[sink]]; `sink remove` deletes that"};
-    }
-    return Error{"the configuration declares the queue " + one.name + "; change or remove its " +
-                 table_of(one) + " there, and reload"};
   }
   return {};
 }
@@ -260,13 +210,12 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
     wanted.filter = existing->topics();
   }
   const std::string_view tenant = config::tenant_of(wanted);
-  if (const Status may = check_not_in_file(tenant, declared_id(wanted)); !may)
+  if (const Status may = check_not_of_sink(tenant, declared_id(wanted)); !may)
     return told(may.error());
   if (!wanted.dead_letters.empty() &&
       loop_.dispatch.declared(tenant, wanted.dead_letters) == nullptr) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
-  if (lacks_level(wanted)) return told(Error{std::string(kOfLevel2) + kRaiseLevel});
   if (const auto* is = find(wanted); is != nullptr && is->topics().size() >= wanted.filter.size())
     return submit(wanted, false, told);
   const auto room = loop_.accounts.reserve_for_command(
@@ -285,8 +234,6 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
   if (name == queue::kDelayedName) id = queue::kDelayedId;
   if (!queue::is_valid_id(id)) return told(no_such_queue(name));
   const auto* remove = std::get_if<queue::Remove>(&operation);
-  if (remove != nullptr && calls_.level_of(tenant, id) < queue::kRetryLevel)
-    return told(Error{std::string("a command for one message needs") + kRaiseLevel});
   const bool drops = remove != nullptr ? remove->to == queue::Remove::To::nowhere
                                        : std::holds_alternative<queue::Purge>(operation);
   if (id == queue::kDelayedId && !drops)
@@ -299,7 +246,7 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
   if (std::holds_alternative<queue::Undeclare>(operation)) {
     if (!is_name)
       return told(Error{"a shared group ends with its last member; name a declared queue"});
-    if (const Status may = check_not_in_file(tenant, id); !may) return told(may.error());
+    if (const Status may = check_not_of_sink(tenant, id); !may) return told(may.error());
   }
   calls_.manage(tenant, id, operation, [name, operation, told](const Answer& answer) {
     if (answer.result == Answer::Result::full)

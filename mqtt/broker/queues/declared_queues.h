@@ -1,5 +1,4 @@
-// Declares the queues that operators define in the configuration or by commands, and carries out
-// their other queue commands.
+// Declares the queues that operators define, and carries out their other queue commands.
 //
 // A part of the loop's broker; see Declarations.
 #pragma once
@@ -24,12 +23,10 @@ class DeclaredQueues {
 
   DeclaredQueues(LoopState& loop, QueueCalls& calls) : loop_(loop), calls_(calls) {}
 
-  /// See Declarations.
+  /// Takes the sinks of the options in force.
   void set(const config::Options& options);
-  void tick();
   /// Tells the dispatch which sinks exist. Call it when the records have changed.
   void follow_sinks();
-  bool holds_clients() const { return declarations_.holds_clients(); }
 
   /// Creates a queue, or replaces its settings. If `wanted` has no filter, an existing queue keeps
   /// its filter.
@@ -46,19 +43,17 @@ class DeclaredQueues {
 
  private:
   const dist::QueueReceiver* find(const config::QueueOptions& wanted) const;
-  bool lacks_level(const config::QueueOptions& wanted) const;
-  Status check_not_in_file(std::string_view tenant, const std::string& id) const;
-  void declare_of_file(const config::QueueOptions& wanted, const Told& told);
+  Status check_not_of_sink(std::string_view tenant, const std::string& id) const;
   void submit(const config::QueueOptions& wanted, bool may_found, const Told& told,
               std::optional<std::uint64_t> expected = {});
 
   LoopState& loop_;
   QueueCalls& calls_;
   Declarations declarations_{loop_, "queue"};
-  std::vector<config::QueueOptions> file_;
-  std::string sinks_;                        // the sink::list_of() the options
-  std::optional<std::string> stored_sinks_;  // that of the records, once they have had a sink
-  std::uint64_t revision_ = 0;               // of those records
+  std::vector<config::QueueOptions> in_force_;  // the queues of the options
+  std::string sinks_;                           // the sink::list_of() the options
+  std::string stored_sinks_;                    // that of the records
+  std::uint64_t revision_ = 0;                  // of those records
 };
 
 }  // namespace skald::broker

@@ -32,10 +32,6 @@ class QueueCalls {
     };
   }
 
-  /// The level of the queue's range. It may have a higher one by now.
-  std::uint32_t level_of(std::string_view tenant, std::string_view id) const {
-    return inbox_.level_for({std::string(tenant), queue::inbox_of(id)});
-  }
   /// Sends `operation` to the queue `id` (mqtt/queue/names.h), and passes the result to `answered`.
   void call(std::string_view tenant, std::string_view id, queue::Operation operation,
             Answered answered = {});

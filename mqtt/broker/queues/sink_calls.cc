@@ -15,23 +15,20 @@ void restart_sink(session::Session& session) {
 
 }  // namespace
 
-/// Below kSinkStateLevel the state stays empty.
 void SinkCalls::receive(Connection& from, const mqtt::PublicationView& request) {
   session::Session& session = from.session();
   session.acknowledge(codec::ReasonCode::success);
   Consumer* const consumer = consumers_.first_of(session.number);
   if (consumer == nullptr) return restart_sink(session);
   const std::string id = queue::id_of(consumer->subscription().filter);
-  const bool has_level = calls_.level_of(session.tenant(), id) >= queue::kSinkStateLevel;
   if (queue::PutState entry;
       request.topic == queue::kPutStateTopic && queue::decode(request.payload, entry)) {
     consumer->settle_all();
-    if (has_level) calls_.call(session.tenant(), id, std::move(entry));
+    calls_.call(session.tenant(), id, std::move(entry));
     return;
   }
   queue::ReadState read;
   if (!queue::decode(request.payload, read)) return restart_sink(session);
-  if (!has_level) return answered(session.number, {});
   calls_.call(
       session.tenant(), id, std::move(read),
       [this, number = session.number](const queue::Answer& answer) { answered(number, answer); });

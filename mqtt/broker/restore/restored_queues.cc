@@ -70,9 +70,8 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clo
       header.settings = settings_of(table->second);
       if (header.settings != found.header.settings)
         out.replaced.push_back("queue " + name.tenant + "/" + table->second.name);
-      if (level >= queue::kRetryLevel) header.route.dead_letters = header.settings.dead_letters;
-      if (level >= queue::kFilterLevel &&
-          may_change_filter(queue::filter_of(one.id(), header.route.filter), filter))
+      header.route.dead_letters = header.settings.dead_letters;
+      if (may_change_filter(queue::filter_of(one.id(), header.route.filter), filter))
         header.route = {header.route.incarnation, true, header.route.dead_letters, filter};
     }
     SKALD_ASSERT(one.load(queue::Tag::header, {}, queue::encoded(header, level)));

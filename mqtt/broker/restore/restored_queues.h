@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/release.h"
 #include "config/base/result.h"
 #include "mqtt/broker/restore/restored_streams.h"
 #include "mqtt/inbox/keys.h"
@@ -23,7 +24,7 @@ namespace skald::broker {
 class RestoredQueues {
  public:
   /// The level at which restored records are written: the highest of the backup's ranges.
-  std::uint32_t level = 1;
+  std::uint32_t level = kOldestLevel;
   /// finish() includes their records.
   RestoredStreams streams;
 

@@ -84,8 +84,7 @@ Status RestoredSessions::take_subscription(std::string_view filter, std::string_
   const topic::Filter parsed = topic::parse_filter(filter, {});
   if (!subscription || !parsed.ok()) {
     return Error{"client " + name_.client_id + " of tenant " + name_.tenant +
-                 " has a subscription from before Skald 1.0.0, to " + std::string(filter) +
-                 ". Restore the backup with 1.0.0, unsubscribe that filter, and make a new backup"};
+                 " has an unreadable subscription, to " + std::string(filter)};
   }
   if (parsed.shared()) queues_.subscribed(name_, filter, subscription->incarnation);
   if (is_sys(filter) || parsed.shared() || topic::is_stream(filter)) return {};

@@ -11,7 +11,6 @@
 #include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/sessions/presence_messages.h"
-#include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/tenant/budget_guards.h"
@@ -77,7 +76,6 @@ void Attachments::attach(Connection& connection) {
                                .since_ms = loop_.now_ms,
                                .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kTimeoutMs, id);
-  if (must_ask_owner(connection)) attaching_.at(id).cleared_up_to = 1;  // below every session
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
                               !has_presence(connection) &&
                               session.requested_expiry_s(session.limits()) == 0;
@@ -125,7 +123,6 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
   attach.take_from = attaching.take_from;
   if (!loop_.node.is_alone() && SKALD_GUARD(Guard::kLateAttach))
     attach.not_after = attaching.not_after;
-  if (attaching.cleared_up_to) attach.not_after = *attaching.cleared_up_to;
   attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
   attach.clean_start = session.clean_start();
   attach.expiry_s = session.requested_expiry_s(session.limits());
@@ -163,43 +160,6 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.may_begin &= wait.reserved;
   }
   inbox_.submit(std::move(attach), std::move(wait));
-}
-
-/// True if the range would let this clean start replace another user's session (kOwnershipLevel).
-/// The Attach then refuses every session whose owner the loop has not asked for. That costs two
-/// more commits, but only if the client id has a session, and the node can tell users apart.
-bool Attachments::must_ask_owner(Connection& connection) const {
-  const auth::Directory& users = loop_.authority.directory();
-  const Session& session = connection.session();
-  return session.clean_start() && !connection.peer().own &&
-         foreign_session_ == config::ForeignSession::refuse &&
-         (users.is_guarded() || users.admits_unlisted() || users.unrestricted()) &&
-         inbox_.level_for({connection.identity()->tenant, session.client_id()}) <
-             inbox::kOwnershipLevel &&
-         SKALD_GUARD(inbox::Guard::kOwnerAsked);
-}
-
-/// Sends an Attach that cannot succeed, because its refusal names the owner. Its user name is not
-/// UTF-8, so every session is foreign to it; without a session, it finds no place.
-void Attachments::ask_owner(const AttachWait& wait, inbox::Incarnation incarnation) {
-  inbox::Attach question;
-  question.name = wait.name;
-  question.owner = {loop_.node.epoch, wait.session};
-  question.user = "\xff";
-  question.may_connect = false;
-  inbox_.submit(std::move(question), OwnerWait{wait.session, wait.name, incarnation});
-}
-
-void Attachments::completed(const OwnerWait& wait, const inbox::Completion& completion) {
-  const auto found = attaching_.find(wait.session);
-  if (found == attaching_.end() || !is_connecting(*found->second.connection)) return;
-  Connection& connection = *found->second.connection;
-  const inbox::OperationResult& result = completion.result;
-  found->second.cleared_up_to = wait.incarnation;
-  const bool is_its_own =
-      result.result == inbox::Result::foreign && result.user == connection.identity()->user;
-  if (is_its_own || result.result == inbox::Result::no_place) return submit(connection);
-  refuse({.session = wait.session, .name = wait.name}, connection, result);
 }
 
 /// True if the attach was answered from the in-memory sessions, so that no range has to be asked.
@@ -285,9 +245,8 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
   const std::string& tenant = wait.name.tenant;
   if (result.result == inbox::Result::late) {
     if (connection.has_left() && !connection.has_input()) return connection.overtaken();
-    Attaching& attaching = attaching_.at(wait.session);
-    attaching.not_after = result.incarnation;
-    return attaching.cleared_up_to ? ask_owner(wait, result.incarnation) : submit(connection);
+    attaching_.at(wait.session).not_after = result.incarnation;
+    return submit(connection);
   }
   if (wait.lacks_room &&
       (result.result == inbox::Result::over_total || result.result == inbox::Result::no_place)) {

@@ -36,7 +36,6 @@ class Attachments {
   /// Connection::granted() or Connection::refuse().
   void attach(Connection& connection);
   void completed(const AttachWait& wait, const inbox::Completion& completion);
-  void completed(const OwnerWait& wait, const inbox::Completion& completion);
   void on_state(const SessionStateFound& found);
   /// Call this when a connected client's limits change. If that changes the quota of the client's
   /// inbox, the new quota is sent there.
@@ -75,9 +74,6 @@ class Attachments {
     // The Attach is refused if the session's incarnation is greater than this
     // (inbox::Attach::not_after).
     inbox::Incarnation not_after = 0;
-    // Set if the loop must learn the owner first (must_ask_owner()): the newest incarnation that
-    // this client may replace.
-    std::optional<inbox::Incarnation> cleared_up_to{};
     bool evicted = false;  // taken over by a newer connection: close after CONNACK
     std::string rival{};   // the address of the displaced connection
     // The liveness epoch of the node on which the session's previous connection runs.
@@ -86,8 +82,6 @@ class Attachments {
   };
 
   void submit(Connection& connection, std::optional<RangeId> admitted = {});
-  bool must_ask_owner(Connection& connection) const;
-  void ask_owner(const AttachWait& wait, inbox::Incarnation incarnation);
   bool attach_in_memory(Connection& connection, const inbox::Attach& attach);
   void answered(const AttachWait& wait, const inbox::OperationResult& result);
   void refuse(const AttachWait& wait, Connection& connection, const inbox::OperationResult& result);

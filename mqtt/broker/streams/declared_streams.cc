@@ -22,11 +22,6 @@ stream::Settings stream_settings(const StreamOptions& wanted) {
           {wanted.max_bytes, wanted.max_age_s, wanted.replay_rate}};
 }
 
-bool differ_in_limits_only(stream::Settings one, const stream::Settings& other) {
-  one.limits = other.limits;
-  return one == other;
-}
-
 std::string added_words(const StreamOptions& wanted) {
   return "the stream " + wanted.name + " keeps " + wanted.filter + "; readers subscribe to " +
          std::string(topic::kReplay) + wanted.name + "/earliest/" + wanted.filter;
@@ -65,14 +60,6 @@ dist::QueueReceiver receiver_of(std::string_view name, const stream::Declaration
           {},
           declaration.layout(),
           first.empty() ? "" : filter};
-}
-
-bool DeclaredStreams::has_level(const Name& name, std::uint32_t partitions,
-                                std::uint32_t level) const {
-  for (std::uint32_t i = 0; i < partitions; ++i) {
-    if (calls_.level_of(name.tenant, stream::partition_id(name.stream, i)) < level) return false;
-  }
-  return true;
 }
 
 void DeclaredStreams::call(const Name& name, std::uint32_t partition, stream::Operation operation,
@@ -148,39 +135,7 @@ void DeclaredStreams::finish(const Name& name, const stream::Answer& answer, std
   spread(name, answer.declaration, [told, words = std::move(words)] { told(words); });
 }
 
-// -- streams from the configuration file
-
-void DeclaredStreams::set(const config::Options& options) {
-  file_ = options.streams;
-  std::vector<Declarations::Table> tables;
-  for (const StreamOptions& one : file_) {
-    tables.push_back({Declarations::place_of(one.place, "[[stream]]"),
-                      [this, &one] {
-                        return loop_.dispatch.stream(config::tenant_of(one), one.name) != nullptr;
-                      },
-                      [this, &one](const Told& told) { declare_of_file(one, told); }});
-  }
-  declarations_.set(std::move(tables));
-}
-
-/// This bypasses the tenant's TotalQueues, which clients' groups may have used up.
-void DeclaredStreams::declare_of_file(const StreamOptions& wanted, const Told& told) {
-  const Name name{std::string(config::tenant_of(wanted)), wanted.name};
-  if (!has_level(name, wanted.partitions))
-    return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel + ", and reload"});
-  const stream::Settings settings = stream_settings(wanted);
-  const auto answered = [this, name, told, words = added_words(wanted)](
-                            const stream::Answer& answer) { finish(name, answer, words, told); };
-  call(name, 0, stream::Declare{settings},
-       [this, name, settings, answered](const stream::Answer& answer) {
-         if (answer.result != stream::Answer::Result::exists ||
-             !differ_in_limits_only(answer.declaration.settings, settings))
-           return answered(answer);
-         const stream::Limits& limits = settings.limits;
-         call(name, 0, stream::Change{limits.max_bytes, limits.max_age_s, limits.replay_rate},
-              answered);
-       });
-}
+// -- definitions
 
 void DeclaredStreams::describe(const std::string& tenant, const std::string& name,
                                Declarations::Described done) {
@@ -203,8 +158,6 @@ void DeclaredStreams::describe(const std::string& tenant, const std::string& nam
 void DeclaredStreams::replace(const StreamOptions& wanted, std::uint64_t version,
                               const Told& told) {
   const Name name{std::string(config::tenant_of(wanted)), wanted.name};
-  if (!has_level(name, wanted.partitions, queue::kFilterLevel))
-    return told(Error{"its ranges are not at level 3 yet"});
   stream::Operation operation = stream::Declare{stream_settings(wanted)};
   if (version != 0)
     operation = stream::Change{wanted.max_bytes, wanted.max_age_s, wanted.replay_rate,
@@ -215,13 +168,6 @@ void DeclaredStreams::replace(const StreamOptions& wanted, std::uint64_t version
 
     finish(name, answer, words, told);
   });
-}
-
-bool DeclaredStreams::is_in_file(const Name& name) const {
-  return !loop_.node.shared.stores_definitions() &&
-         std::ranges::any_of(file_, [&name](const StreamOptions& one) {
-           return one.name == name.stream && config::tenant_of(one) == name.tenant;
-         });
 }
 
 // -- commands
@@ -277,8 +223,6 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   if (const auto fault = config::fault_of(wanted))
     return told(Error{std::string(fault->key) + " " + fault->what});
   const Name name{std::string(config::tenant_of(wanted)), wanted.name};
-  if (!has_level(name, wanted.partitions))
-    return told(Error{std::string("a stream needs") + Declarations::kRaiseLevel});
   if (loop_.dispatch.stream(name.tenant, name.stream) == nullptr &&
       !reserve(name, wanted.filter, wanted.partitions, told))
     return;
@@ -297,13 +241,9 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
                               stream::Operation operation, Told told) {
   if (!declarations_.admit(told)) return;
   const Name name{tenant, stream};
-  if (!config::is_stream_name(stream) || !has_level(name, 1))
+  if (!config::is_stream_name(stream))
     return told(stream_failure({stream::Answer::Result::no_stream}, stream));
   const bool purges = std::holds_alternative<stream::Purge>(operation);
-  if (!purges && is_in_file(name)) {  // the next reload would undo it
-    return told(Error{"the configuration declares the stream " + stream +
-                      "; change or remove its [[stream]] there, and reload"});
-  }
   const std::string words =
       "the stream " + stream +
       (purges                                              ? " is empty"
@@ -315,8 +255,6 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
     if (const auto fault =
             config::fault_of(StreamOptions{.name = stream, .filter = change->filter}))
       return told(Error{std::string(fault->key) + " " + fault->what});
-    if (!has_level(name, is->layout.partitions, queue::kFilterLevel))
-      return told(Error{"a filter cannot be changed before `skald ctl level 3`"});
     if (change->filter.size() > is->topics().size() &&
         !reserve(name, change->filter, is->layout.partitions, told))
       return;

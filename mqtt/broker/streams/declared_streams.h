@@ -1,5 +1,5 @@
-// Declares the streams that operators define in the configuration or by commands, carries out their
-// other commands, and takes each change to the partitions and the routes.
+// Declares the streams that operators define, carries out their other commands, and takes each
+// change to the partitions and the routes.
 //
 // A part of the loop's broker; see Declarations. A stream gets its routes only when all partitions
 // know it, and loses them first. So a route never leads to a partition that is still missing. Each
@@ -8,7 +8,6 @@
 
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "mqtt/broker/queues/declarations.h"
 #include "mqtt/broker/queues/queue_calls.h"
@@ -23,11 +22,6 @@ class DeclaredStreams {
 
   DeclaredStreams(LoopState& loop, InboxCalls& inbox, QueueCalls& calls)
       : loop_(loop), inbox_(inbox), calls_(calls) {}
-
-  /// See Declarations.
-  void set(const config::Options& options);
-  void tick() { declarations_.tick(); }
-  bool holds_clients() const { return declarations_.holds_clients(); }
 
   // `told` is called when the command is in effect on all nodes.
 
@@ -52,13 +46,9 @@ class DeclaredStreams {
   };
   using Answered = std::function<void(const stream::Answer&)>;
 
-  void declare_of_file(const config::StreamOptions& wanted, const Told& told);
   void if_it_fits(const Name& name, std::uint64_t max_bytes, const Told& told,
                   QueueCalls::Done then);
-  bool has_level(const Name& name, std::uint32_t partitions,
-                 std::uint32_t level = stream::kStreamLevel) const;
   bool reserve(const Name& name, const std::string& filter, std::uint32_t partitions, Told& told);
-  bool is_in_file(const Name& name) const;
   void call(const Name& name, std::uint32_t partition, stream::Operation operation,
             Answered answered);
   void finish(const Name& name, const stream::Answer& answer, std::string words, const Told& told);
@@ -72,7 +62,6 @@ class DeclaredStreams {
   InboxCalls& inbox_;
   QueueCalls& calls_;
   Declarations declarations_{loop_, "stream"};
-  std::vector<config::StreamOptions> file_;
 };
 
 }  // namespace skald::broker

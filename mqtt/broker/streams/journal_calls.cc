@@ -30,15 +30,8 @@ void add_entry(std::vector<queue::Append>& appends, std::uint64_t at_ms, const a
 
 }  // namespace
 
-bool JournalCalls::has_level() const {
-  return std::ranges::all_of(journal_partitions(), [this](const std::string& id) {
-    return calls_.level_of(stream::kJournalTenant, id) >= stream::kJournalLevel;
-  });
-}
-
 void JournalCalls::write(const journal::Batch& batch, std::function<void(bool)> done) {
-  if (!has_level() || loop_.cannot_commit || !loop_.node.shared.leases().may_act())
-    return done(false);
+  if (loop_.cannot_commit || !loop_.node.shared.leases().may_act()) return done(false);
   const auto ids = journal_partitions();
   std::array<std::vector<queue::Append>, 3> appends;
   // The first write creates all partitions, because a reader would wait for a missing one.
@@ -65,9 +58,6 @@ void JournalCalls::write(const journal::Batch& batch, std::function<void(bool)> 
 }
 
 void JournalCalls::read(std::string_view stream, Histories::Query query, Histories::Done done) {
-  if (!has_level())
-    return done(
-        Error{"the journal needs level 3; when all nodes are upgraded, run `skald ctl level 3`"});
   query.tenant = stream::kJournalTenant;
   query.filter = "#";
   const dist::QueueReceiver receiver{stream::id_of(stream, query.filter),

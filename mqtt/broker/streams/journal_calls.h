@@ -46,7 +46,6 @@ class JournalCalls {
   }
 
  private:
-  bool has_level() const;
   void read(std::string_view stream, Histories::Query query, Histories::Done done);
   void add_minutes(const Histories::Query& query, const std::shared_ptr<Minutes>& minutes,
                    const std::function<void(Result<Minutes>)>& done);

@@ -61,8 +61,6 @@ const char* StreamReaders::lack_of(const Connection& client, const std::string& 
   std::size_t readers = session.subscriptions() != nullptr ? count(*session.subscriptions()) : 0;
   if (const auto& kept = client.persistent) {
     readers += count(kept->subscriptions) + (kept->changes ? count(*kept->changes) : 0);
-    if (inbox_.level_for({client.identity()->tenant, session.client_id()}) < stream::kStreamLevel)
-      return "the session's range has not reached level 2 yet";
   }
   if (readers >= kReadersMax) return "a client may have 64 subscriptions to streams";
   return fetches_.has_room(session.tenant()) ? nullptr : "the tenant has too many readers here";

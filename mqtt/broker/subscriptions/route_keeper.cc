@@ -42,13 +42,7 @@ RouteKeeper::RouteKeeper(LivenessEpoch epoch, const std::vector<range::Descripto
 std::uint64_t RouteKeeper::propose(const dist::ChangeRoutes& changes) {
   const std::uint64_t op = ++last_op_;
   std::string key = dist::route_key(changes.changes.front().route);
-  std::uint32_t level = router_.level_for(key);
-  // A changed filter proves the level, which the router may not have heard yet.
-  for (const dist::RouteChange& one : changes.changes) {
-    const auto* queue = std::get_if<dist::QueueReceiver>(&one.route.receiver);
-    if (queue != nullptr && !queue->filter.empty()) level = std::max(level, queue::kFilterLevel);
-  }
-  std::string bytes = dist::encode_command(changes, level);
+  std::string bytes = dist::encode_command(changes, router_.level_for(key));
   router_.submit(op, std::move(key), std::move(bytes));
   return op;
 }

@@ -218,7 +218,6 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_stalled_reader_misses_nothing, 862),
     SKALD_CASE(a_reader_at_the_end_gets_new_messages_at_once, 863),
     SKALD_CASE(a_clean_start_spares_the_session_of_another_user, 350),
-    SKALD_CASE(a_clean_start_spares_the_session_of_another_user, 351),
     SKALD_CASE(messages_of_a_worker_that_hangs_outlive_its_node, 324),
     SKALD_CASE(qos_1_of_a_persistent_member_returns_and_is_not_sent_again, 0),
     SKALD_CASE(a_greedy_tenant_leaves_room_for_another, 640),

@@ -376,22 +376,17 @@ Violation qos_0_goes_to_a_member_that_may_read_it() {
   return shop.verdict();
 }
 
-/// Guards 350, 351: another user connects with a clean start and the id of an absent worker.
+/// Guard 350: another user connects with a clean start and the id of an absent worker.
 Violation a_clean_start_spares_the_session_of_another_user() {
-  for (const std::uint32_t level : {1U, kLevelNow}) {
-    MqttNodeOptions options = kThree;
-    options.config.node.founding_level = level;
-    Shop shop(options);
-    MqttSession& away = shop.absent_worker("a/#");
-    shop.publish_all(shop.client(0), "a/other", 20);
-    const MqttConnection& other =
-        shop.begin_to_connect(shop.number(1), shop.stage.session(away.client, 0));
-    shop.pass(kSecond);
-    if (other.is_open()) return {"I1", "the session was replaced"};
-    shop.expect_got(shop.connect_to(shop.number(2), away), 20, "I1");
-    if (Violation found = shop.verdict(); !found.none()) return found;
-  }
-  return {};
+  Shop shop(kThree);
+  MqttSession& away = shop.absent_worker("a/#");
+  shop.publish_all(shop.client(0), "a/other", 20);
+  const MqttConnection& other =
+      shop.begin_to_connect(shop.number(1), shop.stage.session(away.client, 0));
+  shop.pass(kSecond);
+  if (other.is_open()) return {"I1", "the session was replaced"};
+  shop.expect_got(shop.connect_to(shop.number(2), away), 20, "I1");
+  return shop.verdict();
 }
 
 /// Guard 329: in an ordered group, only one member at a time may have unacknowledged messages of a

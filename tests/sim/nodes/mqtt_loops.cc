@@ -58,6 +58,7 @@ void MqttNode::call_queues(std::function<void(broker::QueueCalls&)> what) {
 
 void MqttNode::set_users(const auth::DirectoryRef& users) {
   users_ = users;
+  file_ = std::make_shared<const setup::File>(file_->options, *users_);
   for (const auto& loop : loops_)
     tell(loop->index,
          [users](broker::Broker& broker) { broker.on_rules(users, broker.options()); });

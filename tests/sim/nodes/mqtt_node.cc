@@ -73,6 +73,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       wall_base_(kWallStartUs +
                  mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
   users_ = nobody(options.has_tenants);
+  file_ = std::make_shared<const setup::File>(options.config, *users_);
   if (options.voters != 0) directory_.cluster = ClusterId{1};
   for (const StoreKind kind : kStoreKinds) {
     stores_.push_back(std::make_unique<StoreShell>(*this, kind));

@@ -311,7 +311,6 @@ class MqttNode final : private broker::Shared {
   void ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) override {
     stuck_.ended(name, birth, seq);
   }
-  bool stores_definitions() const override { return file_ != nullptr; }
   std::shared_ptr<const setup::File> file() const override { return file_; }
   bool has_file_outcome() const override { return file_outcome != nullptr; }
   std::uint32_t nodes() const override {
