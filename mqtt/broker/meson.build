@@ -2,7 +2,7 @@ broker_dependencies = [config, store, range, route, landscape, liveness, auth, b
   inbox, retain, dispatch, session, tenant, trace, setup]
 broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
-  'sessions/admission.cc', 'connections/departures.cc', 'monitoring/events.cc',
+  'connections/admission.cc', 'connections/departures.cc', 'monitoring/events.cc',
   'publishing/held_publishes.cc', 'loop/inbox_calls.cc', 'publishing/inbox_inserts.cc',
   'loop/lease_barrier.cc', 'loop/loop_authority.cc', 'loop/loop_stats.cc',
   'monitoring/denials.cc', 'monitoring/sampler.cc', 'monitoring/traffic.cc',

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "mqtt/broker/connections/peer.h"
+#include "mqtt/broker/loop/peer.h"
 #include "mqtt/session/output.h"
 
 namespace skald::broker {

@@ -17,7 +17,7 @@
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/pace.h"
-#include "mqtt/broker/connections/peer.h"
+#include "mqtt/broker/loop/peer.h"
 #include "mqtt/broker/loop/persistent_session.h"
 #include "mqtt/broker/loop/timing_wheel.h"
 #include "mqtt/dispatch/pause.h"

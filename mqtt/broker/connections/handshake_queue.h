@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/sessions/admission.h"
+#include "mqtt/broker/connections/admission.h"
 #include "mqtt/codec/decoder.h"
 
 namespace skald::broker {

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "config/options.h"
+#include "mqtt/broker/connections/admission.h"
 #include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/broker/sessions/admission.h"
 #include "mqtt/inbox/arrival.h"
 #include "mqtt/inbox/client.h"
 

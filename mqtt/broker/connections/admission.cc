@@ -1,4 +1,4 @@
-#include "mqtt/broker/sessions/admission.h"
+#include "mqtt/broker/connections/admission.h"
 
 #include "mqtt/broker/loop/guards.h"
 
