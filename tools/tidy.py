@@ -23,6 +23,9 @@ LAYERS = {
 }
 WIDER = {"balancers/cluster/*": {"gossip"}}  # folders that know more than their layer
 FOR_ALL_LAYERS = {"kv/timing.h"}  # but config/; it includes nothing of ours
+# The folders of a loop's broker, from the bottom (ARCHITECTURE.md). None includes a later one.
+BROKER = ["monitoring", "interface", "room", "loop", "connections", "retained", "queues", "direct",
+          "streams", "definitions", "sessions", "publishing", "subscriptions", "restore"]
 CORES = ["config/*", "kv/*", "gossip/*", "balancers/*", "mqtt/*"]
 CODE = [*CORES, "actors/*", "tools/*", "tests/*"]
 WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
@@ -278,6 +281,7 @@ class Tidy:
             self.retired_words(path, text, RETIRED_WORDS)
         self.folder_cycles("actors")
         self.folder_cycles("mqtt")
+        self.broker_order()
         self.pages()
         self.citations()
 
@@ -405,6 +409,18 @@ class Tidy:
             cycle = error.args[1][::-1]
             for folder, other in zip(cycle, cycle[1:]):
                 self.complain("include-cycle", *includes[folder][other], " -> ".join(cycle))
+
+    def broker_order(self):
+        for path, code in sorted(self.code.items()):
+            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker.*"]):
+                continue
+            folder = path.split("/")[2]
+            if folder not in BROKER:
+                self.complain("broker-order", path, 1, "move it into a folder that BROKER lists")
+                continue
+            for line, other in numbered(r'^#include "mqtt/broker/(\w+)/', code):
+                if other in BROKER[BROKER.index(folder) + 1:]:
+                    self.complain("broker-order", path, line, f"{folder}/ must not know {other}/")
 
     def function_lengths(self, path):
         for name, line, length in functions(self.code[path]):

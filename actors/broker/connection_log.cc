@@ -166,7 +166,7 @@ void ConnectionLog::ended(mqtt::TimeMs now_ms, const broker::Connection& connect
 }
 
 void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
-                            const broker::Connection& connection, std::string_view what) {
+                            const broker::LoopClient& connection, std::string_view what) {
   if (!is_logged(LineLevel::warning)) return events_.count(kind);
   events_.note(kind, LineLevel::warning, now_ms,
                {{"tenant", escaped(tenant)},
@@ -178,7 +178,7 @@ void ConnectionLog::refused(mqtt::TimeMs now_ms, EventKind kind, std::string_vie
 /// The sample is logged at the default level. Clients often ignore their SUBACK, and MQTT 3 cannot
 /// refuse a publish, so this line may be the only hint why messages are missing.
 void ConnectionLog::denied(mqtt::TimeMs now_ms, EventKind kind,
-                           const broker::Connection& connection, std::string_view topic,
+                           const broker::LoopClient& connection, std::string_view topic,
                            std::string_view rule) {
   const LineLevel level = rule.empty() ? LineLevel::info : LineLevel::notice;
   if (!is_logged(level)) return events_.count(kind);

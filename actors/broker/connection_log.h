@@ -30,10 +30,10 @@ class ConnectionLog final : public broker::ClientLog {
   void accepted(mqtt::TimeMs now_ms, const broker::Connection& connection, std::string_view user,
                 bool clean_start) override;
   void ended(mqtt::TimeMs now_ms, const broker::Connection& connection) override;
-  void denied(mqtt::TimeMs now_ms, EventKind kind, const broker::Connection& connection,
+  void denied(mqtt::TimeMs now_ms, EventKind kind, const broker::LoopClient& connection,
               std::string_view topic, std::string_view rule) override;
   void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
-               const broker::Connection& connection, std::string_view what) override;
+               const broker::LoopClient& connection, std::string_view what) override;
   void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant, std::string_view what,
             std::string_view client_id) override;
   void stalled(mqtt::TimeMs now_ms, const broker::Connection& connection,

@@ -53,8 +53,8 @@ void trace_end(Connection& client, const auth::Directory& users) {
 }  // namespace
 
 Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
-    : ConnectionHost({loop_, connections_, departures_, lease_, drain_}),
-      loop_(node, loop, now_ms),
+    : ConnectionHost({loop_, connections_, lease_, drain_}),
+      loop_(node, loop, now_ms, Connection::kCalls),
       connections_(loop_),
       stalled_(loop_, connections_),
       tenant_limits_(loop_),

@@ -203,6 +203,10 @@ class Broker final : public ConnectionHost {
   void burst_done(Connection& from) override;
   void progressed(Connection& connection) override;
   bool delays_goodbye(const Connection& connection) const override;
+  void await_detach(Connection& connection) override { departures_.await_detach(connection); }
+  void forget_detach(const Connection& connection) override {
+    departures_.forget(connection.session_id);
+  }
   void session_over(Connection& connection) override;
 
   void hear(const wire::LoopFrame& frame);

@@ -6,7 +6,6 @@
 
 #include "kv/timing.h"
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/lease_barrier.h"
@@ -44,9 +43,11 @@ std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint
 }  // namespace
 
 Connection::Connection(ConnectionHost& host, ClientTransport& transport, Peer peer)
-    : host_(host), transport_(transport), session_(loop().workspace), peer_(std::move(peer)) {
-  session_.shell = this;
-}
+    : LoopClient(host.parts.loop.workspace, std::move(peer)), host_(host), transport_(transport) {}
+
+const LoopClient::Calls Connection::kCalls = {
+    .flush = [](LoopClient& client) { static_cast<Connection&>(client).flush(); },
+    .rights_known = [](LoopClient& client) { static_cast<Connection&>(client).rights_known(); }};
 
 // -- bytes from the client
 
@@ -447,7 +448,7 @@ void Connection::linger() {
   if (phase_ == Phase::open) {
     const bool waits = host_.delays_goodbye(*this);
     phase_ = waits ? Phase::detaching : Phase::lingering;
-    if (waits) host_.parts.departures.await_detach(*this);
+    if (waits) host_.await_detach(*this);
     forget_question();
     host_.session_over(*this);
     const std::uint64_t commit_ms =
@@ -531,7 +532,7 @@ void Connection::end() {
   if (phase_ == Phase::open) host_.session_over(*this);
   give_back_aside();
   forget_question();
-  host_.parts.departures.forget(session_id);
+  host_.forget_detach(*this);
   phase_ = Phase::ended;
   TimingWheel::remove(*this);
   session_.output().clear();

@@ -13,23 +13,20 @@
 #include <string_view>
 
 #include "mqtt/auth/authority.h"
-#include "mqtt/auth/authorizer.h"
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/pace.h"
-#include "mqtt/broker/loop/peer.h"
-#include "mqtt/broker/loop/persistent_session.h"
+#include "mqtt/broker/loop/loop_client.h"
 #include "mqtt/broker/loop/timing_wheel.h"
 #include "mqtt/dispatch/pause.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/session/answer_watch.h"
-#include "mqtt/session/session.h"
 #include "mqtt/session/stall_watch.h"
 
 namespace skald::broker {
 
 /// A connection is its own timer; on_timer() lists its uses.
-class Connection : public TimingWheel::Timer {
+class Connection : public LoopClient, public TimingWheel::Timer {
  public:
   /// kReadSize limits one read. Up to kCarryMax bytes of an unfinished packet are copied in front
   /// of the newly read bytes.
@@ -38,13 +35,12 @@ class Connection : public TimingWheel::Timer {
 
   /// `host` and `transport` must outlive the connection.
   Connection(ConnectionHost& host, ClientTransport& transport, Peer peer);
-  Connection(const Connection&) = delete;
-  Connection& operator=(const Connection&) = delete;
 
   /// The connection of a session of this loop.
   static Connection& of(const session::Session& session) {
-    return *static_cast<Connection*>(session.shell);
+    return static_cast<Connection&>(LoopClient::of(session));
   }
+  static const Calls kCalls;
 
   // -- called by the transport, after Broker::set_time() and Broker::new_burst()
 
@@ -125,19 +121,9 @@ class Connection : public TimingWheel::Timer {
   void review_expiry();
   /// True if input is buffered: part of a packet, or whole packets that have to wait.
   bool has_input() const { return !input_.empty(); }
-  session::Session& session() { return session_; }
-  const session::Session& session() const { return session_; }
-  /// The client id. Until the attach begins, this is the id in CONNECT, which may be empty.
-  const std::string& client_id() const {
-    const bool has_own = session_id == 0 && session_.state() == session::Session::State::connecting;
-    return has_own ? session_.connect_packet().client_id : session_.client_id();
-  }
-  const Peer& peer() const { return peer_; }
   std::optional<ClientCertificate> certificate() const { return transport_.certificate(); }
   /// The time of the attach. Requires: the client was accepted.
   mqtt::TimeMs connected_ms() const { return (incarnation >> inbox::kIncarnationBits) / 1000; }
-  const auth::IdentityRef& identity() const { return access_.identity; }
-  auth::Access& access() { return access_; }
   /// The server's final authentication data, for CONNACK; empty if there was no AUTH exchange.
   std::string_view proof() const {
     return exchange_ ? std::string_view(exchange_->answer) : std::string_view{};
@@ -157,7 +143,6 @@ class Connection : public TimingWheel::Timer {
   // State that the broker's parts keep for this connection.
   session::StallWatch stall;
   Owed owed;
-  std::uint64_t session_id = 0;   // assigned when the attach begins
   std::uint32_t position = 0;     // index in the list of connections
   bool closed = false;            // to be destroyed at the end of this round
   bool attached = false;          // attached to its inbox, or to inbox::InMemorySessions
@@ -180,9 +165,6 @@ class Connection : public TimingWheel::Timer {
   // subscription have yet to start.
   std::uint32_t subscribing = 0;
   inbox::Incarnation incarnation = 0;
-  std::uint64_t rights_requester = 0;             // this connection's id in LoopRights
-  std::unique_ptr<std::string> will_topic;        // null if the client has no will
-  std::shared_ptr<PersistentSession> persistent;  // null unless the session is persistent
 
  private:
   enum class Phase : std::uint8_t { open, detaching, lingering, ended };
@@ -228,8 +210,6 @@ class Connection : public TimingWheel::Timer {
 
   ConnectionHost& host_;
   ClientTransport& transport_;
-  session::Session session_;
-  Peer peer_;
   Phase phase_ = Phase::open;
   bool watched_ = true;  // the transport is being read: reading_, and not over the bandwidth limit
   bool reading_ : 1 = true;
@@ -256,7 +236,6 @@ class Connection : public TimingWheel::Timer {
   std::string input_;  // bytes that are not a whole packet yet, or that must wait
   Pace in_;
   Pace out_;
-  auth::Access access_;
   std::uint64_t question_ = 0;         // id of the pending login at the Authority; 0: none
   std::uint64_t expires_ms_ = kNever;  // when the login expires
   std::unique_ptr<Exchange> exchange_;

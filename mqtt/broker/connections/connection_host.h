@@ -11,7 +11,6 @@ namespace skald::broker {
 
 class Connection;
 class Connections;
-class Departures;
 class Drain;
 class LeaseBarrier;
 class LoopState;
@@ -21,7 +20,6 @@ class ConnectionHost {
   struct Parts {
     LoopState& loop;
     Connections& connections;
-    Departures& departures;
     const LeaseBarrier& lease;
     const Drain& drain;
   };
@@ -53,6 +51,10 @@ class ConnectionHost {
   /// True if closing the connection must wait until the inbox has committed its Detach. Otherwise a
   /// quick reconnect could trigger the client's will.
   virtual bool delays_goodbye(const Connection& connection) const = 0;
+  /// Calls Connection::say_goodbye() once that Detach is committed, unless forget_detach() comes
+  /// first.
+  virtual void await_detach(Connection& connection) = 0;
+  virtual void forget_detach(const Connection& connection) = 0;
   /// Unregisters an ended session and its subscriptions, and logs the end. The socket may linger.
   virtual void session_over(Connection& connection) = 0;
 

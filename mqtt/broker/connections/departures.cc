@@ -8,13 +8,12 @@
 
 namespace skald::broker {
 
-void Departures::published(const DeferredAck& publish) {
-  const inbox::Detach* detach = sequencer_.waiting(publish.session);
-  if (detach != nullptr && publish.accepted != 0) {
-    inbox_.submit(
-        inbox::HandedOut{detach->name, detach->incarnation, publish.accepted, publish.sequence});
+void Departures::published(std::uint64_t session, std::uint16_t accepted, std::uint64_t sequence) {
+  const inbox::Detach* detach = sequencer_.waiting(session);
+  if (detach != nullptr && accepted != 0) {
+    inbox_.submit(inbox::HandedOut{detach->name, detach->incarnation, accepted, sequence});
   }
-  release(publish.session);
+  release(session);
 }
 
 void Departures::evict(const inbox::Evict& evict, std::optional<Displaced> displaced) {

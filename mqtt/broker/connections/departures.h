@@ -13,7 +13,6 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/broker/publishing/publish.h"
 #include "mqtt/inbox/detach_sequencer.h"
 
 namespace skald::broker {
@@ -29,8 +28,9 @@ class Departures {
     if (SKALD_GUARD(Guard::kDetachLast)) sequencer_.hold(session);
   }
   void release(std::uint64_t session) { carry_out(session, sequencer_.release(session)); }
-  /// Like release(), for a publish that has reached all its receivers.
-  void published(const DeferredAck& publish);
+  /// Like release(), for a publish that has reached all its receivers. `accepted` and
+  /// `sequence` are those of its DeferredAck.
+  void published(std::uint64_t session, std::uint16_t accepted, std::uint64_t sequence);
 
   /// Reports that the connection has closed. `detach` is sent once every hold() on the session has
   /// been released (inbox::DetachSequencer).

@@ -5,7 +5,6 @@
 #include "config/base/release.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
-#include "mqtt/broker/loop/loop_state.h"
 
 namespace skald::broker {
 
@@ -36,8 +35,7 @@ auth::ConnectVerdict verdict_of(auth::LoginResult result) {
 
 }  // namespace
 
-LoopAuthority::LoopAuthority(LoopState& loop)
-    : loop_(loop), index_(loop.index), directory_(loop.node.users) {}
+LoopAuthority::LoopAuthority(const Loop& loop) : loop_(loop), directory_(loop.node.users) {}
 
 std::uint64_t LoopAuthority::on_connect(const codec::Connect& connect, const auth::Origin& origin,
                                         OnConnect done) {

@@ -18,15 +18,22 @@
 #include "mqtt/auth/scram.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"
+#include "mqtt/broker/loop/loop_stats.h"
 
 namespace skald::broker {
 
-class LoopState;
-
 class LoopAuthority final : public auth::Authority {
  public:
-  /// `loop` must outlive this object.
-  explicit LoopAuthority(LoopState& loop);
+  /// The members of LoopState that it uses. They must outlive this object.
+  struct Loop {
+    const Node& node;
+    std::uint16_t index;
+    const mqtt::TimeMs& now_ms;
+    Ready& ready;
+    const LoopStats& stats;
+  };
+
+  explicit LoopAuthority(const Loop& loop);
 
   std::uint64_t on_connect(const codec::Connect& connect, const auth::Origin& origin,
                            OnConnect done) override;
@@ -45,7 +52,7 @@ class LoopAuthority final : public auth::Authority {
   const auth::Directory& directory() const { return *directory_; }
 
  private:
-  std::uint64_t id_of(std::uint64_t token) const { return question_id(index_, token); }
+  std::uint64_t id_of(std::uint64_t token) const { return question_id(loop_.index, token); }
 
   /// The user name, password and origin of a CONNECT, kept in case the HTTP service leaves the
   /// decision to Skald.
@@ -67,8 +74,7 @@ class LoopAuthority final : public auth::Authority {
   std::string if_known(const std::string& tenant) const;
   void hand_to_authenticator(auth::Login login, const auth::Identity* identity);
 
-  LoopState& loop_;
-  const std::uint16_t index_;
+  const Loop loop_;
   auth::DirectoryRef directory_;
   auth::ScramLibrary scram_;
   absl::flat_hash_map<std::uint64_t, Waiting> waiting_;

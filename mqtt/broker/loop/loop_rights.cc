@@ -10,9 +10,7 @@
 #include "config/sinks.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/service.h"
-#include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/changed_filter.h"
-#include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/streams.h"
@@ -29,7 +27,7 @@ using FilterVisitor = absl::FunctionRef<void(std::string_view)>;
 
 /// Visits the filters of the client's subscriptions that match the topic `name`, or all of them if
 /// `name` is empty. Implements auth::ServiceRights::Subscriptions.
-void visit_subscriptions(const Connection& client, std::string_view name, FilterVisitor visit) {
+void visit_subscriptions(const LoopClient& client, std::string_view name, FilterVisitor visit) {
   const auto visit_all = [&](const auto& sorted) {
     const auto visit_under = [&](std::string_view first) {
       for (auto at = sorted.lower_bound(std::string(first));
@@ -49,7 +47,7 @@ void visit_subscriptions(const Connection& client, std::string_view name, Filter
 
 }  // namespace
 
-LoopRights::LoopRights(LoopState& loop) : loop_(loop), now_ms_(loop.now_ms) {
+LoopRights::LoopRights(const Loop& loop) : loop_(loop) {
   authorizer_.set_directory(loop.node.users);
 }
 
@@ -57,7 +55,7 @@ void LoopRights::set_rules(auth::DirectoryRef directory) {
   authorizer_.set_directory(std::move(directory));
 }
 
-void LoopRights::take(Connection& client) {
+void LoopRights::take(LoopClient& client) {
   auth::Access& access = client.access();
   if (!authorizer_.directory()->has_rights_service() || access.identity->given) {
     forget(client);
@@ -72,18 +70,18 @@ void LoopRights::take(Connection& client) {
   }
 }
 
-void LoopRights::forget(Connection& client) {
+void LoopRights::forget(LoopClient& client) {
   if (client.rights_requester != 0) requesters_.erase(std::exchange(client.rights_requester, 0));
 }
 
-bool LoopRights::restricts(Connection& client) {
+bool LoopRights::restricts(LoopClient& client) {
   return authorizer_.restricts(client.access(), client.client_id());
 }
 
 // -- connected clients
 
-LoopRights::Wait LoopRights::await(Connection& client, std::span<const auth::TopicUse> uses) {
-  const Wait wait = client.access().service->await(uses, now_ms_);
+LoopRights::Wait LoopRights::await(LoopClient& client, std::span<const auth::TopicUse> uses) {
+  const Wait wait = client.access().service->await(uses, loop_.now_ms);
   if (wait == Wait::goes_on) ask(client);
   return wait;
 }
@@ -187,7 +185,7 @@ std::string LoopRights::filter_to_judge(std::string_view tenant, const std::stri
   return std::string(declared->topics());
 }
 
-bool LoopRights::may_consume(Connection& client, std::string_view subscription) {
+bool LoopRights::may_consume(LoopClient& client, std::string_view subscription) {
   const auto may = [&](std::string_view one) {
     return authorizer_.may_consume(client.access(), client.client_id(), one);
   };
@@ -195,7 +193,7 @@ bool LoopRights::may_consume(Connection& client, std::string_view subscription) 
          may(with_present_filter(loop_.dispatch, client.identity()->tenant, subscription));
 }
 
-std::uint64_t LoopRights::digest(Connection& client) {
+std::uint64_t LoopRights::digest(LoopClient& client) {
   return authorizer_.digest(client.access(), client.client_id());
 }
 
@@ -207,13 +205,13 @@ auth::Explanation LoopRights::explain(const auth::Identity& identity, Action act
   return auth::explain(*authorizer_.directory(), identity, action, client_id, topic);
 }
 
-void LoopRights::report_denial(Connection& client, Action action, std::string_view topic,
+void LoopRights::report_denial(LoopClient& client, Action action, std::string_view topic,
                                const char* why) {
   const auth::Identity& identity = *client.identity();
   ++loop_.stats.of(identity.tenant).refused_by_rights;
   std::string_view rule;
   if (Denial* entry =
-          denials_.add(identity, client.client_id(), action, topic, digest(client), now_ms_)) {
+          denials_.add(identity, client.client_id(), action, topic, digest(client), loop_.now_ms)) {
     const std::string words =
         why != nullptr ? why : explain(identity, action, client.client_id(), topic).rule;
     rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);
@@ -227,8 +225,8 @@ void LoopRights::report_denial(Connection& client, Action action, std::string_vi
                problem::shown(topic) + (why != nullptr ? ": " + std::string(why) : "");
       });
   loop_.node.client_log.denied(
-      now_ms_, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow, client,
-      topic, rule);
+      loop_.now_ms, publishes ? EventKind::pub_action_disallow : EventKind::sub_action_disallow,
+      client, topic, rule);
   if (publishes || !client.session().is_traced()) return;
   client.session().tell_tracer(
       {.what = trace::What::refused,
@@ -239,23 +237,23 @@ void LoopRights::report_denial(Connection& client, Action action, std::string_vi
 }
 
 Decision LoopRights::decide_delivery(const session::Session& session, std::string_view topic) {
-  Connection& client = Connection::of(session);
+  LoopClient& client = LoopClient::of(session);
   const Decision decision = decide(client.access(), Action::receive, session.client_id(), topic);
   if (decision == Decision::unknown) ask(client);
   return decision;
 }
 
-Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> done) {
+Decision LoopRights::decide_will(LoopClient& client, std::function<void(bool)> done) {
   const auth::TopicUse will{.topic = *client.will_topic, .renewal = true};
   auth::Access access = client.access();
   const bool was_allowed =
       decide(access, Action::publish, client.client_id(), will.topic) != Decision::denied;
-  if (!access.service || access.service->renew(will, now_ms_)) {
+  if (!access.service || access.service->renew(will, loop_.now_ms)) {
     return was_allowed ? Decision::allowed : Decision::denied;
   }
   // Use a separate ServiceRights, because the HTTP request about the will outlives the connection.
   access.service = std::make_shared<auth::ServiceRights>([](std::string_view, FilterVisitor) {});
-  access.service->renew(will, now_ms_);
+  access.service->renew(will, loop_.now_ms);
   const std::uint64_t id = ++last_id_;
   auto wake = [this, id, access, client_id = client.client_id(), will, was_allowed,
                done = std::move(done)]() mutable {
@@ -265,7 +263,7 @@ Decision LoopRights::decide_will(Connection& client, std::function<void(bool)> d
   };
   send(id, requesters_[id] = {access, client.client_id(), client.peer().address, std::move(wake),
                               true});
-  paused_.emplace_back(now_ms_ + auth::ServiceRights::kRetryMs, id);
+  paused_.emplace_back(loop_.now_ms + auth::ServiceRights::kRetryMs, id);
   return Decision::unknown;
 }
 
@@ -286,18 +284,18 @@ bool LoopRights::may_receive(std::string_view tenant, std::string_view user,
 
 // -- questions
 
-void LoopRights::ask(Connection& client) {
+void LoopRights::ask(LoopClient& client) {
   if (!requesters_.contains(client.rights_requester)) {
     client.rights_requester = ++last_id_;
     requesters_[client.rights_requester] = {client.access(), client.client_id(),
                                             client.peer().address,
-                                            [&client] { client.rights_known(); }};
+                                            [this, &client] { loop_.calls.rights_known(client); }};
   }
   send(client.rights_requester, requesters_[client.rights_requester]);
 }
 
 void LoopRights::send(std::uint64_t id, Requester& requester) {
-  for (auth::TopicUse& use : requester.access.service->take_questions(now_ms_)) {
+  for (auth::TopicUse& use : requester.access.service->take_questions(loop_.now_ms)) {
     std::string body = auth::rights_question(*requester.access.identity, requester.client_id,
                                              requester.address, use);
     loop_.ready.questions.push_back({question_id(loop_.index, id), std::move(body), std::move(use),
@@ -309,7 +307,7 @@ void LoopRights::on_told(const RightsResponse& told) {
   const auto found = requesters_.find(told.token);
   if (found == requesters_.end()) return;
   auth::ServiceRights& service = *found->second.access.service;
-  service.answered(told.use, told.result, told.lasts_ms, now_ms_);
+  service.answered(told.use, told.result, told.lasts_ms, loop_.now_ms);
   const bool failed = told.result == auth::ServiceResult::failed;
   if (failed) paused_.emplace_back(service.paused_until_ms(), told.token);
   // Wake the client at once if the request failed, or if a delivery is waiting for this answer.
@@ -319,7 +317,7 @@ void LoopRights::on_told(const RightsResponse& told) {
 }
 
 void LoopRights::tick() {
-  while (!paused_.empty() && paused_.front().first <= now_ms_) {
+  while (!paused_.empty() && paused_.front().first <= loop_.now_ms) {
     const std::uint64_t id = paused_.front().second;
     paused_.pop_front();
     if (const auto found = requesters_.find(id); found != requesters_.end())
@@ -334,7 +332,7 @@ void LoopRights::go_on(std::uint64_t id, bool wakes) {
   if (!wakes && !service.is_idle()) return;
   const std::function<void()> wake =
       requester.wake;  // copy it, because the call may modify requesters_
-  if (service.is_idle() && service.paused_until_ms() <= now_ms_) requesters_.erase(id);
+  if (service.is_idle() && service.paused_until_ms() <= loop_.now_ms) requesters_.erase(id);
   wake();
 }
 

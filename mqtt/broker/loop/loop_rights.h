@@ -20,21 +20,33 @@
 #include "mqtt/auth/explain.h"
 #include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/interface/messages.h"
+#include "mqtt/broker/interface/ready.h"
+#include "mqtt/broker/loop/loop_client.h"
+#include "mqtt/broker/loop/loop_stats.h"
 #include "mqtt/broker/monitoring/denials.h"
+#include "mqtt/dispatch/dispatch.h"
 #include "mqtt/dispatch/inbox_rights.h"
 #include "mqtt/session/session.h"
 
 namespace skald::broker {
 
-class Connection;
-class LoopState;
-
 class LoopRights final : public session::ReceiveRights, public dispatch::InboxRights {
  public:
   using Wait = auth::ServiceRights::Wait;
 
-  /// `loop` must outlive this object.
-  explicit LoopRights(LoopState& loop);
+  /// The members of LoopState that it uses. They must outlive this object.
+  struct Loop {
+    const Node& node;
+    std::uint16_t index;
+    const mqtt::TimeMs& now_ms;
+    session::Workspace& workspace;
+    dispatch::Dispatch& dispatch;
+    Ready& ready;
+    LoopStats& stats;
+    LoopClient::Calls calls;
+  };
+
+  explicit LoopRights(const Loop& loop);
 
   void set_rules(auth::DirectoryRef directory);
   void set_bridges(const std::vector<config::BridgeOptions>& bridges) {
@@ -42,11 +54,11 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   }
   /// Sets whether the HTTP service decides this client's permissions. Call it after the client's
   /// login. Call it again after set_rules(), to expire the service's cached answers.
-  void take(Connection& client);
+  void take(LoopClient& client);
   /// Forgets the client's pending permission requests. Call it when the connection ends.
-  void forget(Connection& client);
+  void forget(LoopClient& client);
   /// Returns false if the client may do everything.
-  bool restricts(Connection& client);
+  bool restricts(LoopClient& client);
 
   /// Checks one permission; see auth::Authorizer::decide(). Once await() has got the answers for a
   /// publish or subscribe, the result is never `unknown`.
@@ -56,7 +68,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
         !bridge_states_.allows(*access.identity, client_id, topic)) [[unlikely]] {
       return auth::Decision::denied;
     }
-    return authorizer_.decide(access, action, client_id, topic, now_ms_);
+    return authorizer_.decide(access, action, client_id, topic, loop_.now_ms);
   }
   /// True if the client may receive every topic that matches `filter`; see auth::Authorizer.
   bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {
@@ -73,27 +85,27 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// check_queue() would put it in. For a stream, it is the part that is matched against topics.
   std::string filter_to_judge(std::string_view tenant, const std::string& filter);
   /// See auth::Authorizer::may_consume().
-  bool may_consume(Connection& client, std::string_view subscription);
+  bool may_consume(LoopClient& client, std::string_view subscription);
   /// See auth::Authorizer::digest().
-  std::uint64_t digest(Connection& client);
+  std::uint64_t digest(LoopClient& client);
   /// Tells why decide() comes to its result. Slow.
   auth::Explanation explain(const auth::Identity& identity, auth::Action action,
                             std::string_view client_id, std::string_view topic);
   /// Counts, samples, logs and traces a denial. `why` is null if decide() has denied it.
-  void report_denial(Connection& client, auth::Action action, std::string_view topic,
+  void report_denial(LoopClient& client, auth::Action action, std::string_view topic,
                      const char* why = nullptr);
   const Denials& denials() const { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
   /// Requires: Access::service is set.
-  Wait await(Connection& client, std::span<const auth::TopicUse> uses);
+  Wait await(LoopClient& client, std::span<const auth::TopicUse> uses);
   auth::Decision decide_delivery(const session::Session& session, std::string_view topic) override;
 
   /// Checks whether the will of a closed connection may be published. If the result is `unknown`,
   /// `done` gets the decision within a second. If the HTTP service does not answer in time, its
   /// previous answer is used.
-  /// Requires: Connection::will_topic is set.
-  auth::Decision decide_will(Connection& client, std::function<void(bool allowed)> done);
+  /// Requires: LoopClient::will_topic is set.
+  auth::Decision decide_will(LoopClient& client, std::function<void(bool allowed)> done);
   /// True if a client's permissions may be unknown once it has disconnected. Its will must then be
   /// checked with decide_will() as soon as the connection ends.
   bool decides_wills_early() const { return !authorizer_.knows_absent_clients(); }
@@ -121,12 +133,11 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
     bool hurries = false;  // call `wake` after kRetryMs, even without an answer
   };
 
-  void ask(Connection& client);
+  void ask(LoopClient& client);
   void send(std::uint64_t id, Requester& requester);
   void go_on(std::uint64_t id, bool wakes);
 
-  LoopState& loop_;
-  const mqtt::TimeMs& now_ms_;  // the loop's clock
+  const Loop loop_;
   auth::Authorizer authorizer_;
   bridge::StateGuard bridge_states_;
   Denials denials_;

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 
 namespace skald::broker {
@@ -33,7 +32,7 @@ dispatch::Dispatch::Options dispatch_options(const Node& node, std::uint16_t loo
 
 }  // namespace
 
-LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
+LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now, LoopClient::Calls calls)
     : node(of),
       index(loop),
       now_ms(now),
@@ -42,9 +41,10 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
               node.is_alone() ? route::CommitInterval::Stage::loop_alone
                               : route::CommitInterval::Stage::loop),
       stats(node.shared, node.client_log, workspace.symptoms, now_ms),
-      authority(*this),
-      rights(*this),
-      tracer(now_ms) {
+      authority({node, index, now_ms, ready, stats}),
+      rights({node, index, now_ms, workspace, dispatch, ready, stats, calls}),
+      tracer(now_ms),
+      calls_(calls) {
   workspace.receive_rights = &rights;
   // The allowance covers the messages that a loop's publishers have under way when they are paused.
   const auto allowance = std::min<std::uint64_t>(
@@ -57,7 +57,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now)
 
 std::vector<Session*> LoopState::flush_pressed() {
   std::vector<Session*> pressed = dispatch.take_pressed();
-  for (Session* receiver : pressed) Connection::of(*receiver).flush();
+  for (Session* receiver : pressed) calls_.flush(LoopClient::of(*receiver));
   return pressed;
 }
 

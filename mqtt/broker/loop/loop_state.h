@@ -10,6 +10,7 @@
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_authority.h"
+#include "mqtt/broker/loop/loop_client.h"
 #include "mqtt/broker/loop/loop_rights.h"
 #include "mqtt/broker/loop/loop_stats.h"
 #include "mqtt/broker/room/storage_accounts.h"
@@ -21,7 +22,7 @@ namespace skald::broker {
 
 class LoopState {
  public:
-  LoopState(const Node& node, std::uint16_t index, mqtt::TimeMs now_ms);
+  LoopState(const Node& node, std::uint16_t index, mqtt::TimeMs now_ms, LoopClient::Calls calls);
   LoopState(const LoopState&) = delete;
   LoopState& operator=(const LoopState&) = delete;
 
@@ -89,6 +90,7 @@ class LoopState {
   void hold_for_pressed(session::Session& publisher);
   void hold_for_pressed(const dispatch::RemotePublisher& publisher);
 
+  const LoopClient::Calls calls_;
   std::vector<RouteRequest> route_requests_;  // those that wait
   bool are_routes_due_ = false;
 };

@@ -3,7 +3,7 @@
 #include <cstring>
 
 #include "config/problems/kinds.h"
-#include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/loop/loop_client.h"
 
 namespace skald::broker {
 
@@ -26,13 +26,12 @@ void LoopStats::count_in(session::Session& session, std::string_view tenant) {
   session.use_counters(stats.traffic);
 }
 
-void LoopStats::refused(EventKind kind, std::string_view tenant, const Connection& connection,
+void LoopStats::refused(EventKind kind, std::string_view tenant, const LoopClient& client,
                         std::string_view what) {
   ++of(tenant).refused_by_limits;
-  symptoms_.add(problem::Kind::limit_reached, tenant, what, [&] {
-    return "it has refused the client " + problem::shown(connection.client_id());
-  });
-  client_log_.refused(now_ms_, kind, tenant, connection, what);
+  symptoms_.add(problem::Kind::limit_reached, tenant, what,
+                [&] { return "it has refused the client " + problem::shown(client.client_id()); });
+  client_log_.refused(now_ms_, kind, tenant, client, what);
 }
 
 void LoopStats::dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,

@@ -17,7 +17,7 @@
 
 namespace skald::broker {
 
-class Connection;
+class LoopClient;
 
 class LoopStats {
  public:
@@ -43,7 +43,7 @@ class LoopStats {
   void count_in(session::Session& session, std::string_view tenant);
   /// These two pass an event on to the ClientLog method of the same name. A refusal is also
   /// counted.
-  void refused(EventKind kind, std::string_view tenant, const Connection& connection,
+  void refused(EventKind kind, std::string_view tenant, const LoopClient& client,
                std::string_view what);
   void done(EventKind kind, std::string_view tenant, std::string_view what,
             std::string_view client_id = {}) {

@@ -10,6 +10,7 @@
 namespace skald::broker {
 
 class Connection;
+class LoopClient;
 
 class ClientLog {
  public:
@@ -20,11 +21,11 @@ class ClientLog {
   virtual void ended(mqtt::TimeMs now_ms, const Connection& connection) = 0;
   /// The client lacks the right to a topic or filter. `rule` has decided; it is empty unless this
   /// denial is in the sample (denials.h).
-  virtual void denied(mqtt::TimeMs now_ms, EventKind kind, const Connection& connection,
+  virtual void denied(mqtt::TimeMs now_ms, EventKind kind, const LoopClient& connection,
                       std::string_view topic, std::string_view rule) = 0;
   /// Reports a refusal for the limit or timeout that `what` names.
   virtual void refused(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,
-                       const Connection& connection, std::string_view what) = 0;
+                       const LoopClient& connection, std::string_view what) = 0;
   /// Reports the outcome of a client's request. `what` is the topic or filter, as the client wrote
   /// it.
   virtual void done(mqtt::TimeMs now_ms, EventKind kind, std::string_view tenant,

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "config/base/utf8.h"
-#include "mqtt/broker/sessions/presence_messages.h"
+#include "mqtt/broker/monitoring/end_reason.h"
 
 namespace skald::broker {
 

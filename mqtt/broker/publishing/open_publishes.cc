@@ -111,14 +111,16 @@ void OpenPublishes::settle(const DeferredAck& ack, const PublishOutcome& outcome
   const bool is_dropped = outcome.reason == kDropped;
   const bool is_refused =
       is_dropped ? is_told_of_drop(session, ack) : codec::is_error(outcome.reason);
-  is_refused ? departures_.release(ack.session) : departures_.published(ack);
+  is_refused ? departures_.release(ack.session)
+             : departures_.published(ack.session, ack.accepted, ack.sequence);
   if (session == nullptr) return;
   loop_.dispatch.back_pressure().give_back(*session, ack.lent);
   if (is_refused) {
     tell_refusal(Connection::of(*session), ack, outcome);
     if (session->state() != Session::State::connected) return;
   } else {
-    if (ack.accepted != 0) sessions_.handed_out(Connection::of(*session), ack);
+    if (ack.accepted != 0)
+      sessions_.handed_out(Connection::of(*session), ack.accepted, ack.sequence);
     acknowledge(*session, ack, is_dropped ? ReasonCode::success : outcome.reason);
   }
   loop_.settle_pressed(*session);

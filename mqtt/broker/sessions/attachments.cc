@@ -10,6 +10,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/monitoring/end_reason.h"
 #include "mqtt/broker/sessions/presence_messages.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"

@@ -279,9 +279,10 @@ void PersistentSessions::completed(const ReleaseWait& wait, const inbox::Complet
   loop_.dispatch.mark_dirty(*session);
 }
 
-void PersistentSessions::handed_out(Connection& connection, const DeferredAck& publish) {
+void PersistentSessions::handed_out(Connection& connection, std::uint16_t packet_id,
+                                    std::uint64_t sequence) {
   if (!SKALD_GUARD(Guard::kHandedOutTold)) return;
-  connection.persistent->handed_out.push_back({publish.accepted, publish.sequence});
+  connection.persistent->handed_out.push_back({packet_id, sequence});
   tell_sometime(connection);
 }
 

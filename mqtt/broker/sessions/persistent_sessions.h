@@ -15,7 +15,6 @@
 #include "mqtt/broker/direct/direct_messages.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/broker/publishing/publish.h"
 #include "mqtt/broker/retained/retained_feeds.h"
 #include "mqtt/broker/sessions/read_ahead.h"
 #include "mqtt/session/session.h"
@@ -39,7 +38,7 @@ class PersistentSessions {
   /// room.
   void collect(Connection& connection);
   /// Call when a QoS 2 publish of the client has reached all its receivers.
-  void handed_out(Connection& connection, const DeferredAck& publish);
+  void handed_out(Connection& connection, std::uint16_t packet_id, std::uint64_t sequence);
   /// Call this to refuse a QoS 2 publish whose packet id the inbox has already recorded. The id is
   /// removed before the refusal is sent. Otherwise the client's next message with this id would
   /// count as a duplicate.

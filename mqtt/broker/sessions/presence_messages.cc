@@ -138,39 +138,6 @@ std::string details_of(const codec::Disconnect& packet) {
   return details;
 }
 
-inbox::EndReason reason_of(session::End end) {
-  using inbox::EndReason;
-  using session::End;
-  switch (end) {
-    case End::by_client:
-      return EndReason::normal;
-    case End::none:
-    case End::connection_closed:
-      return EndReason::tcp_closed;
-    case End::keep_alive:
-      return EndReason::keepalive_timeout;
-    case End::taken_over:
-      return EndReason::takenover;
-    case End::malformed:
-    case End::protocol_error:
-    case End::receive_maximum:
-    case End::packet_too_large:
-    case End::topic_alias:
-      return EndReason::protocol_error;
-    case End::quota:
-      return EndReason::quota_exceeded;
-    case End::not_authorized:
-    case End::bad_credentials:
-      return EndReason::not_authorized;
-    case End::shutting_down:
-      return EndReason::server_shutting_down;
-    case End::administrative:
-      return EndReason::kicked;
-    default:
-      return EndReason::internal_error;
-  }
-}
-
 PresenceMessages messages_of(const inbox::PresenceEvent& event, WallTime wall) {
   using Event = inbox::PresenceEvent;
   const std::uint8_t byte = inbox::hash_byte(inbox::name_hash(event.name));

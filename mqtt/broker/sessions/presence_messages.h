@@ -21,7 +21,6 @@ class Connection;
 inbox::Presence presence_of(const Connection& client, std::string_view node);
 /// The details of a DISCONNECT, for inbox::Detach.
 std::string details_of(const codec::Disconnect& packet);
-inbox::EndReason reason_of(session::End end);
 
 struct PresenceMessages {
   mqtt::PublicationRef event;  ///< null: only the state changes

@@ -300,8 +300,8 @@ Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
   return node.directory().is_outdated ? Violation{} : Violation{"outdated", "the node goes on"};
 }
 
-/// Guard 485, and guard 423 of mqtt/broker/loop/guards.h: a node that is cut off must report that it is
-/// not ready, and disconnect its clients.
+/// Guard 485, and guard 423 of mqtt/broker/loop/guards.h: a node that is cut off must report that
+/// it is not ready, and disconnect its clients.
 Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   Site site(3);
   const MqttConnection& client = site.connect_to(3, site.stage.session("c", 0));
@@ -318,9 +318,9 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
   return site.in_balance();
 }
 
-/// Guard 251 of mqtt/broker/loop/guards.h: the publisher's node is told to stop during a short break of
-/// its link to the subscriber's node. It must first deliver the message that it has already
-/// acknowledged.
+/// Guard 251 of mqtt/broker/loop/guards.h: the publisher's node is told to stop during a short
+/// break of its link to the subscriber's node. It must first deliver the message that it has
+/// already acknowledged.
 Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
   Site site(5);
   MqttConnection& reader = site.connect_to(4, site.stage.session("r", 0));

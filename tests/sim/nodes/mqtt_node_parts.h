@@ -10,9 +10,9 @@ class MqttNode::ClientLog final : public broker::ClientLog {
   explicit ClientLog(MqttNode& of) : node(of) {}
   void accepted(mqtt::TimeMs, const broker::Connection&, std::string_view, bool) override {}
   void ended(mqtt::TimeMs, const broker::Connection&) override {}
-  void denied(mqtt::TimeMs, broker::EventKind, const broker::Connection&, std::string_view,
+  void denied(mqtt::TimeMs, broker::EventKind, const broker::LoopClient&, std::string_view,
               std::string_view) override {}
-  void refused(mqtt::TimeMs, broker::EventKind, std::string_view, const broker::Connection&,
+  void refused(mqtt::TimeMs, broker::EventKind, std::string_view, const broker::LoopClient&,
                std::string_view) override {}
   void done(mqtt::TimeMs, broker::EventKind, std::string_view, std::string_view,
             std::string_view) override {}
