@@ -225,6 +225,10 @@ admin::Part LoopQueries::part(const admin::ShowRoute& question, const std::strin
   match(tries.routes.tries(), [&](const std::string& filter, const auto& routes) {
     routes->groups().for_each([&](const auto& group) {
       const std::string name(topic::parse_filter(group.key()).group);
+      // The routes to a queue's members stay under its first filter. Once that has changed, the
+      // queue lists its members.
+      const dist::QueueReceiver* queue = broker_.dispatch().declared(question.tenant, name);
+      if (queue != nullptr && queue->queue == group.key() && !queue->filter.empty()) return;
       for (const dist::SessionMember& member : group.value.members) {
         if (member.epoch != node_.epoch || member.loop != loop_) continue;
         const Session* session = broker_.dispatch().find(member.session);

@@ -41,10 +41,10 @@ struct LedQueue {
   const queue::Queue* state;
 
   bool is_declared() const { return state->header().route.declared; }
-  topic::Filter parsed() const { return topic::parse_filter(state->id()); }
-  std::string_view name() const {
-    return is_declared() ? parsed().group : std::string_view(state->id());
-  }
+  std::string_view group() const { return queue::name_in(state->id()); }
+  std::string_view name() const { return is_declared() ? group() : std::string_view(state->id()); }
+  const std::string& changed_filter() const { return state->header().route.filter; }
+  std::string_view filter() const { return queue::filter_of(state->id(), changed_filter()); }
 };
 
 std::string each_queue(host::Store& store, const std::string& resume,
@@ -62,7 +62,7 @@ admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
   admin::QueueInfo info{
       .tenant = *one.tenant,
       .name = std::string(one.name()),
-      .filter = std::string(queue::filter_of(one.state->id(), one.state->header().route.filter)),
+      .filter = std::string(one.filter()),
       .node = store.node(),
       .declared = one.is_declared(),
       .ordered = settings.ordered,
@@ -183,7 +183,7 @@ std::string label_of(const LedQueue& one) {
   if (one.is_declared()) return std::string(one.name());
   const std::string& id = one.state->id();
   return id.substr(0, id.find('/') + 1)
-      .append(whole_characters(one.parsed().group, config::kMaxQueueNameBytes))
+      .append(whole_characters(one.group(), config::kMaxQueueNameBytes))
       .append("/")
       .append(hex_id(dispatch::group_hash(*one.tenant, id)));
 }
@@ -221,6 +221,7 @@ admin::Part part(host::Store& store, const admin::PeekQueue& question, const std
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (*one.tenant != question.tenant ||
         (one.name() != question.name && one.state->id() != queue::id_of(question.name) &&
+         queue::shown_id(one.state->id(), one.changed_filter()) != queue::id_of(question.name) &&
          queue::alias_of(one.name()) != question.name))
       return;
     found.queue = {describe_queue(store, one)};
@@ -234,15 +235,14 @@ admin::Part part(host::Store& store, const admin::PeekQueue& question, const std
 admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume) {
   admin::Route found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
-    const topic::Filter parsed = one.parsed();
     if (found.more || *one.tenant != question.tenant ||
-        !topic::matches(parsed.filter, question.topic))
+        !topic::matches(one.filter(), question.topic))
       return;
     const auto add_row = [&](const std::string& client, const char* way, NodeId at,
                              codec::QoS qos) {
       found.more |= found.receivers.size() == admin::rows_of(question.limit);
       if (found.more) return;
-      found.receivers.push_back({client, std::string(parsed.filter), std::string(parsed.group), way,
+      found.receivers.push_back({client, std::string(one.filter()), std::string(one.group()), way,
                                  at, static_cast<std::uint64_t>(qos), false});
     };
     const bool is_oshare = one.state->id().starts_with(topic::kOrderedShare);
@@ -252,10 +252,13 @@ admin::Part part(host::Store& store, const admin::ShowRoute& question, const std
                               : "into the group's queue, except QoS 0",
             store.node(), codec::QoS::exactly_once);
     for (const auto& [id, consumer] : one.state->consumers()) {
-      // List a member only if its group is ordered or it subscribed by queue name. Any other member
-      // also has a direct route for QoS 0, so the event loop of its connection already lists it.
-      if (consumer.stage == queue::Stage::active && (is_oshare || consumer.member.by_name)) {
+      if (consumer.stage != queue::Stage::active) continue;
+      // Any other member has a direct route for QoS 0, so the loop of its connection lists it.
+      if (is_oshare || consumer.member.by_name) {
         add_row(consumer.member.client_id, "connected", id.epoch.node, consumer.qos);
+      } else if (!one.changed_filter().empty()) {
+        add_row(consumer.member.client_id, "connected, if its own filter matches", id.epoch.node,
+                consumer.qos);
       }
     }
     for (const std::string& client : away_members(*one.state)) {

@@ -69,6 +69,12 @@ inline std::string_view filter_of(std::string_view id, std::string_view changed)
   return changed.empty() ? topic::topics_of(id) : changed;
 }
 
+/// The id as operators know it: with the present filter in place of the first one.
+inline std::string shown_id(std::string_view id, std::string_view changed) {
+  return std::string(id.substr(0, id.size() - filter_of(id, {}).size()))
+      .append(filter_of(id, changed));
+}
+
 /// True if its messages are stored with their author (envelope.h).
 constexpr bool has_envelopes(Kind kind) { return kind == Kind::sink || kind == Kind::delayed; }
 

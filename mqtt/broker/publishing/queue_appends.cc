@@ -92,6 +92,7 @@ QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& p
   if (!pipeline.messages.empty()) submit(pipeline);
   pipeline.route = queue.incarnation;
   pipeline.is_declared = queue.declared;
+  pipeline.changed_filter = queue.filter;
   pipeline.heard_ms = 0;
   pipeline.fill.reset();
   return pipeline;
@@ -492,9 +493,9 @@ void QueueAppends::tick() {
 void QueueAppends::tell_tracer(const Pipeline& pipeline, const Message& message, trace::What what,
                                const char* words) {
   if (!message.traced) return;
-  loop_.tell_tracer(
-      what, pipeline.tenant, *message.traced, {},
-      (pipeline.is_stream() ? "for the stream " : "for the queue ") + pipeline.id + words);
+  loop_.tell_tracer(what, pipeline.tenant, *message.traced, {},
+                    (pipeline.is_stream() ? "for the stream " : "for the queue ") +
+                        queue::shown_id(pipeline.id, pipeline.changed_filter) + words);
 }
 
 }  // namespace skald::broker

@@ -46,6 +46,7 @@ class QueueAppends final : public ReceiverKind {
   struct Pipeline {
     std::string tenant;
     std::string id;
+    std::string changed_filter;  // see queue::Route::filter
     queue::Kind kind = queue::Kind::group;
     std::uint32_t partition = 0;  // of a stream
     std::uint64_t route = 0;

@@ -152,7 +152,8 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
     const char* why =
         transfer.stage == queue::Stage::dead_letters ? ", as a dead letter of " : ", back from ";
     loop_.tell_tracer(trace::What::queued, transfer.tenant, message, {},
-                      "for the queue " + target->queue + why + transfer.queue);
+                      "for the queue " + queue::shown_id(target->queue, target->filter) + why +
+                          std::string(queue::name_in(transfer.queue)));
   }
   ++work->calls;
   calls_.call(transfer.tenant, target->queue, std::move(append),

@@ -5,6 +5,7 @@ import shutil
 from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.api_test import make_token
 from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.bridges.bridge_test import take
 from tests.wire.harness import brokers, main, slow
@@ -80,6 +81,34 @@ def test_a_filter_can_be_edited():
             0, table("stream", name="past", filter="b/#", partitions=2), fails=True), "the key")
         site.reload("")
         check({"jobs", "past"} < {*site.held()}, "a file deletes no messages")
+
+
+@OWN
+def test_route_and_trace_follow_a_changed_filter():
+    def taking(topics):
+        return keeping(filter=topics) + table("sink", name="hook", filter=topics,
+                                              url="http://127.0.0.1:1/")
+
+    def route(topic):
+        return [(one["group"], one["client"], one["filter"])
+                for one in site.ask("route", topic)["receivers"] if one["client"] in ("", "worker")]
+
+    with SetUpSite(1, taking("a/#")) as site:
+        site.reload(taking("b/#"))
+        for restarts in (False, True):
+            if restarts:
+                site.restart(0, taking("b/#"))
+            worker = site.node.subscriber(("$share/jobs/b/#", 1), name="worker")
+            equal(route("a/1"), [], "the old filter")
+            equal(route("b/1"), [("jobs", "", "b/#"), ("jobs", "worker", "b/#"),
+                                 ("past", "", "b/#"), ("sink:hook", "", "b/#")])
+            with traced(site.data(0), "topic", "#") as trace:
+                site.node.client().send(publish("a/1", "", 1, 1), publish("b/1", "", 1, 2))
+                trace.tells("dropped", "nobody has subscribed", topic="a/1")
+                for one in ("$share/jobs", "$stream/past", "$share/sink:hook"):
+                    trace.tells("queued", one + "/b/#", topic="b/1")
+            site.ctl("peek", "$share/jobs/b/#")
+            worker.close()
 
 
 @OWN
