@@ -10,6 +10,7 @@
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "config/base/duration.h"
+#include "config/base/text.h"
 #include "config/keys.h"
 #include "mqtt/auth/stored_user.h"
 
@@ -252,7 +253,7 @@ struct ListRoles : NamePage {
   static std::string view(const Roles& answer, const ClusterStatus& status) {
     Rows rows = {{"ROLE", "RULE"}};
     for (const RoleInfo& one : answer.roles) {
-      for (const std::string_view rule : auth::pieces_of(one.rules, '\n')) {
+      for (const std::string_view rule : pieces_of(one.rules, '\n')) {
         rows.push_back({config::escaped(one.name), config::escaped(rule)});
       }
     }

@@ -28,6 +28,17 @@ inline std::vector<std::string_view> words_of(std::string_view line) {
   return words;
 }
 
+/// Splits `text` at `separator`, trims each piece, and drops empty pieces.
+inline std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
+  std::vector<std::string_view> pieces;
+  while (!text.empty()) {
+    const std::string_view piece = text.substr(0, text.find(separator));
+    text.remove_prefix(std::min(text.size(), piece.size() + 1));
+    if (!trimmed(piece).empty()) pieces.push_back(trimmed(piece));
+  }
+  return pieces;
+}
+
 /// Changes ASCII letters only, whatever the locale is.
 inline std::string lower_case(std::string_view text) {
   std::string lower(text);

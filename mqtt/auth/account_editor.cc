@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/api_token.h"
+#include "config/base/text.h"
 #include "config/definition.h"
 #include "config/keys.h"
 #include "mqtt/auth/confinement.h"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/base/text.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
 #include "mqtt/records/state.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "config/base/text.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/role.h"
 

@@ -101,14 +101,4 @@ std::string digest_of(std::string_view secret) {
   return digest;
 }
 
-std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
-  std::vector<std::string_view> pieces;
-  while (!text.empty()) {
-    const std::string_view piece = text.substr(0, text.find(separator));
-    text.remove_prefix(std::min(text.size(), piece.size() + 1));
-    if (!trimmed(piece).empty()) pieces.push_back(trimmed(piece));
-  }
-  return pieces;
-}
-
 }  // namespace skald::auth

@@ -105,7 +105,4 @@ constexpr bool is_deleted_tenant(std::string_view state) {
   return awaits_purge(state) || state == kTenantPurged;
 }
 
-/// Splits `text` at `separator`, trims each piece, and drops empty pieces.
-std::vector<std::string_view> pieces_of(std::string_view text, char separator);
-
 }  // namespace skald::auth

@@ -49,7 +49,7 @@ struct Url {
     query = text;
   }
   std::vector<std::string_view> parameters() const {
-    return auth::pieces_of(std::string_view(query).substr(query.empty() ? 0 : 1), '&');
+    return pieces_of(std::string_view(query).substr(query.empty() ? 0 : 1), '&');
   }
 
   std::string scheme, login, hosts, path, query;
@@ -152,7 +152,7 @@ std::vector<std::string> hosts_of(Definition definition) {
   for (const char* key : {"url", "addresses"}) {
     for (const std::string& address : definition[key]) {
       const Url url(address);
-      for (const std::string_view one : auth::pieces_of(url.hosts, ',')) all.emplace_back(one);
+      for (const std::string_view one : pieces_of(url.hosts, ',')) all.emplace_back(one);
     }
   }
   return all;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/base/fields.h"
+#include "config/base/text.h"
 #include "config/limits.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/setup/file.h"
@@ -35,7 +36,7 @@ State decoded(Kind kind, std::string_view value) {
   if (value.empty()) return std::nullopt;
   if (kind == Kind::role) {
     config::DefinitionValue rules;
-    for (const std::string_view line : auth::pieces_of(value, '\n'))
+    for (const std::string_view line : pieces_of(value, '\n'))
       std::ranges::replace(rules.emplace_back(line), '\t', ' ');
     return Definition{{"rules", rules}};
   }

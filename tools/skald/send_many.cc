@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "config/base/text.h"
 #include "config/file.h"
 #include "mqtt/auth/stored_user.h"
 
@@ -68,7 +69,7 @@ int send_to_many(admin::SendToMany command, const std::string& list, const Invoc
   if (!list.empty()) {
     const Result<std::string> text = config::read_account_file(list);
     if (!text) return call.fail(text.error().message);
-    for (const std::string_view id : auth::pieces_of(*text, '\n')) clients.emplace(id);
+    for (const std::string_view id : pieces_of(*text, '\n')) clients.emplace(id);
     if (clients.empty()) return call.fail(list + " names no client");
     command.clients.assign(clients.begin(), clients.end());
     if (const Status sound = command.check(); !sound) return call.fail(sound.error().message);
