@@ -57,6 +57,8 @@ Parameters ShowChart::parameters() {
 
 Status ShowChart::check() const {
   if (steps < 2 || steps > kRowsMax) return Error{"steps must be from 2 to 1000"};
+  if (field.size() > sink::Chart::kNameBytes) return Error{"field must not exceed 200 bytes"};
+  if (by.size() > sink::Chart::kByBytes) return Error{"by must not exceed 1024 bytes"};
   return check_topics_filter(filter);
 }
 

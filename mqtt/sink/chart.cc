@@ -18,22 +18,16 @@ constexpr std::uint64_t kStepLengthsMs[] = {
 
 std::string_view field_name(std::string_view path) { return path.empty() ? "value" : path; }
 
-bool is_listed(std::string_view name, std::string_view list) {
-  for (std::size_t comma = 0; list != name; list.remove_prefix(comma + 1)) {
-    if ((comma = list.find(',')) == list.npos) return false;
-    if (list.substr(0, comma) == name) break;
-  }
-  return true;
-}
-
 /// True if a part of the path is an index.
 bool lies_in_array(std::string_view path) {
-  for (std::size_t at = 0; at < path.size();) {
-    const std::size_t end = std::min(path.find('_', at), path.size());
-    if (end > at && path.find_first_not_of("0123456789", at) >= end) return true;
-    at = end + 1;
+  bool is_index = false;  // the part so far
+  char before = '_';
+  for (const char c : path) {
+    if (c == '_' && is_index) break;
+    is_index = c >= '0' && c <= '9' && (is_index || before == '_');
+    before = c;
   }
-  return false;
+  return is_index;
 }
 
 /// True for the usual names of numbers that describe the message, and measure nothing.
@@ -89,6 +83,13 @@ std::vector<std::string> Chart::Names::all() const {
   return names;
 }
 
+Chart::Chart(Options options)
+    : options_(std::move(options)),
+      by_{options_.by},  // the name of a single field may have a comma
+      summary_{options_.field} {
+  for (const std::string_view name : pieces_of(options_.by, ',')) by_.emplace(name);
+}
+
 void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view payload) {
   ++summary_.messages;
   bytes_ += topic.size() + payload.size();
@@ -108,8 +109,7 @@ void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view 
     const std::string_view name = field_name(path);
     if (number || !path.empty()) names.add(name);
     if (!found && name == summary_.field) found = number;
-    if (std::string& label = name_.second;
-        label.size() < kNameBytes && is_listed(name, options_.by)) {
+    if (std::string& label = name_.second; label.size() < kNameBytes && by_.contains(name)) {
       if (!label.empty()) label += ' ';
       label += whole_characters(value.bytes, kNameBytes - label.size());
     }

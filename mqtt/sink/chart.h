@@ -23,6 +23,8 @@ class Chart {
   static constexpr std::size_t kNamesMax = 200;
   /// Values with longer names are left out, and longer labels are cut.
   static constexpr std::size_t kNameBytes = 200;
+  /// The most bytes of Options::by.
+  static constexpr std::size_t kByBytes = 1024;
   /// A larger payload counts as one without numbers, because clients wait while it is read.
   static constexpr std::size_t kPayloadBytes = 256 << 10;
   /// After this many bytes of messages and of the names of their values, is_spent() holds.
@@ -68,7 +70,7 @@ class Chart {
     Names texts{};
   };
 
-  explicit Chart(Options options) : options_(std::move(options)), summary_{options_.field} {}
+  explicit Chart(Options options);
 
   /// The messages may come in any order.
   void add(std::uint64_t time_ms, std::string_view topic, std::string_view payload);
@@ -81,6 +83,7 @@ class Chart {
   Steps& steps_of_series();
 
   const Options options_;
+  std::set<std::string, std::less<>> by_;  // the fields of Options::by
   Summary summary_;
   SeriesName name_;  // of the current message
   std::uint64_t first_ms_ = UINT64_MAX;

@@ -81,6 +81,22 @@ BOOST_AUTO_TEST_CASE(several_fields_name_a_sender_and_huge_payloads_are_only_cou
   BOOST_TEST((chart.summary().messages == 3 && chart.summary().total.count == 2));
 }
 
+BOOST_AUTO_TEST_CASE(by_is_a_list_or_one_name_with_a_comma) {
+  const auto label = [](const std::string& by) {
+    return summary_of({R"({"c":1,"a":"A","b":"B","x,y":"XY"})"}, {.by = by})
+        .series.begin()
+        ->first.second;
+  };
+  BOOST_TEST(label(",,b, a,a,") == "A B");
+  BOOST_TEST(label("x,y") == "XY");
+}
+
+BOOST_AUTO_TEST_CASE(only_a_whole_part_of_digits_is_an_index) {
+  Chart::Names names;
+  for (const char* name : {"0", "a_12_b", "a__1", "a1", "1a_", "a_1b2", "_"}) names.add(name);
+  BOOST_TEST((names.inside == decltype(names.inside){"0", "a_12_b", "a__1"}));
+}
+
 BOOST_AUTO_TEST_CASE(a_long_array_displaces_no_other_field) {
   std::string state = R"({"headerId":1,"nodes":[0)";
   for (int i = 0; i < 2000; ++i) state += ",1";

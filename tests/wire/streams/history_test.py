@@ -116,5 +116,16 @@ def test_properties_and_the_chart_by_command():
         equal(broker.call("GET", "chart", broker.token, filter="s/#", steps=1)[0], 409)
 
 
+@OWN
+def test_a_chart_refuses_huge_parameters():
+    with Served(table()) as broker:
+        data = os.path.join(broker.place.name, "data")
+        broker.command("publish", topic="s/1", payload=json.dumps({"id": "a", "n": [1] * 2000}))
+        check("s/1 a " in ctl(data, "chart", "s/1", "--by", "," * 1022 + "id"), "the longest")
+        for name, size in (("by", 120_000), ("by", 1025), ("field", 201)):
+            said = ctl(data, "chart", "s/1", f"--{name}", "," * size, fails=True)
+            check(f"{name} must not exceed" in said, said)
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
