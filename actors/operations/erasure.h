@@ -18,7 +18,7 @@ struct Erased {
   std::uint64_t stream_messages = 0;
   std::uint64_t receipts = 0;
   std::vector<std::string> clients{};     ///< the ids by which it has searched
-  std::vector<std::string> unsearched{};  ///< data that needs a filter, because it names no author
+  std::vector<std::string> unsearched{};  ///< data that only a filter or client id can find
   bool some_remain = false;               ///< its last search has still found something
   bool more = false;                      ///< repeat the request to go on
   SKALD_RECORD(tenant, dry_run, sessions, messages, retained, stream_messages, receipts, clients,
@@ -46,12 +46,14 @@ struct EraseData : BulkDeletion {
     return {{"tenant", &tenant, "--tenant", "name of a tenant; \"default\" if absent"},
             {"clients", &clients, "--client",
              "a client id: its session, receipts, and what it has published"},
-            {"user", &user, "--user", "the same for the sessions of USER or TENANT/USER"},
+            {"user", &user, "--user",
+             "USER or TENANT/USER: its sessions, and the few messages that name their user"},
             {"filters", &filters, "--filter", "all messages of this topic filter, also in streams"},
             dry_run_parameter()};
   }
   Status check() {
     constexpr std::size_t kFiltersMax = 100;
+    constexpr std::size_t kClientsBytesMax = 32 << 10;  // each step of the search carries them all
     if (clients.empty() && user.empty() && filters.empty())
       return Error{"name a client, a user or a filter"};
     if (filters.size() > kFiltersMax) return Error{"one command takes up to 100 filters"};
@@ -60,6 +62,9 @@ struct EraseData : BulkDeletion {
         return Error{"the filter " + problem};
     }
     if (std::ranges::count(clients, "") > 0) return Error{"a client id is empty"};
+    std::size_t clients_bytes = 0;
+    for (const std::string& id : clients) clients_bytes += id.size();
+    if (clients_bytes > kClientsBytesMax) return Error{"one command takes 32 KiB of client ids"};
     return take_tenant_from(user);
   }
   static std::string view(const Erased& answer, const ClusterStatus&) {

@@ -90,7 +90,7 @@ admin::Answer answer_to(const stores::CleanupOrder& order, const stores::Cleanup
                        counts.retained,
                        counts.stream_messages,
                        counts.receipts,
-                       {counts.clients.begin(), counts.clients.end()},
+                       order.erasure->clients,
                        {counts.unsearched.begin(), counts.unsearched.end()},
                        !counts.more && counts.hits > 0,
                        counts.more};

@@ -1,9 +1,12 @@
 #include "mqtt/stores/cleanup.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
+#include "config/base/utf8.h"
 #include "config/filters.h"
+#include "config/keys.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_peers.h"
@@ -87,27 +90,37 @@ void clean_inboxes(Service& service, const CleanupRef& cleanup, const range::Des
       ending_with(service, cleanup, take));
 }
 
+constexpr std::size_t kUnsearchedMax = 100;
+
 void cannot_search(CleanupCounts& counts, std::string what) {
-  constexpr std::size_t kUnsearchedMax = 100;
   if (counts.unsearched.size() < kUnsearchedMax) counts.unsearched.insert(std::move(what));
 }
 
 inbox::ErasureTarget target_of(const Cleanup& cleanup) {
-  inbox::ErasureTarget target = cleanup.order.erasure.value_or(inbox::ErasureTarget{});
-  target.clients.assign(cleanup.counts.clients.begin(), cleanup.counts.clients.end());
-  return target;
+  return cleanup.order.erasure.value_or(inbox::ErasureTarget{});
+}
+
+/// Tells the operator the client ids of the user's sessions, which the erasure ends.
+void list_clients_of_user(Cleanup& cleanup, const std::vector<std::string>& ids) {
+  constexpr std::size_t kIdBytes = 256;
+  for (const std::string& id : ids) {
+    const inbox::ErasureTarget& target = *cleanup.order.erasure;
+    if (target.user.empty() || cleanup.counts.unsearched.size() >= kUnsearchedMax) return;
+    if (std::ranges::count(target.clients, id) > 0) continue;
+    cannot_search(cleanup.counts, "what the client id " +
+                                      config::quoted(whole_characters(id, kIdBytes)) +
+                                      " has left; another user may have had that id before");
+  }
 }
 
 void take_searched(Cleanup& cleanup, const inbox::SearchAnswer& found) {
   CleanupCounts& counts = cleanup.counts;
-  counts.clients.insert(found.clients.begin(), found.clients.end());
-  if (cleanup.stages.front() != Cleanup::Stage::find_clients) {
-    counts.hits += found.hits;
-    counts.sessions += found.sessions;
-    counts.messages += found.messages;
-    counts.stream_messages += found.stream_messages;
-    counts.receipts += found.receipts;
-  }
+  counts.hits += found.hits;
+  counts.sessions += found.sessions;
+  counts.messages += found.messages;
+  counts.stream_messages += found.stream_messages;
+  counts.receipts += found.receipts;
+  list_clients_of_user(cleanup, found.clients);
   for (const std::string& one : found.unsearched) cannot_search(counts, one);
   cleanup.range_key = found.next.value_or("");
   if (!found.next) cleanup.stages.pop_front();
@@ -122,7 +135,7 @@ void search_inboxes(Service& service, const CleanupRef& cleanup) {
                               .what = !order.erasure                      ? For::blocks
                                       : stage == Cleanup::Stage::messages ? For::messages
                                                                           : For::sessions,
-                              .dry_run = order.dry_run || stage == Cleanup::Stage::find_clients,
+                              .dry_run = order.dry_run,
                               .from = cleanup->range_key},
                              [&service, cleanup](const inbox::SearchAnswer& found) {
                                if (found.is_done) take_searched(*cleanup, found);
@@ -207,7 +220,6 @@ std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t le
   const bool is_purged = order.selection.cause != inbox::Selection::Cause::ended;
   const bool has_retained = erasure || is_purged || !order.filter.empty();
   const std::pair<Stage, bool> all[] = {
-      {Stage::find_clients, erasure && !erasure->user.empty()},
       {Stage::queues, is_purged},
       {Stage::messages, erasure || (is_deleted && level >= queue::kErasureLevel)},
       {Stage::sessions, !erasure && order.filter.empty()},
@@ -230,7 +242,6 @@ void step_cleanup(Service& service, const CleanupRef& cleanup) {
     case Cleanup::Stage::queues:
     case Cleanup::Stage::sessions:
       return clean_inboxes(service, cleanup, *range);
-    case Cleanup::Stage::find_clients:
     case Cleanup::Stage::messages:
     case Cleanup::Stage::end_clients:
       return search_inboxes(service, cleanup);

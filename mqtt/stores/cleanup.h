@@ -44,22 +44,20 @@ struct CleanupCounts {
   std::uint64_t stream_messages = 0;
   std::uint64_t receipts = 0;
   std::uint64_t hits = 0;  ///< inbox::SearchAnswer::hits of the last round, with retained messages
-  std::set<std::string> clients{};     ///< those of the target, and of its user's sessions
-  std::set<std::string> unsearched{};  ///< the first few of inbox::SearchAnswer::unsearched
+  std::set<std::string> unsearched{};  ///< in words, for the operator; only the first few
 };
 
 struct Cleanup {
   /// All that holds a tenant's or a device's data, in the order of stages_of().
   enum class Stage : std::uint8_t {
     // In the inbox store:
-    find_clients,  ///< of the user that is erased, because messages name only a client id
-    queues,        ///< whole queues and streams, and receipts
-    messages,      ///< single ones, in all kinds of records (erasure_search.h)
+    queues,    ///< whole queues and streams, and receipts
+    messages,  ///< single ones, in all kinds of records (erasure_search.h)
     sessions,
     // In the retain store:
     list_retained,   ///< takes a snapshot of the tenant's retained messages
     clear_retained,  ///< deletes those of the snapshot
-    /// In the inbox store again. It comes late, so that a repeated erasure finds the same clients.
+    /// In the inbox store again. It comes late, so that a repeated erasure lists the same clients.
     end_clients,
     files,  ///< in the dist store, after the last round: orders all nodes to rewrite them
   };

@@ -50,8 +50,6 @@ void Cleanups::run(const CleanupOrder& order, Told told) {
   Job& job = is_new ? add(order) : *found;
   if (is_new) {
     job.cleanup->stages = stages_of(order, dist_.node().level());
-    if (order.erasure)
-      job.cleanup->counts.clients = {order.erasure->clients.begin(), order.erasure->clients.end()};
     if (!order.dry_run) job.cleanup->born_before[""] = UINT64_MAX;
     job.stepped_us = now_us;
   }
@@ -70,13 +68,7 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
     job.resume_us = now_us + timing::kRequestRetryUs;
   if (cleanup->stages.empty() && job.order.erasure) end_round_of_erasure(job);
   cleanup->counts.more = !cleanup->stages.empty();
-  std::size_t clients_bytes = 0;
-  for (const std::string& id : cleanup->counts.clients) clients_bytes += id.size();
-  if (job.told && clients_bytes > kClientsBytesMax) {
-    cleanup->stages.clear();
-    std::exchange(job.told, {})(
-        Error{"the client ids have more than 32 KiB; use `end --user`, and erase by --filter"});
-  } else if (job.told && now_us >= job.stepped_us + timing::kCleanupTimeoutUs) {
+  if (job.told && now_us >= job.stepped_us + timing::kCleanupTimeoutUs) {
     cleanup->stages.clear();
     std::exchange(job.told, {})(
         Error{"a range does not answer, so the work is not complete; see `status`, and repeat the "
@@ -91,11 +83,10 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
 
 void Cleanups::end_round_of_erasure(Job& job) {
   Cleanup& cleanup = *job.cleanup;
-  const inbox::ErasureTarget& target = *job.order.erasure;
-  if (!target.user.empty() && cleanup.counts.clients.empty())
+  if (!job.order.erasure->user.empty())
     cleanup.counts.unsearched.insert(
-        "what the user's clients have sent beyond the filters; it has no session, so name them by "
-        "id");
+        "messages and receipts that name no user, such as retained ones and those in queues; "
+        "erase them by --client or --filter");
   if (job.order.dry_run) cleanup.counts.hits = 0;
   if (job.order.dry_run || job.rounds == kRoundsMax) return;
   if (++job.rounds == 1 || (cleanup.counts.hits > 0 && job.rounds < kRoundsMax)) {

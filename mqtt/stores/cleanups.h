@@ -29,8 +29,6 @@ class Cleanups {
   static constexpr std::size_t kPurgesMax = 8;
   /// An erasure ends after so many rounds, even if the last one has found something.
   static constexpr std::uint32_t kRoundsMax = 5;
-  /// It fails if its client ids have more bytes, because each step carries them all.
-  static constexpr std::size_t kClientsBytesMax = 32 << 10;
   /// The text of an error is shown to the operator.
   using Told = std::function<void(Result<CleanupCounts>)>;
 

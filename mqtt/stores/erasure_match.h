@@ -1,4 +1,7 @@
 // Decides whether a stored message belongs to the target of an erasure. A plain value.
+//
+// The target's user matches only records that name that user. A client id does not prove a user,
+// because several users may have had it in turn.
 #pragma once
 
 #include <algorithm>
@@ -29,6 +32,9 @@ class ErasureMatch {
       json_writer::Members(head).text("clientid", id);
       presence_heads_.insert(std::move(head));
     }
+    // The presence events of anonymous clients have the user name "undefined".
+    if (!user_.empty() && user_ != "undefined")
+      json_writer::Members(presence_user_).text("username", user_);
     for (const std::string& filter : target.filters)
       filters_.push_back(std::string(topic::kCertificates) + filter);
   }
@@ -45,9 +51,7 @@ class ErasureMatch {
   bool has(const mqtt::PublicationView& message) const {
     if (queue::is_placeholder(message)) return false;
     if (has_topic(message.topic) || authors_.contains(message.info.publisher.epoch)) return true;
-    if (config::names_presence(message.topic))
-      return presence_heads_.contains(
-          message.payload.substr(0, message.payload.find(",\"username\"")));
+    if (config::names_presence(message.topic)) return has_presence(message.payload);
     std::string_view properties = message.properties;
     queue::Envelope envelope;
     return queue::take_envelope(properties, envelope) &&
@@ -61,12 +65,19 @@ class ErasureMatch {
   static constexpr const char* kUnjudged = "delayed messages that have fallen due";
 
  private:
+  bool has_presence(std::string_view event) const {
+    const std::string_view head = event.substr(0, event.find(",\"username\""));
+    return presence_heads_.contains(head) ||
+           (!presence_user_.empty() && event.substr(head.size()).starts_with(presence_user_));
+  }
+
   std::string user_;
   std::set<std::string, std::less<>> clients_;
   std::vector<std::string> filters_;
   mqtt::Publisher delayed_;
   std::set<LivenessEpoch> authors_;
   std::set<std::string, std::less<>> presence_heads_;
+  std::string presence_user_;  // the JSON member that follows the head, with its comma
 };
 
 }  // namespace skald::stores

@@ -52,10 +52,16 @@ void Stories::add(std::string_view tenant, std::string_view client_id, Episode e
   }
   if (all.size() == kPerClient) all.erase(all.begin());
   all.push_back(std::move(episode));
+  charge(holder, client, bytes_of(client));
+  while (bytes_ > bytes_max_) make_room();
+}
+
+std::size_t Stories::bytes_of(const Client& client) {
+  const std::vector<Episode>& all = client.episodes;
+  if (all.empty()) return 0;
   std::size_t bytes = kClientBytes + client.id.size() + all.capacity() * sizeof(Episode);
   for (const Episode& one : all) bytes += one.address.size() + one.user.size() + one.detail.size();
-  charge(holder, client, bytes);
-  while (bytes_ > bytes_max_) make_room();
+  return bytes;
 }
 
 void Stories::charge(Holder& holder, Client& client, std::size_t bytes) {
@@ -93,10 +99,11 @@ void Stories::forget(const std::string& tenant, const std::set<std::string>& ids
     if (found == holders_.end()) continue;
     Holder& holder = found->second;
     holder.clients.remove_if([&](Client& one) {
-      if (!ids.contains(one.id) &&
-          (user.empty() || std::ranges::count(one.episodes, user, &Episode::user) == 0))
-        return false;
-      charge(holder, one, 0);
+      std::erase_if(one.episodes, [&](const Episode& episode) {
+        return ids.contains(one.id) || (!user.empty() && episode.user == user);
+      });
+      charge(holder, one, bytes_of(one));
+      if (!one.episodes.empty()) return false;
       holder.by_id.erase(one.id);
       return true;
     });

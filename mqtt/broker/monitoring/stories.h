@@ -54,7 +54,7 @@ class Stories {
   bool is_on() const { return bytes_max_ > 0; }
   void add(std::string_view tenant, std::string_view client_id, Episode episode);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
-  /// Forgets these clients, and those that have had this user, unless it is empty.
+  /// Forgets these clients, and the episodes of this user, unless it is empty.
   void forget(const std::string& tenant, const std::set<std::string>& ids, const std::string& user);
   std::vector<Episode> of(std::string_view tenant, std::string_view client_id) const;
   /// Calls visit(tenant, client id, its newest Episode) for the clients of `tenant`, or of all if
@@ -82,6 +82,7 @@ class Stories {
     std::size_t bytes = 0;
   };
 
+  static std::size_t bytes_of(const Client& client);
   void charge(Holder& holder, Client& client, std::size_t bytes);
   void make_room();
 

@@ -56,6 +56,18 @@ BOOST_AUTO_TEST_CASE(floods_displace_only_their_own) {
   BOOST_TEST(stories.forgotten() > 0U);
 }
 
+BOOST_AUTO_TEST_CASE(forgetting_a_user_keeps_the_episodes_of_other_users) {
+  Stories stories(kBytes);
+  stories.add("red", "shared", refused(1, "ann"));
+  for (const char* id : {"shared", "own"}) stories.add("red", id, refused(2, "bob"));
+  stories.forget("red", {}, "bob");
+  BOOST_TEST(stories.of("red", "own").empty());
+  BOOST_REQUIRE(stories.of("red", "shared").size() == 1U);
+  BOOST_TEST(stories.of("red", "shared")[0].user == "ann");
+  stories.forget("red", {"shared"}, "");
+  BOOST_TEST(stories.bytes() == 0U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

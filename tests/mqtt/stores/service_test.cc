@@ -3,6 +3,7 @@
 // cases with storage failures (tests/sim/cases/host_cases.cc, weather_cases.cc).
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/stores/erasure_match.h"
 #include "tests/mqtt/broker/world.h"
 
 namespace skald::broker {
@@ -54,6 +55,23 @@ BOOST_AUTO_TEST_CASE(retained_messages_are_rebuilt_when_retain_is_reopened) {
   MqttConnection& reader = world.connect("r");
   world.subscribe(reader, "+", QoS::at_least_once);
   BOOST_TEST(world.delivered(reader) == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(the_erasure_of_a_user_matches_only_messages_that_name_it) {
+  const auto has = [](const char* user, const char* topic, std::string_view properties,
+                      const char* payload) {
+    const mqtt::PublicationRef message = mqtt::Publication::make(
+        {.publisher = mqtt::persistent_publisher("t", "id", 1)}, "t", topic, properties, payload);
+    return stores::ErasureMatch("t", {.user = user}).has(mqtt::PublicationView::of(message));
+  };
+  std::string of_ann;
+  queue::put_envelope(of_ann, {.id = queue::Id(1, 0, 0).text(), .client_id = "id", .user = "ann"});
+  BOOST_TEST(!has("ann", "a", "", "x"));
+  BOOST_TEST((has("ann", "a", of_ann, "x") && !has("bob", "a", of_ann, "x")));
+  const char* const state = "$SYS/brokers/cluster/state/id";
+  BOOST_TEST(has("ann", state, "", R"({"clientid":"id","username":"ann"})"));
+  BOOST_TEST(!has("ann", state, "", R"({"clientid":"id","username":"anna"})"));
+  BOOST_TEST(!has("undefined", state, "", R"({"clientid":"id","username":"undefined"})"));
 }
 
 }  // namespace

@@ -144,11 +144,12 @@ def test_markers_go_from_three_nodes_of_which_one_is_away():
         before, past = all_queries(data), ask(data, "history", "dev/stays/#")["messages"]
         cluster.kill(2)
 
-        command = ("erase", "--user", "gone", "--filter", "dev/gone/#", "--filter", "rows/+/gone/#")
+        command = ("erase", "--user", "gone", "--client", "gone", "--filter", "dev/gone/#",
+                   "--filter", "rows/+/gone/#")
         counted = ctl(data, *command, "--dry-run")
         said = ctl(data, *command, "--yes")
         print(said, end="")
-        equal(said.splitlines()[0], counted.strip().replace("would erase", "erased"))
+        equal(said.splitlines()[0], counted.splitlines()[0].replace("would erase", "erased"))
         check("away or damaged: node3" in said, said)
         equal(gone.in_files(data) | gone.in_files(cluster.data(1)), set())
         cluster.start(2).wait_until_it_serves(READY)
@@ -180,8 +181,30 @@ def test_without_a_filter_it_says_what_it_could_not_search():
               (1, 1, ["the stream all"]))
         equal(ask(data, "latest")["messages"], [])
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
-        check("no session" in run("ctl", "--data", data, "erase", "--user", "u", "--dry-run")[1],
-              "a user whose client ids are not known")
+
+
+@OWN
+def test_a_user_is_erased_only_where_a_record_names_it():
+    def payloads(*question):
+        return [one["payload"] for one in ask(data, *question)["messages"]]
+
+    with node() as (broker, data):
+        ctl(data, "declare", "jobs", "t/#")
+        for name, options in (("b", {}), ("a", {"clean": False, "properties": KEPT})):
+            device = broker.client("shared", user_name=name, password=add(data, name), **options)
+            put(device, f"t/{name}", name, retain=True)
+            put(device, f"$delayed/3600/{name}", name)
+            leave(device)
+        code, out, _ = run("ctl", "--data", data, "--json", "erase", "--user", "a", "--yes",
+                           "--no-wait")
+        equal([payloads("peek", "jobs"), payloads("retained"), payloads("peek", "$delayed")],
+              [["b", "a"], ["a", "b"], ["b"]])
+        answer = json.loads(out)
+        equal((code, answer["sessions"], answer["messages"]), (1, 1, 1))
+        general, by_id = answer["unsearched"]
+        check("--client" in general and '"shared"' in by_id, out)
+        ctl(data, "erase", "--client", "shared", "--yes", "--no-wait")
+        equal(payloads("peek", "jobs") + payloads("retained"), [])
 
 
 @OWN
