@@ -5,6 +5,7 @@
 
 #include "config/keys.h"
 #include "config/listeners.h"
+#include "config/url.h"
 
 namespace skald::config {
 namespace {
@@ -13,14 +14,10 @@ constexpr std::string_view kAuthSection = "auth";
 constexpr std::string_view kPlainHttp = "http://";
 constexpr std::string_view kSecureHttp = "https://";
 
-/// The host of a URL without its port and password.
-std::string_view host_of(std::string_view url) {
-  url.remove_prefix(url.find("//") + 2);
-  url = url.substr(0, url.find_first_of("/?#"));
-  if (const std::size_t at = url.rfind('@'); at != std::string_view::npos)
-    url.remove_prefix(at + 1);
-  if (url.starts_with('[')) return url.substr(1, url.find(']') - 1);
-  return url.substr(0, url.find(':'));
+/// Empty for a malformed URL.
+std::string host_of(const std::string& text) {
+  const std::optional<Url> url = parse_url(text);
+  return url ? url->hosts[0].host : "";
 }
 
 void check_logins_of_operators(const Loaded& loaded, std::vector<std::string>& errors) {
@@ -38,7 +35,7 @@ void check_logins_of_operators(const Loaded& loaded, std::vector<std::string>& e
   if (!has_keys) fail("login_issuer", "needs a login_jwks_url or login_key_file");
   if (admin.login_audience.empty()) return fail("login_issuer", "needs a login_audience");
   if (!url.empty() && !url.starts_with(kSecureHttp) &&
-      !(url.starts_with(kPlainHttp) && is_loopback(std::string(host_of(url)))))
+      !(url.starts_with(kPlainHttp) && is_loopback(host_of(url))))
     fail("login_jwks_url", "must begin with https://, unless it is on this machine");
   const auto may_equal = [](const std::string& of_devices, const std::string& own) {
     return of_devices.empty() || of_devices == own;

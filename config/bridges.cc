@@ -7,6 +7,7 @@
 #include "config/base/text.h"
 #include "config/filters.h"
 #include "config/secret.h"
+#include "config/url.h"
 
 namespace skald::config {
 namespace {
@@ -101,21 +102,20 @@ class BridgeFaults {
 }  // namespace
 
 std::optional<BridgeAddress> parse_bridge_address(std::string_view text, bool tls) {
-  const std::string_view scheme = tls ? "wss://" : "ws://";
-  std::uint16_t port = tls ? 8883 : 1883;
-  std::string_view path;
-  if (text.starts_with(scheme)) {
-    text.remove_prefix(scheme.size());
-    const std::size_t slash = text.find('/');
-    path = slash == text.npos ? "/mqtt" : text.substr(slash);
-    text = text.substr(0, slash);
-    port = tls ? 443 : 80;
+  if (!text.starts_with(tls ? "wss://" : "ws://")) {
+    const std::optional<Endpoint> endpoint = parse_endpoint(text, tls ? 8883 : 1883);
+    return endpoint ? std::optional(BridgeAddress{*endpoint}) : std::nullopt;
   }
-  // A query is refused, because it tends to hold secrets, and addresses are logged.
+  // A login or a query is refused, because it tends to hold secrets, and addresses are logged.
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7F && c != '?' && c != '#'; };
-  const std::optional<Endpoint> endpoint = parse_endpoint(text, port);
-  if (!endpoint || !std::ranges::all_of(path, is_plain)) return std::nullopt;
-  return BridgeAddress{*endpoint, std::string(path)};
+  const std::optional<Url> url = parse_url(std::string(text));
+  if (!url || !(url->user + url->password).empty() || !is_host(url->hosts[0].host) ||
+      !std::ranges::all_of(text, is_plain))
+    return std::nullopt;
+  const bool has_path = url->path != "/" || text.ends_with('/');
+  BridgeAddress address{url->hosts[0], has_path ? url->path : "/mqtt"};
+  if (address.endpoint.port == 0) address.endpoint.port = tls ? 443 : 80;
+  return address;
 }
 
 Result<BridgeTopic> parse_bridge_topic(std::string_view line) {

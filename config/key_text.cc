@@ -21,8 +21,9 @@ std::string text_of(const Key& key, const Options& options, std::size_t listener
   if (secret == Secret::in_url && key.section == kSinkSection &&
       source.sinks[listener].type == SinkType::http) {  // the path of a webhook is a secret, too
     std::string url = concealed(source.sinks[listener].url, secret);
-    if (const std::string_view path = path_of_url(url); path.size() > 1)
-      url.replace(path.data() + 1 - url.data(), path.size() - 1, kHidden);
+    const std::size_t end = std::min(url.find('?'), url.size());
+    if (const std::size_t path = url.find('/', url.find("://") + 3); path < end && path + 1 < end)
+      url.replace(path + 1, end - path - 1, kHidden);
     return config::quoted(url);
   }
   if (auto* const* v = std::get_if<bool*>(&field)) return **v ? "true" : "false";

@@ -11,12 +11,13 @@ config_lib = static_library('skald_config',
         'changes.cc', 'cluster_check.cc', 'endpoint.cc', 'file.cc', 'keys.cc', 'listeners.cc',
         'definition.cc', 'escape.cc', 'key_text.cc', 'problems/kinds.cc',
         'load.cc', 'nearest.cc', 'networks.cc', 'print.cc', 'secret.cc', 'tenant_settings.cc',
-        'queues.cc', 'streams.cc', 'toml_file.cc', 'toml_scan.cc', 'toml_syntax.cc',
+        'queues.cc', 'streams.cc', 'toml_file.cc', 'toml_scan.cc', 'toml_syntax.cc', 'url.cc',
         'mosquitto/bridge.cc', 'mosquitto/broker.cc',
         'mosquitto/file.cc', 'mosquitto/listener.cc', 'mosquitto/logins.cc', 'mosquitto/options.cc',
         'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc', 'sinks.cc'),
   override_options: cold_unit,
-  include_directories: root, implicit_include_directories: false, dependencies: [base])
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [base, dependency('libcurl'), dependency('libpq')])
 # A loop may count a symptom for each message, so this is optimised for speed.
 symptoms_lib = static_library('skald_symptoms', 'problems/symptoms.cc', link_with: config_lib,
   include_directories: root, implicit_include_directories: false)

@@ -4,6 +4,7 @@
 
 #include "config/accounts.h"
 #include "config/keys.h"
+#include "config/url.h"
 
 namespace skald::config {
 namespace {
@@ -77,7 +78,7 @@ std::optional<QueueFault> fault_of_sink_access(const SinkOptions& sink) {
     return QueueFault{
         "url",
         "has an @ behind /, ?, # or @; write these as %2F, %3F, %23 and %40, or use `password`"};
-  if (sink.type == SinkType::kafka && !is_word_with(rest, "_-.:,[]"))
+  if (sink.type == SinkType::kafka && !parse_url(sink.url))
     return QueueFault{"url", "must only name brokers, as in kafka://host:9092,other:9092"};
   if (!sink.password.empty() && !sink.password_file.empty())
     return QueueFault{"password_file", "cannot be set together with password"};
@@ -108,13 +109,14 @@ std::optional<QueueFault> fault_of_foreign_key(const SinkOptions& sink) {
 }
 
 std::optional<QueueFault> fault_of_influxdb(const SinkOptions& sink) {
+  const Url url = parse_url(sink.url).value_or(Url{});
   // Another endpoint of the store could answer 2xx, and store nothing.
-  if (path_of_url(sink.url).find("write") == std::string_view::npos) {
+  if (url.path.find("write") == std::string::npos) {
     return QueueFault{"url",
                       "must be the write URL: /write?db=NAME, /api/v2/write?org=ORG&bucket=NAME "
                       "or /api/v3/write_lp?db=NAME"};
   }
-  const std::string_view precision = parameter_of_url(sink.url, "precision").value_or("n");
+  const std::string_view precision = url.parameter("precision").value_or("n");
   if (precision != "n" && precision != "ns" && precision != "nanosecond")
     return QueueFault{"url", "must not set a `precision`, because the sink writes nanoseconds"};
   if (!sink.token.empty() && !sink.token_file.empty())
@@ -196,20 +198,6 @@ std::vector<std::string> types_with_key(std::string_view key) {
     }
   }
   return found;
-}
-
-std::string_view path_of_url(std::string_view url) {
-  url = url.substr(0, url.find_first_of("?#"));
-  return url.substr(std::min(url.find('/', url.find("://") + 3), url.size()));
-}
-
-std::optional<std::string_view> parameter_of_url(std::string_view url, std::string_view name) {
-  for (std::size_t at = url.find('?'); at != url.npos; at = url.find('&', at + 1)) {
-    const std::string_view one = url.substr(at + 1, url.find('&', at + 1) - at - 1);
-    if (one.starts_with(name) && one.substr(name.size()).starts_with('='))
-      return one.substr(name.size() + 1);
-  }
-  return std::nullopt;
 }
 
 bool is_http_header(std::string_view line) {

@@ -35,11 +35,6 @@ std::vector<QueueOptions> all_queues(const Options& options);
 /// The types of sinks that have this key; empty: all.
 std::vector<std::string> types_with_key(std::string_view key);
 
-/// The path of a URL, without its query. Empty if it has none.
-std::string_view path_of_url(std::string_view url);
-/// The value of a parameter in the query of a URL, still encoded.
-std::optional<std::string_view> parameter_of_url(std::string_view url, std::string_view name);
-
 /// True for "Name: value".
 bool is_http_header(std::string_view line);
 /// The first fault of one `[[sink]]`. The message contains no secret. The SQL in `select` is left

@@ -5,6 +5,7 @@
 
 #include "actors/sink/target.h"
 #include "config/base/text.h"
+#include "config/url.h"
 
 namespace skald::actors {
 namespace {
@@ -25,8 +26,12 @@ const KafkaSettings kFixedSettings = {{"acks", "-1"},
 KafkaSettings kafka_settings(const config::SinkOptions& o) {
   constexpr const char* kMechanisms[] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
   const std::string transport = o.url.starts_with("kafkas") ? "ssl" : "plaintext";
+  const config::Url url = config::parse_url(o.url).value_or(config::Url{});
+  std::string brokers;
+  for (const config::Endpoint& one : url.hosts)
+    brokers += (brokers.empty() ? "" : ",") + config::to_string(one);
   KafkaSettings all = {
-      {"bootstrap.servers", o.url.substr(o.url.find("://") + 3)},
+      {"bootstrap.servers", brokers},
       {"client.id", "skald-" + o.name},
       {"partitioner", "murmur2"},  // the same as in Java clients
       {"socket.nagle.disable", "true"},

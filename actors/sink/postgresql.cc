@@ -9,6 +9,7 @@
 
 #include "actors/sink/target.h"
 #include "config/base/coding.h"
+#include "config/url.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/sqlstate.h"
 
@@ -65,11 +66,8 @@ std::vector<std::string> arrays_of(const sink::Rows& batch, bool has_unicode) {
   return arrays;
 }
 
-/// Returns the value of the connection option `key`, a list such as "a,b,c", rotated left by
-/// `times` entries.
-std::string rotated(const PQconninfoOption* option, std::string_view key, std::size_t times) {
-  while (option->keyword != key) ++option;
-  std::string list = option->val == nullptr ? "" : option->val;
+/// Returns a list such as "a,b,c", rotated left by `times` entries.
+std::string rotated(std::string list, std::size_t times) {
   for (times %= std::ranges::count(list, ',') + 1; times > 0; --times)
     list = list.substr(list.find(',') + 1) + "," + list.substr(0, list.find(','));
   return list;
@@ -174,56 +172,41 @@ class PostgresqlTarget final : public Target {
   Outcome connect() {
     const config::SinkOptions& o = options();
     // Use our own error text, because libpq's would repeat the malformed URL.
-    PQconninfoOption* const parsed = PQconninfoParse(o.url.c_str(), nullptr);
-    if (parsed == nullptr)
-      return failed("`url` is malformed, or has a parameter that libpq does not know");
+    std::optional<config::Url> url = config::parse_url(o.url);
+    if (!url) return failed("`url` is malformed, or has a parameter that libpq does not know");
+    std::vector<const char*> keys, values;
+    // A later value overrides an earlier one, but libpq ignores empty values.
+    const auto set = [&](const char* key, const char* value) {
+      keys.push_back(key);
+      values.push_back(value);
+    };
+    // The password and the certificate that libpq would find in the environment and the home
+    // directory are only for the hosts of the node's own file.
+    if (!o.is_of_file) {
+      set("password", "/nonexistent");
+      set("sslcert", "/nonexistent");
+      set("gssencmode", "disable");
+    }
+    set("application_name", "skald");
+    set("target_session_attrs", "read-write");
+    if (!o.ca_file.empty()) set("sslmode", "verify-full");
     // Rotate the list of hosts on each attempt. In non-blocking mode, libpq would wait forever for
     // a first host that does not respond, and never try the others.
     thread_local std::size_t tries = 0;
-    const std::string hosts = rotated(parsed, "host", tries);
-    const std::string addresses = rotated(parsed, "hostaddr", tries);
-    const std::string ports = rotated(parsed, "port", tries++);
-    PQconninfoFree(parsed);
-    // Order matters: the URL is passed as "dbname", and overrides the keys listed before it. libpq
-    // ignores empty values.
-    // The password and the certificate that libpq would find in the environment and the home
-    // directory are only for the hosts of the node's own file.
-    const char* const none = o.is_of_file ? "" : "/nonexistent";
-    const char* const keys[] = {"password",
-                                "sslcert",
-                                "gssencmode",
-                                "application_name",
-                                "target_session_attrs",
-                                "sslmode",
-                                "dbname",
-                                "user",
-                                "password",
-                                "sslrootcert",
-                                "sslcert",
-                                "sslkey",
-                                "client_encoding",
-                                "host",
-                                "hostaddr",
-                                "port",
-                                nullptr};
-    const char* const values[] = {none,
-                                  none,
-                                  o.is_of_file ? "" : "disable",
-                                  "skald",
-                                  "read-write",
-                                  o.ca_file.empty() ? "" : "verify-full",
-                                  o.url.c_str(),
-                                  o.user.c_str(),
-                                  o.password.c_str(),
-                                  o.ca_file.c_str(),
-                                  o.certificate_file.c_str(),
-                                  (o.key_file.empty() ? o.certificate_file : o.key_file).c_str(),
-                                  "UTF8",
-                                  hosts.c_str(),
-                                  addresses.c_str(),
-                                  ports.c_str(),
-                                  nullptr};
-    link_ = PQconnectStartParams(keys, values, 1);
+    for (auto& [key, value] : url->parameters) {
+      if (key == "host" || key == "hostaddr" || key == "port") value = rotated(value, tries);
+      set(key.c_str(), value.c_str());
+    }
+    ++tries;
+    set("user", o.user.c_str());
+    set("password", o.password.c_str());
+    set("sslrootcert", o.ca_file.c_str());
+    set("sslcert", o.certificate_file.c_str());
+    set("sslkey", (o.key_file.empty() ? o.certificate_file : o.key_file).c_str());
+    set("client_encoding", "UTF8");
+    set(nullptr, nullptr);
+    // With 0, libpq does not parse `dbname` as another URL.
+    link_ = PQconnectStartParams(keys.data(), values.data(), 0);
     PQsetNoticeProcessor(
         link_, [](void*, const char*) {}, nullptr);
     for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(link_)) {

@@ -9,6 +9,7 @@
 #include "config/file.h"
 #include "config/secret.h"
 #include "config/sinks.h"
+#include "config/url.h"
 #include "mqtt/auth/base64.h"
 
 namespace skald::actors {
@@ -18,21 +19,19 @@ namespace {
 std::vector<std::string> secrets_of(const config::SinkOptions& options) {
   if (options.url.empty()) return {};
   std::vector<std::string> all = {options.password, options.signing_secret, options.token};
-  const std::string url = options.url.substr(options.url.find("://") + 3);
-  if (const std::size_t at = url.find('@'), colon = url.find(':'); at != url.npos && colon < at)
-    all.push_back(url.substr(colon + 1, at - colon - 1));
+  const config::Url url = config::parse_url(options.url).value_or(config::Url{});
+  all.push_back(url.password);
   // As in the header of HTTP's Basic authentication.
   if (!options.password.empty())
     all.push_back(auth::base64(options.user + ":" + options.password, false));
-  if (const std::size_t at = url.find('@'); at != url.npos)
-    all.push_back(auth::base64(url.substr(0, at), false));
-  if (options.type == config::SinkType::http) all.emplace_back(config::path_of_url(options.url));
-  std::istringstream query(url.substr(std::min(url.find('?'), url.size())));
-  for (std::string one; std::getline(query, one, '&');) {
-    const std::string value = one.substr(one.find('=') + 1);
-    const bool is_password = one.starts_with("p=") || one.starts_with("?p=");  // of InfluxDB 1
-    if (config::looks_secret(one) || is_password || options.type == config::SinkType::http)
-      all.push_back(value);
+  if (!(url.user + url.password).empty())
+    all.push_back(auth::base64(url.user + ":" + url.password, false));
+  const bool is_webhook = options.type == config::SinkType::http;
+  if (is_webhook) all.push_back(url.path);
+  for (const auto& [name, value] : url.parameters) {
+    const bool is_password = name == "p";  // of InfluxDB 1
+    if (config::looks_secret(name) || is_password || is_webhook)
+      all.push_back(value.empty() ? name : value);
   }
   for (const auto* list : {&options.headers, &options.properties}) {
     for (const std::string& one : *list) {
@@ -43,7 +42,7 @@ std::vector<std::string> secrets_of(const config::SinkOptions& options) {
   // Do not redact a password that equals the user name. The user name would be masked too, and a
   // reader could infer the password from that.
   std::erase_if(all, [&](const std::string& one) {
-    return one.size() < 4 || one == options.user || url.starts_with(one + ":");
+    return one.size() < 4 || one == options.user || (one == url.user && !url.password.empty());
   });
   return all;
 }

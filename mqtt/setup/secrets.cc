@@ -4,8 +4,9 @@
 #include <span>
 
 #include "config/base/text.h"
+#include "config/bridges.h"
 #include "config/keys.h"
-#include "mqtt/auth/stored_user.h"
+#include "config/url.h"
 
 namespace skald::setup {
 namespace {
@@ -34,40 +35,29 @@ bool is_listed(std::span<const std::string_view> names, std::string_view pair) {
   return std::ranges::count(names, pair.substr(0, pair.find_first_of("=:"))) > 0;
 }
 
-/// A URL, or a bridge's address. Each part has its delimiter, so that they add up to the whole.
-struct Url {
-  explicit Url(std::string_view text) {
-    const auto take = [&text](std::size_t size) {
-      std::string part(text.substr(0, size));
-      text.remove_prefix(part.size());
-      return part;
-    };
-    scheme = take(has(text, "://") ? text.find("://") + 3 : 0);
-    login = take(text.rfind('@') + 1);
-    hosts = take(text.find_first_of("/?"));
-    path = take(text.find('?'));
-    query = text;
-  }
-  std::vector<std::string_view> parameters() const {
-    return pieces_of(std::string_view(query).substr(query.empty() ? 0 : 1), '&');
-  }
-
-  std::string scheme, login, hosts, path, query;
-};
-
+/// Works on the text, because it must also take a URL that is malformed or already concealed. The
+/// result is stored, and compared with that of other releases. It never decides about a host.
 std::string concealed_url(std::string_view type, std::string_view text) {
-  Url url(text);
+  const auto take = [&text](std::size_t size) {
+    std::string part(text.substr(0, size));
+    text.remove_prefix(part.size());
+    return part;
+  };
+  const std::string scheme = take(has(text, "://") ? text.find("://") + 3 : 0);
+  std::string login = take(text.rfind('@') + 1);
+  const std::string hosts = take(text.find_first_of("/?"));
+  std::string path = take(text.find('?'));
+  const std::string before_query = take(1);
   const bool is_webhook = type.empty(), is_database = type == "postgresql";
   const auto is_public = [&](std::string_view one) {
     return has(one, kReference) ||
            (is_database ? is_listed(kOfLibpq, one) : !is_webhook && is_listed(kOfInfluxdb, one));
   };
-  if (!url.login.empty() && !has(url.login, kReference) && (has(url.login, ":") || !is_database))
-    url.login = std::string(kHidden) + "@";
-  if (is_webhook && url.path.size() > 1 && !has(url.path, kReference))
-    url.path.assign("/").append(kHidden);
-  if (!std::ranges::all_of(url.parameters(), is_public)) url.query.assign("?").append(kHidden);
-  return url.scheme + url.login + url.hosts + url.path + url.query;
+  if (!login.empty() && !has(login, kReference) && (has(login, ":") || !is_database))
+    login = std::string(kHidden) + "@";
+  if (is_webhook && path.size() > 1 && !has(path, kReference)) path.assign("/").append(kHidden);
+  if (!std::ranges::all_of(pieces_of(text, '&'), is_public)) text = kHidden;
+  return scheme + login + hosts + path + before_query + std::string(text);
 }
 
 bool may_be_secret(const Id& id, std::string_view key) {
@@ -114,20 +104,22 @@ bool take_from(const Id& id, Definition& source, const std::string& key, std::st
 }
 
 Status check_url(std::string_view type, const std::string& text) {
-  const Url url(text);
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view(".-_:,[]").find(char(c)) != std::string::npos;
-  };
+  const std::optional<config::Url> url = config::parse_url(text);
+  if (!url) return Error{"is malformed, or has a parameter that only a node's file can set"};
   // libpq takes an empty host for the socket of this machine, which trusts the node's user.
-  const std::string hosts = "," + url.hosts + ",";
-  if (!std::ranges::all_of(hosts, is_plain) || has(hosts, ",,") || has(hosts, ",:"))
+  if (!std::ranges::all_of(url->hosts, config::is_host, &config::Endpoint::host))
     return Error{"must name a host; only a node's file can name a socket"};
-  // libpq and its server repeat all but the password in their errors.
-  if (type == "postgresql" &&
-      has(url.login.substr(0, url.login.find(':') + 1) + url.path + url.query, kReference))
-    return Error{"can have a named secret only as its password"};
-  for (const std::string_view one : url.parameters()) {
-    if (type == "postgresql" && !is_listed(kOfLibpq, one))
+  if (type != "postgresql") return {};
+  // libpq reports these three also for the parts before the query. In the query, `export` would
+  // hide them.
+  constexpr std::string_view kBeforeQuery[] = {"host", "port", "password"};
+  const bool hides_query = concealed_url(type, text).ends_with("?" + std::string(kHidden));
+  for (const auto& [name, value] : url->parameters) {
+    // libpq and its server repeat all but the password in their errors. In a user name, libpq
+    // splits a reference at its colon.
+    if (name != "password" && has(value, kReference.substr(0, kReference.size() - 1)))
+      return Error{"can have a named secret only as its password"};
+    if (hides_query || !(is_listed(kOfLibpq, name) || is_listed(kBeforeQuery, name)))
       return Error{"has a parameter that only a node's file can set"};
   }
   return {};
@@ -146,29 +138,35 @@ Status check_new(const Definition& whole, const std::string& key, const std::str
   return {};
 }
 
-/// Each as "host" or "host:port".
-std::vector<std::string> hosts_of(Definition definition) {
-  std::vector<std::string> all;
-  for (const char* key : {"url", "addresses"}) {
-    for (const std::string& address : definition[key]) {
-      const Url url(address);
-      for (const std::string_view one : pieces_of(url.hosts, ',')) all.emplace_back(one);
-    }
+/// The hosts to which the sink or bridge connects, by the parser that its connection uses. Empty if
+/// an address is malformed.
+std::vector<config::Endpoint> hosts_of(Definition definition) {
+  const std::string url(text_in(definition, "url"));
+  if (!url.empty()) return config::parse_url(url).value_or(config::Url{}).hosts;
+  std::vector<config::Endpoint> all;
+  for (const std::string& text : definition["addresses"]) {
+    const auto address = config::parse_bridge_address(text, text_in(definition, "tls") == "true");
+    if (!address) return {};
+    all.push_back(address->endpoint);
   }
   return all;
 }
 
-Status fill_in(std::string& text, const std::vector<std::string>& hosts,
+bool may_go_to(const config::SecretOptions& secret, const std::vector<config::Endpoint>& hosts) {
+  return !hosts.empty() && std::ranges::all_of(hosts, [&secret](const config::Endpoint& host) {
+    const std::string with_port = config::to_string(host);
+    return std::ranges::count(secret.hosts, with_port) > 0 ||
+           std::ranges::count(secret.hosts, with_port.substr(0, with_port.rfind(':'))) > 0;
+  });
+}
+
+Status fill_in(std::string& text, const std::vector<config::Endpoint>& hosts,
                const std::vector<config::SecretOptions>& secrets) {
   for (std::size_t at = 0; (at = text.find(kReference, at)) != text.npos;) {
     const std::size_t begin = at + kReference.size();
     const std::string name = text.substr(begin, text.find('}', at) - begin);
     const auto secret = std::ranges::find(secrets, name, &config::SecretOptions::name);
-    const auto is_bound = [&secret](const std::string& host) {
-      return std::ranges::count(secret->hosts, host) > 0 ||
-             std::ranges::count(secret->hosts, host.substr(0, host.rfind(':'))) > 0;
-    };
-    if (secret == secrets.end() || !std::ranges::all_of(hosts, is_bound))
+    if (secret == secrets.end() || !may_go_to(*secret, hosts))
       return Error{"needs a [[secret]] " + config::quoted(name) + " whose `hosts` has its host"};
     text.replace(at, kReference.size() + name.size() + 1, secret->value);
     at += secret->value.size();
@@ -223,14 +221,15 @@ bool moves_secret(const Id& id, const Definition& before, const Definition& afte
 Result<Definition> revealed(const Id& id, Definition stored, const State& own,
                             const std::vector<config::SecretOptions>& secrets) {
   Definition mine = has_own_address(id, stored, own) ? *own : Definition{};
-  const std::vector<std::string> hosts = hosts_of(stored);
-  const Status done =
-      each_secret(id, stored, [&](const std::string& key, std::string& text) -> Status {
-        if (has(text, kHidden) && !take_from(id, mine, key, text))
-          return Error{
-              "is hidden; give it by a command, or in a node's file with the same address"};
-        return fill_in(text, hosts, secrets);
-      });
+  Status done = each_secret(id, stored, [&](const std::string& key, std::string& text) -> Status {
+    if (!has(text, kHidden) || take_from(id, mine, key, text)) return {};
+    return Error{"is hidden; give it by a command, or in a node's file with the same address"};
+  });
+  if (!done) return done.error();
+  const std::vector<config::Endpoint> hosts = hosts_of(stored);
+  done = each_secret(id, stored, [&](const std::string&, std::string& text) {
+    return fill_in(text, hosts, secrets);
+  });
   if (!done) return done.error();
   if (hosts_of(stored) != hosts || !config::checked(id, stored))
     return Error{"a [[secret]] has characters that do not fit into its place"};

@@ -4,7 +4,7 @@
 
 #include "config/base/hex.h"
 #include "config/base/text.h"
-#include "config/sinks.h"
+#include "config/url.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/partial_write.h"
 #include "mqtt/sink/shaper.h"
@@ -78,11 +78,15 @@ const char* meaning_of(const HttpAnswer& answer) {
   return status == 415 ? " (it wants another `format` or Content-Type)" : "";
 }
 
+std::string path_of(const config::SinkOptions& options) {
+  return config::parse_url(options.url).value_or(config::Url{}).path;
+}
+
 /// VictoriaMetrics answers 2xx to input that it cannot read, and it reads none of our objects.
 bool is_silently_dropped(const HttpAnswer& answer, const config::SinkOptions& options) {
-  const std::string_view path = config::path_of_url(options.url);
-  return answer.has_hostname_header && options.type == config::SinkType::http &&
-         !sends_bare_payloads(options) &&
+  if (!answer.has_hostname_header || options.type != config::SinkType::http) return false;
+  const std::string path = path_of(options);
+  return !sends_bare_payloads(options) &&
          (path.ends_with("/write") || path.find("/api/v1/import/") != path.npos ||
           (path.ends_with("/api/v1/import") && options.select.empty()));
 }
@@ -119,7 +123,7 @@ HttpRequest http_request(const Rows& rows, const config::SinkOptions& options) {
                                                        : kTypes[static_cast<int>(options.format)]));
   }
   if (!options.token.empty()) {
-    const bool is_v3 = config::path_of_url(options.url).find("/api/v3/") != std::string_view::npos;
+    const bool is_v3 = path_of(options).find("/api/v3/") != std::string::npos;
     all.push_back((is_v3 ? "Authorization: Bearer " : "Authorization: Token ") + options.token);
   }
   if (sends_bare_payloads(options) && !rows.empty()) {

@@ -107,5 +107,36 @@ BOOST_AUTO_TEST_CASE(a_named_secret_goes_only_to_its_hosts) {
     BOOST_TEST(!to(url));
 }
 
+BOOST_AUTO_TEST_CASE(the_host_of_a_named_secret_is_the_one_that_is_dialled) {
+  const auto may_run = [](const Id& id, Definition definition, const State& own = {}) {
+    definition.insert({{"user", {"u"}}, {"password", {"${secret:k}"}}});
+    return revealed(id, definition, own, {{.name = "k", .value = "x", .hosts = {"one"}}}).ok();
+  };
+  const auto bridge = [&](const char* address, const char* tls) {
+    return may_run({Kind::bridge, {}, "b"},
+                   {{"addresses", {address}}, {"topics", {"a"}}, {"tls", {tls}}});
+  };
+  BOOST_TEST((bridge("one", "false") && bridge("wss://one/a@other", "true")));
+  BOOST_TEST(!bridge("ws://other/a@one", "false"));
+  const auto database = [&](const char* url) {
+    const Definition own = sink_with({{"type", "postgresql"}, {"url", url}});
+    return may_run(kSink, concealed(kSink, own), own);
+  };
+  BOOST_TEST(database("postgresql://one/d?options=x"));
+  for (const char* url : {"postgresql://one,other/d", "postgresql://one/d?host=other"})
+    BOOST_TEST(!database(url), url);
+}
+
+BOOST_AUTO_TEST_CASE(a_command_gives_postgresql_only_hosts_and_listed_options) {
+  const auto takes = [](const std::string& rest) {
+    const Definition sink = sink_with({{"type", "postgresql"}, {"url", "postgresql://" + rest}});
+    return admitted(kSink, sink, {}, {}).ok();
+  };
+  BOOST_TEST(takes("u:${secret:k}@one:5,[::1]/d?sslmode=require"));
+  for (const char* rest : {"/d", "one,/d", "%40socket/d", "one/d?host=other", "one/d?passfile=x",
+                           "one/d?passfile=${secret:k}", "${secret:k}@one/d", "one/${secret:k}"})
+    BOOST_TEST(!takes(rest), rest);
+}
+
 }  // namespace
 }  // namespace skald::setup

@@ -176,6 +176,22 @@ def test_a_secret_goes_to_no_new_host():
             check(PASSWORD not in shown, "it is shown nowhere")
 
 
+@OWN
+def test_the_host_of_a_bridge_is_not_read_from_its_path():
+    def bridge(name, host, path):
+        return table("bridge", name=name, addresses=[f"ws://{host}:1/{path}"], topics=["a"],
+                     user="u", password="${secret:k}")
+
+    def lacks_secret():
+        return {one["name"]: "[[secret]]" in str(one) for one in site.ask("bridges")["bridges"]}
+
+    with SetUpSite(1, table("secret", name="k", value=SECRET, hosts=["127.0.0.1"])) as site:
+        site.apply(bridge("listed", "127.0.0.1", "a@127.0.0.2")
+                   + bridge("unlisted", "127.0.0.2", "a@127.0.0.1"))
+        until(lambda: len(found := lacks_secret()) == 2 and any(found.values()), "one cannot run")
+        equal(lacks_secret(), {"listed": False, "unlisted": True})
+
+
 @slow
 @OWN
 def test_the_password_of_the_environment_is_only_for_the_file():
