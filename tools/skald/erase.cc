@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "actors/operations/json.h"
 #include "actors/operations/overview.h"
 #include "tools/skald/set_up.h"
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "actors/operations/json.h"
 #include "config/base/text.h"
 #include "config/file.h"
 #include "mqtt/auth/stored_user.h"
