@@ -1,10 +1,8 @@
 // One shared subscription of one connection, as a consumer of its queue. It sends the claimed
 // messages to the client in order, and reports their outcomes to the queue.
 //
-// A *claim* is a message that the queue has assigned to this consumer. A QoS 2 claim of a
-// persistent session is *handed over* to the session's inbox, from where it is sent like any stored
-// message. It counts against the consumer's limit of open claims (its credit) until the client has
-// received it.
+// A *claim* is a message that the queue has assigned to this consumer. The consumer's *credit*
+// limits its open claims. A QoS 2 claim of a persistent session is *handed over* (hand_overs.h).
 //
 // Owned by Consumers. It ends before its session does.
 #pragma once
@@ -12,10 +10,14 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
+#include "mqtt/broker/queues/ack_timer.h"
+#include "mqtt/broker/queues/fetch_backoff.h"
+#include "mqtt/broker/queues/hand_overs.h"
 #include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/queues/redeliveries.h"
 #include "mqtt/broker/queues/sent_claims.h"
+#include "mqtt/broker/queues/settlement.h"
 #include "mqtt/queue/claim_buffer.h"
 
 namespace skald::broker {
@@ -27,7 +29,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
     std::size_t buffered_bytes = 0;
     /// The consumer that has a suspect to send alone (mqtt/queue/retries.h), or awaits its ack. The
     /// others send nothing meanwhile. 0: none.
-    std::uint64_t alone = 0;
+    std::uint64_t sole_sender = 0;
     /// The jobs that the client has refused in its inbox, until a consumer knows one as its own.
     std::map<inbox::Seq, inbox::Message> refused;
   };
@@ -57,7 +59,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// over by this consumer, its claim ends with that outcome.
   void left_inbox(inbox::Seq seq, inbox::Receipt::Outcome outcome);
   /// True while the answer to a hand-over may still show that such a message is its own.
-  bool may_own(inbox::Seq seq) const { return handing_bytes_ > 0 && early_.contains(seq); }
+  bool may_own(inbox::Seq seq) const { return hand_overs_.may_own(seq); }
   /// Sets the maximum number of unfinished messages that the queue may assign to this consumer, and
   /// notifies the queue. Set `is_told` to skip the notification if the Join request already carries
   /// the value.
@@ -76,21 +78,20 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// For `keeps_sent`, see queue::Leave.
   void leave(bool keeps_sent, QueueCalls::Answered answered = {});
 
-  std::uint64_t number() const { return settle_.consumer.number; }
+  std::uint64_t number() const { return settlement_.consumer().number; }
   session::Session& session() const { return session_; }
   const Subscription& subscription() const { return subscription_; }
   /// True if this consumer has pending messages: here, at the queue, or in the session's inbox.
   bool has_work() const {
-    return !buffer_.empty() || !handed_.empty() || (is_active_ && buffer_.has_gap());
+    return !buffer_.empty() || !hand_overs_.empty() || (is_active_ && buffer_.has_gap());
   }
-  bool is_idle() const {
-    return !has_work() && sent_.empty() && finished_ == 0 && rejected_.empty();
-  }
+  bool is_idle() const { return !has_work() && sent_.empty() && settlement_.empty(); }
   /// True if this consumer has ever passed a message (queue::Outcome::passed).
-  bool has_passed() const { return has_passed_; }
+  bool has_passed() const { return settlement_.has_passed(); }
   /// True if an operator has taken away a message that this consumer still works on.
   bool is_revoked() const {
-    return revoked_ != 0 && (revoked_ > buffer_.taken_up_to() || sent_.contains(revoked_));
+    const std::uint64_t claim = terms_.revoked;
+    return claim != 0 && (claim > buffer_.taken_up_to() || sent_.contains(claim));
   }
 
   // These flags are maintained by the owner, Consumers.
@@ -100,6 +101,17 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   bool is_partial = false;   // as its route says (dist::SessionMember)
 
  private:
+  /// The queue's orders, from its last Claims.
+  struct Terms {
+    std::string topics;         // the filter that messages must match; empty: any
+    std::uint64_t suspect = 0;  // the claim that must be the connection's only one
+    std::uint64_t revoked = 0;  // the last claim that an operator has taken away
+    std::uint32_t ack_timeout_s = 0;
+    std::uint32_t prefetch = 0;
+    bool delays_retries = false;
+    bool is_ordered = false;
+  };
+
   bool send_one(session::WireForms& forms, std::uint64_t claim, mqtt::PublicationView& publication);
   session::Session::Offer judge(std::uint64_t claim, mqtt::PublicationView& publication,
                                 const session::Delivery& delivery);
@@ -116,44 +128,18 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   const Subscription subscription_;
   const std::string queue_;  // the queue's id
   const std::string group_;
-  std::string topics_ = subscription_.topics.value_or("");
-  queue::ClaimBuffer buffer_;
   Siblings& siblings_;
-  // The last message that was in the session's inbox when this consumer was created. Until the
-  // client has received it, only as much is moved from the queue to the inbox as the window takes.
-  // Otherwise a client that keeps reconnecting would hoard more of the group's messages each time.
-  const inbox::Seq earlier_;
+  Terms terms_;
+  // A claim passes through these in order: it is buffered, sent or handed over, and settled.
+  FetchBackoff backoff_;
+  queue::ClaimBuffer buffer_;
+  Redeliveries redeliveries_;
   SentClaims sent_;
-  std::map<std::uint64_t, std::uint32_t> tries_;  // of the buffered claims that are redeliveries
-  std::string properties_;                        // of the redelivery that is being sent
-  // Maps each claim that was handed over to the session's inbox to its sequence number there. The
-  // number is 0 until the inbox answers.
-  std::map<std::uint64_t, inbox::Seq> handed_;
-  // The calls of left_inbox() while a sequence number in handed_ is not known yet.
-  std::map<inbox::Seq, inbox::Receipt::Outcome> early_;
-  std::size_t handing_bytes_ = 0;  // bytes being moved to the session's inbox, not yet confirmed
-  queue::Settle settle_;           // the next Settle to send
-  std::uint32_t finished_ = 0;     // the number of finished claims recorded in settle_
-  // Claims that the client has rejected. They are held for a tick if the queue itself would retry
-  // at once.
-  std::vector<std::uint64_t> rejected_;
-  std::uint32_t credit_ = 1;
-  mqtt::TimeMs fetch_ms_ = 0;  // earliest time of the next fetch
-  mqtt::TimeMs fetch_pause_ms_ = 0;
-  std::uint64_t oldest_ = 0;  // oldest_claim() at the last tick
-  // How long that has been so. It advances with each tick, so a pause of the process does not
-  // count.
-  mqtt::TimeMs oldest_ms_ = 0;
-  // From the last Claims:
-  std::uint64_t alone_ = 0;
-  std::uint64_t revoked_ = 0;
-  std::uint32_t ack_timeout_s_ = 0;
-  std::uint32_t prefetch_ = 0;
-  bool delays_retries_ = false;
+  HandOvers hand_overs_;
+  AckTimer ack_timer_;
+  Settlement settlement_;
   const bool follows_;  // an earlier consumer of this subscription has sent messages
   bool is_active_ = true;
-  bool is_ordered_ = false;
-  bool has_passed_ = false;
 };
 
 }  // namespace skald::broker
