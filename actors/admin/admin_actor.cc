@@ -391,16 +391,10 @@ void AdminActor::handle(std::uint64_t requester, admin::EraseData& command) {
 
 template <>
 void AdminActor::handle(std::uint64_t requester, admin::PurgeTenant& command) {
-  if (!command.dry_run && node_.level >= queue::kErasureLevel)
+  if (!command.dry_run)
     gather(add([](const admin::Answer&) {}), admin::ForgetClients{command.tenant});
   send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
        OperatorCommand{requester, command});
-}
-
-template <>
-void AdminActor::handle(std::uint64_t requester, admin::ListReceipts& question) {
-  if (node_.level >= inbox::kManyLevel) return gather(requester, question);
-  answer(requester, admin::Refused{inbox::kManyNeedsLevel});
 }
 
 /// Looks up the next clients of a command to many, and passes it to the first loop.
@@ -412,8 +406,7 @@ void AdminActor::with_next_clients(std::uint64_t requester, Command command) {
     if (!taken) return answer(requester, admin::Refused{taken.error().message});
     send(node_.loop_actors.front(), OperatorCommand{requester, std::move(command)});
   };
-  admin::ListReceipts next = command.next_clients();
-  handle(add(listed), next);
+  gather(add(listed), command.next_clients());
 }
 
 template <>

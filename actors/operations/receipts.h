@@ -164,7 +164,7 @@ struct ListReceipts : ManyReceipts {
       .details = "It is refused unless the leaders of all ranges have answered.",
       .role = config::Role::read,
       .confinement = Confinement::by_tenant,
-      .handler = {Handler::admin, Handler::inbox, Handler::all}};
+      .handler = {Handler::parts, Handler::inbox, Handler::all}};
 
   std::string prefix{};
   std::string state{};

@@ -106,7 +106,7 @@ struct SnapshotHead {
   void fields(auto& f) {
     f(meta.index, meta.term);
     embedded_descriptor(f, descriptor);
-    if (f.since(kDiscardLevel)) f(bytes);
+    if (f.since(2)) f(bytes);
   }
 };
 

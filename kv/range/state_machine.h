@@ -28,6 +28,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/release.h"
 #include "config/base/result.h"
 
 namespace skald::range {
@@ -44,10 +45,10 @@ struct CommandChannelId {
 
 /// The log position, time and origin of a command; identical on every replica.
 struct ApplyContext {
-  std::uint64_t index = 0;     // position in the Raft log, from 1
-  std::uint64_t term = 0;      // the entry's term
-  std::uint64_t stamp_us = 0;  // hybrid logical clock; greater than that of any command before
-  std::uint32_t level = 0;     // the highest format version that the range has committed
+  std::uint64_t index = 0;          // position in the Raft log, from 1
+  std::uint64_t term = 0;           // the entry's term
+  std::uint64_t stamp_us = 0;       // hybrid logical clock; greater than that of any command before
+  std::uint32_t level = kLevelNow;  // the highest format version that the range has committed
   // The command channel on which the command was sent. All zero if the range issued the command
   // itself.
   CommandChannelId channel;

@@ -112,7 +112,7 @@ Result<Route> decode_route_key(std::string_view key) {
 Status check_storable(const Route& route) {
   const auto* inbox = std::get_if<InboxReceiver>(&route.receiver);
   if (inbox == nullptr || (inbox->user && !route.filter.starts_with(topic::kQueue))) return {};
-  return Error{"dist: a route has a format from before Skald 1.0.0"};
+  return Error{"dist: a route to an inbox lacks its user, or has the filter of a queue"};
 }
 
 const std::string& tombstone_prefix() {

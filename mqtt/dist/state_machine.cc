@@ -94,8 +94,7 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
     return RouteResult::newer_present;
   }
   // The table keeps only the keys of its own node's routes, and all replicas must decide alike.
-  const bool may_differ =
-      context.level >= kNodeQosLevel && std::holds_alternative<NodeReceiver>(route.receiver);
+  const bool may_differ = std::holds_alternative<NodeReceiver>(route.receiver);
   if (present && present->receiver == route.receiver && !may_differ) return RouteResult::unchanged;
   const auto* group = std::get_if<GroupReceiver>(&route.receiver);
   if (!present && group != nullptr &&

@@ -32,15 +32,13 @@ namespace skald::dist {
 // The field list of a receiver is the value of its route's record. The other members are in the key
 // (keys.h).
 
-inline constexpr std::uint32_t kNodeQosLevel = 3;
-
 struct NodeReceiver {
   LivenessEpoch epoch;
   bool qos0 = false;  // all its subscriptions to the filter have QoS 0
 
   auto operator<=>(const NodeReceiver&) const = default;
   void fields(auto& f) {
-    if (f.since(kNodeQosLevel)) f(qos0);
+    if (f.since(3)) f(qos0);
   }
 };
 
@@ -110,7 +108,7 @@ struct QueueReceiver {
     f(incarnation, declared);
     if (is_stream()) f(layout);
     if (!is_stream() && f.since(2)) f(dead_letters);
-    if (f.since(queue::kFilterLevel)) f(filter);
+    if (f.since(3)) f(filter);
   }
 };
 

@@ -39,9 +39,7 @@ void StateMachine::run(Work& work, const Attach& attach) {
     const bool same_user = session->user() == attach.user;
     // A session that has ended is held while its will is pending. Otherwise another user could
     // trigger a will that the client would have cancelled by returning.
-    const bool is_held =
-        (work.context.level >= kOwnershipLevel && SKALD_GUARD(Guard::kOfflineHeld)) ||
-        session->online() || (session->inbox != nullptr && !attach.clean_start);
+    const bool is_held = session->online() || SKALD_GUARD(Guard::kOfflineHeld);
     const bool may_take = attach.take_from_others || attach.take_from == session->incarnation;
     if (!same_user && is_held && !may_take) return refuse_foreign(work, *session);
     // A session with expiry 0 ends with its current connection, so it cannot be resumed.
@@ -122,7 +120,7 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   if (was_online) {
     --usage_of(session)->online;
     if (session.inbox != nullptr) session.inbox->routed_after = 0;
-    session.has_fenced = work.context.level >= kCleanupLevel;
+    session.has_fenced = true;
     session.reason = resumes ? EndReason::takenover : EndReason::discarded;
     if (SKALD_GUARD(presence::Guard::kForcedTold)) tell_disconnected(work, session, resumes, {});
   }
@@ -151,8 +149,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
   if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
-  if (session.inbox != nullptr && session.inbox->routed_after == 0 &&
-      work.context.level >= kRoutedLevel)
+  if (session.inbox != nullptr && session.inbox->routed_after == 0)
     session.inbox->routed_after = session.incarnation;
   table_.set_owner(session, attach.owner);
   if (resumes) hide_expired(work, session);

@@ -46,7 +46,6 @@ bool may_delete(const Clean& clean, Incarnation birth) {
 }  // namespace
 
 void StateMachine::run(Work& work, const Clean& clean) {
-  if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
   Cleaned done{.stamp_us = work.context.stamp_us, .after = clean.after};
   if (outbox_.size() < kMaxOutbox) {
     done.at_end = clean.of_queues
@@ -173,8 +172,7 @@ bool StateMachine::has_intents(const std::string& tenant) const {
 void StateMachine::run(Work& work, const Erase& erase) {
   const Found found = find(erase.name);
   if (found.result != Result::done) return refuse(work, found.result);
-  if (work.context.level < queue::kErasureLevel || !has_numbers(work))
-    return refuse(work, Result::invalid);
+  if (!has_numbers(work)) return refuse(work, Result::invalid);
   if (const auto* blank = std::get_if<queue::Blank>(&erase.what)) {
     return step_queues(work, [&](queue::Step& step) {
       queues_.blank(step, found.key, *blank);
@@ -217,7 +215,6 @@ void StateMachine::erase_queued(Work& work, Session& session, const Erase::OfMes
 }
 
 void StateMachine::run(Work& work, const LimitExpiry& limit) {
-  if (work.context.level < kCleanupLevel) return refuse(work, Result::invalid);
   Session* session = find(limit.name).session;
   if (session == nullptr || session->inbox == nullptr || session->online() ||
       session->expiry_s <= limit.expiry_s)

@@ -128,10 +128,6 @@ RangeId Client::range_for(const Name& name) const {
   return where == nullptr ? RangeId{} : where->id;
 }
 
-std::uint32_t Client::level_for(const Name& name) const {
-  return router_.level_for(inbox_prefix(name));
-}
-
 RangeId Client::range_of(const std::string& key) {
   notice_boundaries();
   if (moved_ > 0) {
@@ -256,8 +252,7 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
     if (!is_throttled(head)) return false;
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
     if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
-    InsertThrottle::Item item{publication, head, token,
-                              level_for(target.name) >= queue::kOutcomeLevel};
+    InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
     if (!throttle_.keep(throttle_key, std::move(item))) {
       without_room.push_back(std::move(target));

@@ -94,8 +94,6 @@ class Client {
   /// Returns the range that holds this inbox according to the router's table, or 0 if that is
   /// unknown.
   RangeId range_for(const Name& name) const;
-  /// The level of the range of this inbox. The range may have a higher one by now.
-  std::uint32_t level_for(const Name& name) const;
   /// Sets the number of loops in the whole cluster.
   void set_loops(std::uint32_t loops) { throttle_.set_loops(loops); }
   /// Queues an operation for the inbox `name`. The result comes back in a Completion with this

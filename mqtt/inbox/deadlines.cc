@@ -170,7 +170,7 @@ void StateMachine::run(Work& work, const EndEpoch& end) {
 
 void StateMachine::detach_ended(Work& work, Session& session, std::uint64_t ended_us) {
   if (session.inbox != nullptr) session.inbox->routed_after = 0;
-  session.has_fenced = work.context.level >= kCleanupLevel;  // dist may end the epoch later
+  session.has_fenced = true;  // dist may end the epoch later
   detach(work, session,
          {.why = Detach::Why::broken, .stamp_us = ended_us, .sent_up_to = std::nullopt});
 }

@@ -13,8 +13,6 @@
 
 namespace skald::inbox {
 
-/// The level that Clean, LimitExpiry and retain::Clear need.
-inline constexpr std::uint32_t kCleanupLevel = 2;
 /// Equals auth::kOwnClientIds. Cleaning up spares these sessions, unless their tenant is deleted.
 inline constexpr std::string_view kOwnClientIds = "$bridge/";
 
@@ -68,8 +66,7 @@ struct Cleaned {
   void fields(auto& f) { f(stamp_us, after, found, messages, at_end, is_busy, is_unsettled); }
 };
 
-/// Erases one thing that the leader's search has found, unless a newer one has taken its place. It
-/// needs queue::kErasureLevel.
+/// Erases one thing that the leader's search has found, unless a newer one has taken its place.
 struct Erase {
   struct OfSession {  // its will is dropped
     std::uint64_t birth;

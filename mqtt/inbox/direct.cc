@@ -54,8 +54,8 @@ void StateMachine::run(Work& work, const SendDirect& send) {
   if (found.result != Result::done) return refuse(work, found.result);
   const std::uint64_t number = receipt_number(send.id);
   const mqtt::PublicationInfo& info = send.message->info();
-  if (work.context.level < kReceiptLevel || !has_numbers(work) || !is_direct(info) ||
-      info.sequence != number || send.message->tenant() != send.name.tenant)
+  if (!has_numbers(work) || !is_direct(info) || info.sequence != number ||
+      send.message->tenant() != send.name.tenant)
     return refuse(work, Result::invalid);
   catch_up(work, found);
   const Receipt* const known = receipts_.find(found.key, number);
@@ -125,13 +125,11 @@ void StateMachine::run(Work& work, const AskReceipt& ask) {
   using Answer = ReceiptAnswer::Result;
   Found found = find(ask.name);
   if (found.result != Result::done) return refuse(work, found.result);
-  if (work.context.level < kReceiptLevel) return refuse(work, Result::invalid);
   if (has_numbers(work)) catch_up(work, found);
   if (ask.id.empty())
     return answer_with(work, found, {Answer::done, receipts_.newest(found.key, kListedReceipts)});
   const std::uint64_t number = receipt_number(ask.id);
-  if (ask.cancels && ask.name.client_id == kWholeFleet && work.context.level >= kManyLevel &&
-      !receipts_.is_full(found.key))
+  if (ask.cancels && ask.name.client_id == kWholeFleet && !receipts_.is_full(found.key))
     put_receipt(work, found.key,
                 {ask.id, {}, Receipt::Outcome::cancelled, 0, work.context.stamp_us / 1000});
   const Receipt* receipt = receipts_.find(found.key, number);

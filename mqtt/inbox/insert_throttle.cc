@@ -131,12 +131,9 @@ bool InsertThrottle::look_after(Key key, Inbox& inbox) {
   }
   const bool may_ask = inbox.on_way == 0 && now_us_ >= inbox.last_us + inbox.pause_us;
   if (may_ask && !inbox.queue.empty()) {
-    if (const Item& next = inbox.queue.front().item; next.may_probe) {
-      probes_.push_back({next.insert.targets.front().name, next.insert.share});
-      ++inbox.on_way;
-    } else {
-      let_through(key, inbox);
-    }
+    const Insert& next = inbox.queue.front().item.insert;
+    probes_.push_back({next.targets.front().name, next.share});
+    ++inbox.on_way;
     inbox.last_us = now_us_;
     inbox.pause_us = std::clamp(2 * inbox.pause_us, kTickUs, kPauseMaxUs);
   }

@@ -4,7 +4,7 @@
 // * An inbox answers an insert with Result::pressed if its session is connected and its queue is
 //   more than half full. Offline sessions never hold messages up.
 // * Further messages then wait here, in order, until the inbox reports a shorter queue. A Probe
-//   asks it at growing intervals; below queue::kOutcomeLevel, a message has to.
+//   asks it at growing intervals.
 // * The inserts in flight to an inbox, from all loops of all nodes, fit into the other half of its
 //   queue, in messages and in bytes.
 // * A message waits at most `wait_us`. Then it is sent, and the inbox takes it or counts a drop.
@@ -43,7 +43,6 @@ class InsertThrottle {
     mqtt::PublicationRef publication;
     Insert insert;
     std::uint64_t token = 0;
-    bool may_probe = false;  ///< its range has queue::kOutcomeLevel
   };
   /// Call tick() at this interval while inserts are held back.
   static constexpr std::uint64_t kTickUs = 5000;

@@ -41,7 +41,7 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
   if (leads_) effects = hold(std::move(applied.effects));
   range::MachineResult result{std::move(applied.writes), encode_reply(applied.reply, context.level),
                               std::move(effects)};
-  if (context.level >= queue::kErasureLevel && withhold(*decoded, applied.reply, context.level))
+  if (withhold(*decoded, applied.reply, context.level))
     result.stored_reply = encode_reply(applied.reply, context.level);
   return result;
 }

@@ -1,4 +1,4 @@
-// Removes expired messages from the queues of sessions [MQTT-3.3.2-5], from queue::kSweepLevel on.
+// Removes expired messages from the queues of sessions [MQTT-3.3.2-5].
 //
 // A message that may have been sent stays, because the client may hold its packet id. So the range
 // drops only messages above Inbox::sent_up_to, and only in two cases:
@@ -6,8 +6,7 @@
 // * The message is *hidden*: it had expired when the current connection attached. page() omits it,
 //   so the connection neither reads nor sends it, and the Attach need not erase it.
 //
-// The indexes follow from the records alone, so a rebuilt replica sweeps in the same order. They
-// are kept at every level, so that a raise finds them complete.
+// The indexes follow from the records alone, so a rebuilt replica sweeps in the same order.
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -53,7 +52,7 @@ void StateMachine::plan_sweep(Session& session) {
 /// Call this when a connection has attached to a persistent session.
 void StateMachine::hide_expired(const Work& work, Session& session) {
   const Expiring* expiring = session.inbox->traffic().expiring.get();
-  session.hides_expired = work.context.level >= queue::kSweepLevel && expiring != nullptr &&
+  session.hides_expired = expiring != nullptr &&
                           expiring->messages.begin()->first <= work.context.stamp_us / 1000 &&
                           SKALD_GUARD(Guard::kExpiredHidden);
   plan_sweep(session);
@@ -91,7 +90,6 @@ void StateMachine::drop_expired(Work& work, Session& session, Seq seq) {
 /// Drops expired messages, earliest first, until `is_enough`.
 void StateMachine::sweep_session(Work& work, Session& session,
                                  absl::FunctionRef<bool()> is_enough) {
-  if (work.context.level < queue::kSweepLevel) return;
   const std::uint64_t bytes_before = swept_.bytes;
   while (const Expiring* expiring = session.inbox->traffic().expiring.get()) {
     const auto [expiry_ms, seq] = *expiring->messages.begin();
@@ -104,7 +102,7 @@ void StateMachine::sweep_session(Work& work, Session& session,
 
 /// Stops after about `limit` writes.
 void StateMachine::sweep_messages(Work& work, std::size_t limit) {
-  if (!next_sweep_us(work.context.level)) return;
+  if (!next_sweep_us()) return;
   const std::size_t end = work.applied.writes.size() + limit;
   const auto is_enough = [&] { return work.applied.writes.size() >= end; };
   while (!is_enough()) {
@@ -114,8 +112,8 @@ void StateMachine::sweep_messages(Work& work, std::size_t limit) {
   }
 }
 
-std::optional<std::uint64_t> StateMachine::next_sweep_us(std::uint32_t level) const {
-  if (level < queue::kSweepLevel || !SKALD_GUARD(Guard::kExpiredSwept)) return std::nullopt;
+std::optional<std::uint64_t> StateMachine::next_sweep_us() const {
+  if (!SKALD_GUARD(Guard::kExpiredSwept)) return std::nullopt;
   return table_.next_sweep_us();
 }
 

@@ -15,7 +15,6 @@ std::size_t bytes_of(std::string_view filter, const stream::Position& position) 
 void StateMachine::run(Work& work, const Advance& advance) {
   const Found found = find_owned(advance.name, advance.incarnation);
   if (found.result != Result::done) return refuse(work, found.result);
-  if (work.context.level < stream::kStreamLevel) return refuse(work, Result::invalid);
   Inbox& inbox = *found.session->inbox;
   if (!has_position(inbox, advance.filter) && !inbox.subscriptions.find(advance.filter))
     return refuse(work, Result::absent);

@@ -17,11 +17,6 @@
 
 namespace skald::inbox {
 
-inline constexpr std::uint32_t kReceiptLevel = 2;
-/// The level of commands to many clients (mqtt/broker/direct/fleet_commands.h).
-inline constexpr std::uint32_t kManyLevel = 3;
-inline constexpr const char* kManyNeedsLevel =
-    "a command to many needs level 3; when all nodes are upgraded, run `skald ctl level 3`";
 /// No client has this id. Cancelling gives it a receipt, which stops a command to many.
 inline constexpr std::string_view kWholeFleet = "$bridge/";
 
@@ -80,15 +75,15 @@ struct Receipt {
   mqtt::TimeMs expiry_ms = 0;
   bool awaits_answer = false;
   std::optional<Answer> answer{};
-  std::string response_topic{};  ///< from kManyLevel on
+  std::string response_topic{};
 
   bool is_final() const { return outcome >= Outcome::acknowledged; }
-  /// True if it had one, but was stored below kManyLevel.
+  /// True if it had one, but was stored below level 3.
   bool lacks_response_topic() const { return awaits_answer && response_topic.empty(); }
   bool is_untaken() const { return outcome >= Outcome::no_subscription; }
   void fields(auto& f) {
     f(id, topic, outcome, seq, created_ms, changed_ms, expiry_ms, awaits_answer, answer);
-    if (f.since(kManyLevel)) f(response_topic);
+    if (f.since(3)) f(response_topic);
   }
 };
 

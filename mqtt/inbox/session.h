@@ -177,11 +177,10 @@ struct SessionBase {
   // back.
   bool drained : 1 = false;
   bool has_state : 1 = false;  // the client has a retained presence state
-  // The connection does not see the unsent messages that had expired when it attached. Only from
-  // queue::kSweepLevel on.
+  // The connection does not see the unsent messages that had expired when it attached.
   bool hides_expired : 1 = false;
   // A connection has lost this session without a Detach, which follows its changes of routes. So
-  // those may still be on their way. Only from kCleanupLevel on.
+  // those may still be on their way.
   bool has_fenced : 1 = false;
   EndReason reason = EndReason::unknown;  // the reason for the last (or pending) disconnect
 };
@@ -211,9 +210,9 @@ struct SessionRecord : SessionBase {
     if (has_reason) f(reason, left_ms);
     if (origin) f(*origin);
     bool fenced_bit = has_fenced;
-    if (f.since(kCleanupLevel)) f(fenced_bit);
+    if (f.since(2)) f(fenced_bit);
     if (f.reads()) has_fenced = fenced_bit;
-    if (quota && f.since(kRoutedLevel)) f(routed_after);
+    if (quota && f.since(3)) f(routed_after);
   }
 };
 

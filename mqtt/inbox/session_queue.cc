@@ -29,10 +29,10 @@ constexpr std::uint64_t kNumbersOfInserts =
     (std::uint64_t{1} << kIncarnationBits) - 3 * (kMaxLifecycleOperations + 2);
 
 /// True if the client is connected and keeps up, so that a message will not stay long.
-bool passes_through(const Session& session, std::uint32_t level) {
+bool passes_through(const Session& session) {
   const Traffic& traffic = session.inbox->traffic();
   return session.online() && traffic.counted_messages < queue::kPassingMessages &&
-         (traffic.counted_bytes < queue::kPassingBytes || level < queue::kShareLevel);
+         traffic.counted_bytes < queue::kPassingBytes;
 }
 
 /// True if the session holds less than one `part` of its share.
@@ -100,8 +100,8 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   }
   const std::uint32_t bytes = message_bytes(publication);
   const bool counts = !insert.retained_feed;
-  const bool kept_out = !insert.has_room || (!is_within(insert.share, inbox) &&
-                                             !passes_through(session, work.context.level));
+  const bool kept_out =
+      !insert.has_room || (!is_within(insert.share, inbox) && !passes_through(session));
   if (counts && (kept_out || !make_room(work, session, bytes))) {
     ++inbox.usage->dropped_full;
     return Result::full;
@@ -118,7 +118,7 @@ void StateMachine::run(Work& work, const Probe& probe) {
   const Session* session = found.session;
   if (session == nullptr || session->inbox == nullptr) return;
   if (!probe.share) {
-    if (!passes_through(*session, work.context.level)) refuse(work, Result::full);
+    if (!passes_through(*session)) refuse(work, Result::full);
   } else if ((session->online() && is_half_full(*session->inbox)) ||
              nears_share(*session, *probe.share)) {
     refuse(work, Result::pressed);
@@ -278,24 +278,8 @@ bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) 
   };
   if (has_room()) return true;
   if (bytes > quota.max_bytes || quota.max_messages == 0) return false;
-  if (work.context.level >= queue::kSweepLevel && SKALD_GUARD(Guard::kExpiredMakesRoom)) {
-    sweep_session(work, session, has_room);
-    return has_room();
-  }
-  // Below that level, the first live message ends the search. Retained messages queued for a new
-  // subscription are kept, because dropping them would free no quota.
-  if (session.online()) return false;
-  Seq from = inbox.sent_up_to + 1;
-  while (!has_room()) {
-    const auto oldest = inbox.traffic().messages.lower_bound(from);
-    if (oldest == inbox.traffic().messages.end()) return false;
-    const auto& [seq, queued] = *oldest;
-    from = seq + 1;
-    if (!queued.counts) continue;
-    if (!is_expired(queued.expiry_ms, work.context)) return false;
-    drop_expired(work, session, seq);
-  }
-  return true;
+  if (SKALD_GUARD(Guard::kExpiredMakesRoom)) sweep_session(work, session, has_room);
+  return has_room();
 }
 
 /// Requires: the message is in the queue.

@@ -86,8 +86,8 @@ class StateMachine {
   /// The time at which the leader must propose a Tick; 0 means at once. It may change with each
   /// apply().
   std::optional<std::uint64_t> next_due_us() const;
-  /// Like next_due_us(), for the expired messages of sessions. `level` is that of the range.
-  std::optional<std::uint64_t> next_sweep_us(std::uint32_t level) const;
+  /// Like next_due_us(), for the expired messages of sessions.
+  std::optional<std::uint64_t> next_sweep_us() const;
   /// Returns nullopt unless a persistent session with this name exists.
   std::optional<SessionState> session_state(const Name& name) const;
   /// The sequence numbers of some queued messages of a persistent session.

@@ -88,9 +88,6 @@ struct Presence {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2.11.2]
 
-/// Below this level, a range lets a clean start replace another user's offline session.
-inline constexpr std::uint32_t kOwnershipLevel = 2;
-
 /// Gives the session to a connection. On success, any previous connection is fenced and told to
 /// close. The session is persistent if it is resumed or `expiry_s` is not 0. A session resumed with
 /// expiry 0 stays persistent until its connection ends.
@@ -240,7 +237,6 @@ struct Insert {
   // False: drop the message, because the tenant's queues or the InsertThrottle are full.
   bool has_room = true;
   /// A session that holds more takes the message only if it passes through (queue::kPassingBytes).
-  /// Below queue::kShareLevel, any share but queue::kNoShare is unlimited.
   queue::Share share{};
   std::vector<Target> targets;
   /// Store the publication once per hash bucket of sessions (keys.h) instead of once per queue. The
@@ -249,9 +245,9 @@ struct Insert {
 
   void fields(auto& f) {
     unsigned room = !has_room ? 0 : share == queue::kNoShare ? 2 : 1;
-    if (room == 1 && share != queue::Share{} && f.since(queue::kShareLevel)) room = 3;
+    if (room == 1 && share != queue::Share{} && f.since(2)) room = 3;
     f(publication, once, done_below, retained_feed, room, shares, targets);
-    f.check(room <= 2 || (room == 3 && f.since(queue::kShareLevel)));
+    f.check(room <= 2 || (room == 3 && f.since(2)));
     if (room == 3) f(share);
     if (f.reads()) has_room = room != 0;
     if (f.reads() && room == 2) share = queue::kNoShare;
@@ -276,12 +272,12 @@ struct Finish {
   Incarnation incarnation = 0;
   std::vector<Seq> seqs;
   /// Those of `seqs` that the client has not acknowledged, at least if they are direct messages.
-  /// Absent if the sender's level could not tell them.
+  /// Absent in a command of level 1.
   std::optional<std::vector<Unacknowledged>> unacknowledged{};
 
   void fields(auto& f) {
     f(name, incarnation, seqs);
-    if (f.since(kReceiptLevel)) f(unacknowledged);
+    if (f.since(2)) f(unacknowledged);
   }
 };
 
@@ -382,16 +378,16 @@ struct SetQuota {
 };
 
 /// Asks whether a message would pass through the session (queue::kPassingBytes). Result::full means
-/// no. It changes nothing, and needs queue::kShareLevel.
+/// no. It changes nothing.
 struct Probe {
   Name name;
   /// If present, it asks instead whether an Insert with this share would get Result::pressed.
   std::optional<queue::Share> share{};
 
   void fields(auto& f) {
-    f.check(f.since(queue::kShareLevel));
+    f.check(f.since(2));
     f(name);
-    if (f.since(queue::kOutcomeLevel)) f(share);
+    if (f.since(3)) f(share);
   }
 };
 
@@ -413,7 +409,7 @@ struct StreamCall {
 
 /// Stores how far the session has read a stream. The first one for a filter needs a subscription to
 /// it. The position then lasts as long as the session, and counts as a subscription even without
-/// one. It needs stream::kStreamLevel.
+/// one.
 struct Advance {
   Name name;
   Incarnation incarnation = 0;
@@ -423,7 +419,7 @@ struct Advance {
   void fields(auto& f) { f(name, incarnation, filter, position); }
 };
 
-// The next three need kReceiptLevel. The result of the first two is an encoded ReceiptAnswer.
+// The result of the next two is an encoded ReceiptAnswer.
 
 /// Sends a direct message, unless its id has a receipt.
 struct SendDirect {
@@ -439,7 +435,7 @@ struct SendDirect {
 
   void fields(auto& f) {
     f(name, id, awaits_answer, has_room, share, unrecorded, message);
-    if (f.since(kManyLevel)) f(is_for_many, response_topic);
+    if (f.since(3)) f(is_for_many, response_topic);
   }
 };
 
@@ -649,7 +645,7 @@ struct RemoveRoutes {
 
   void fields(auto& f) {
     f(routes);
-    if (f.since(kCleanupLevel)) f(leaves_tombstones);
+    if (f.since(2)) f(leaves_tombstones);
   }
 };
 
@@ -699,7 +695,6 @@ struct Accepted {
   void fields(auto& f) { f(sequence, handed_out); }
 };
 
-inline constexpr std::uint32_t kRoutedLevel = 3;  ///< see SessionState::routed_after
 struct SessionState {
   Incarnation incarnation = 0;
   Incarnation birth = 0;
@@ -718,8 +713,8 @@ struct SessionState {
     f(incarnation, birth, subscriptions);
     f.list(accepted, [&f](Accepted& one) { f(one.packet_id, one); });
     f(received, head, last, sent_up_to);
-    if (f.since(stream::kStreamLevel)) f(positions);
-    if (f.since(kRoutedLevel)) f(routed_after);
+    if (f.since(2)) f(positions);
+    if (f.since(3)) f(routed_after);
   }
 };
 

@@ -22,12 +22,8 @@ bool has_passed(const Returned& history, const ConsumerId& consumer) {
 /// One run of assign().
 class Assignment {
  public:
-  Assignment(Header& header, Backlog& backlog, Consumers& consumers, bool parks)
-      : header_(header),
-        settings_(header.settings),
-        backlog_(backlog),
-        consumers_(consumers),
-        parks_(parks) {}
+  Assignment(Header& header, Backlog& backlog, Consumers& consumers)
+      : header_(header), settings_(header.settings), backlog_(backlog), consumers_(consumers) {}
 
   void run(Served served) {
     if (served != Served::none) assign_to_members(served);
@@ -63,7 +59,6 @@ class Assignment {
   // with the lowest rank is served next. No two ranks are equal.
   using Rank = std::pair<std::size_t, std::uint64_t>;
   struct Taker {
-    ConsumerId id;
     Consumer* consumer = nullptr;
     std::size_t room = 0;
     Offset next_parked = kNoOffset;  // the next parked message to offer it
@@ -118,20 +113,10 @@ class Assignment {
     }
   }
 
-  bool may_get(const Taker& taker, Offset offset, const Returned& history) const {
-    if (!parks_) return !has_passed(history, taker.id);
+  bool may_get(const Taker& taker, Offset offset) const {
     const Passed& passed = taker.consumer->passed;
     return offset < passed.horizon() &&
            !(passed.contains(offset) && SKALD_GUARD(Guard::kPassedStays));
-  }
-
-  /// The rule below kParkingLevel, which knows only the connected members.
-  bool all_have_passed(const Returned& history) const {
-    const auto passed = std::ranges::count_if(history.passed_by, [this](const ConsumerId& id) {
-      const auto found = consumers_.find(id);
-      return found != consumers_.end() && found->second.stage == Stage::active;
-    });
-    return passed > 0 && passed == active_ && SKALD_GUARD(Guard::kPassedStays);
   }
 
   bool is_used_up(const Returned& history) const {
@@ -139,17 +124,9 @@ class Assignment {
            (settings_.max_deliveries != 0 && history.tries >= settings_.max_deliveries);
   }
 
-  bool goes_alone(const Returned* history, const Consumer& to) const {
-    if (history == nullptr || !history->is_suspect || !SKALD_GUARD(Guard::kSuspectAlone))
-      return false;
-    if (parks_) return to.last == 0 || history->ends >= kAloneFromEnds;
-    return history->tries >= kAloneFrom || history->tries + 1 == settings_.max_deliveries;
-  }
-
-  bool has_one_alone(const Consumer& consumer) const {
-    if (parks_) return consumer.is_alone;
-    return consumer.claims.size() == 1 &&
-           goes_alone(backlog_.history_of(consumer.claims[0].offset), consumer);
+  static bool goes_alone(const Returned& history, const Consumer& to) {
+    return history.is_suspect && SKALD_GUARD(Guard::kSuspectAlone) &&
+           (to.last == 0 || history.ends >= kAloneFromEnds);
   }
 
   /// Returns the maximum number of open claims per consumer, which falls as the average message
@@ -174,10 +151,9 @@ class Assignment {
     for (auto& [id, consumer] : consumers_) {
       if (consumer.stage == Stage::moves_back) move_back(id, consumer);
       if (!id.epoch.node) continue;
-      const bool takes = consumer.stage == Stage::active && !has_one_alone(consumer);
-      takers_.push_back({id, &consumer, takes ? room_of(consumer) : 0});
+      const bool takes = consumer.stage == Stage::active && !consumer.is_alone;
+      takers_.push_back({&consumer, takes ? room_of(consumer) : 0});
       if (takers_.back().room > 0) with_room_.push_back(&takers_.back());
-      if (consumer.stage == Stage::active) ++active_;
     }
     if (backlog_.segments().parked() == 0) return;
     for (Taker* taker : with_room_) taker->next_parked = next_parked(*taker->consumer, 0);
@@ -224,30 +200,27 @@ class Assignment {
     const Returned* const known = backlog_.history_of(offset);
     const Returned& history = known != nullptr ? *known : untried;
     if (is_used_up(history))
-      return give_up(offset, std::max(history.reason, Reason::max_deliveries));
-    if (!parks_ && !header_.route.declared && all_have_passed(history)) {
-      return backlog_.finish(offset, &Counters::dropped_passed);
-    }
+      return backlog_.give_up(offset, std::max(history.reason, Reason::max_deliveries));
     const std::uint8_t hash = backlog_.segments().hash_of(offset);
     if (blocked_[hash]) return;
-    const bool prefers_new = parks_ && history.is_suspect;
+    const bool prefers_new = history.is_suspect;
     const auto rank = [prefers_new](const Taker* one) {
       return std::pair(prefers_new && one->consumer->last != 0, one->rank());
     };
     Taker* best = nullptr;
     for (Taker* taker : with_room_) {
       if ((holders_[hash] == nullptr || holders_[hash] == taker) &&
-          (best == nullptr || rank(taker) < rank(best)) && may_get(*taker, offset, history)) {
+          (best == nullptr || rank(taker) < rank(best)) && may_get(*taker, offset)) {
         best = taker;
       }
     }
-    const bool alone = best != nullptr && goes_alone(&history, *best->consumer);
+    const bool alone = best != nullptr && goes_alone(history, *best->consumer);
     if (best != nullptr && (!alone || best->consumer->claims.empty()) &&
         !may_overtake(offset, hash)) {
       backlog_.take(offset);
       give(*best, offset, hash);
-      best->consumer->is_alone = alone && parks_;
-    } else if (holds_topics_ && (best != nullptr || !parks_)) {
+      best->consumer->is_alone = alone;
+    } else if (holds_topics_ && best != nullptr) {
       blocked_.set(hash);
     }
     // This message is suspected of crashing consumers, so it must be the consumer's only one.
@@ -299,13 +272,6 @@ class Assignment {
     --taker.room;
     if (holds_topics_) hold(taker, offset, hash);
     add_claim(header_, *taker.consumer, offset, hash);
-  }
-
-  void give_up(Offset offset, Reason reason) {
-    if (parks_) return backlog_.give_up(offset, reason);
-    if (settings_.dead_letters.empty())
-      return backlog_.finish(offset, &Counters::dropped_deliveries);
-    to_dead_letters(offset);
   }
 
   bool to_dead_letters(Offset offset) {
@@ -364,14 +330,12 @@ class Assignment {
   const Settings& settings_;
   Backlog& backlog_;
   Consumers& consumers_;
-  const bool parks_;                // the range has kParkingLevel and kRetryLevel
   std::size_t parked_in_vain_ = 0;  // parked messages that were offered, and stayed
   const std::size_t most_credit_ = credit_by_bytes();
   std::vector<Taker> takers_;
   // The takers that can accept more claims. The list is no longer updated once the returned and
   // parked messages have been assigned.
   std::vector<Taker*> with_room_;
-  std::ptrdiff_t active_ = 0;
   using Place = std::pair<Rank, Taker*>;
   std::priority_queue<Place, std::vector<Place>, std::greater<>> line_;
   // Only used for an ordered queue. The tables are indexed by the topic's one-byte hash.
@@ -385,10 +349,8 @@ class Assignment {
 
 }  // namespace
 
-void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
-            Served served) {
-  if (backlog.waiting() > 0)
-    Assignment(header, backlog, consumers, level >= kParkingLevel).run(served);
+void assign(Header& header, Backlog& backlog, Consumers& consumers, Served served) {
+  if (backlog.waiting() > 0) Assignment(header, backlog, consumers).run(served);
 }
 
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {

@@ -23,9 +23,6 @@ using Consumers = std::map<ConsumerId, Consumer>;
 /// If the next message of an ordered queue is blocked, at most this many later offsets are searched
 /// for one that can be assigned.
 inline constexpr std::size_t kLookAhead = 16'384;
-/// Below kRetryLevel, each end of a connection is charged. A suspect then goes alone after this
-/// many tries, and for its last one.
-inline constexpr std::uint32_t kAloneFrom = 3;
 
 /// The consumers of members that get messages.
 enum class Served : std::uint8_t {
@@ -36,9 +33,7 @@ enum class Served : std::uint8_t {
   none,
 };
 
-/// `level` is Step::level.
-void assign(Header& header, Backlog& backlog, Consumers& consumers, std::uint32_t level,
-            Served served = Served::all);
+void assign(Header& header, Backlog& backlog, Consumers& consumers, Served served);
 
 /// Takes the place of assign() in the queue of delayed messages: gives those that are due to the
 /// consumer of Stage::releases, the earliest first.

@@ -13,8 +13,6 @@
 
 namespace skald::queue {
 
-inline constexpr std::uint32_t kErasureLevel = 3;
-
 struct Blank {
   struct Block {
     std::uint64_t number = 0;  ///< the end of its key

@@ -3,8 +3,7 @@
 //
 // When the publisher's loop copies a message into such a queue, it prepends three user
 // properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge them,
-// because its own properties come afterwards. TIME is in milliseconds, and may have three decimals,
-// which release 1.0.0 ignores.
+// because its own properties come afterwards. TIME is in milliseconds, and may have three decimals.
 //
 // The id is stored with the message, so it stays the same in retries, backups and dead letters. Ids
 // remain unique after a restore or `recover`, because they do not come from a stored counter.

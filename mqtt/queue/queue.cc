@@ -22,8 +22,7 @@ std::uint64_t above(std::uint64_t high, std::uint64_t low) { return high - std::
 }  // namespace
 
 Answer Queue::apply(Step& step, const Operation& operation) {
-  if (delays() && step.level >= kRetryLevel && !is_alive() &&
-      std::holds_alternative<Append>(operation)) {
+  if (delays() && !is_alive() && std::holds_alternative<Append>(operation)) {
     run(step, Declare{{.max_bytes = kDelayedBytes}});
     header_.turns = std::max(header_.turns, header_.birth);  // see own_consumer()
   }
@@ -149,7 +148,7 @@ std::size_t Queue::count_members() const {
 Answer Queue::run(Step& step, const Join& join) {
   const Member& member = join.member;
   const bool consumes = join.consumer.number != 0;
-  if (delays() && step.level >= kRetryLevel) return {.result = Answer::Result::invalid};
+  if (delays()) return {.result = Answer::Result::invalid};
   if (consumes ? !join.consumer.epoch.node || consumers_.contains(join.consumer)
                : !member.is_persistent()) {
     return {.result = Answer::Result::invalid};
@@ -196,7 +195,6 @@ void Queue::enrol(Step& step, const Join& join) {
 }
 
 Answer Queue::run(Step& step, const Bar& bar) {
-  if (step.level < kOutcomeLevel) return {.result = Answer::Result::invalid};
   const auto found = members_.find(rest_of(bar.member));
   if (found == members_.end() || found->second.incarnation != bar.member.incarnation) return {};
   found->second.is_barred = bar.is_barred;
@@ -259,8 +257,7 @@ void Queue::end_consumer(const Step& step, Consumer& consumer, const Leave& leav
 void Queue::blame(const Step& step, const Consumer& consumer, const Claim& claim,
                   Leave::Blame blame) {
   const bool is_sink = kind_ == Kind::sink;  // a message cannot crash a sink
-  if (step.level < kRetryLevel || !SKALD_GUARD(Guard::kOnlyEvidenceCharged))
-    return try_again(step, claim.offset, !is_sink);
+  if (!SKALD_GUARD(Guard::kOnlyEvidenceCharged)) return try_again(step, claim.offset, !is_sink);
   if (consumer.is_alone && claim.number == 1 && blame == Leave::Blame::first)
     return try_again(step, claim.offset, true);
   ++header_.counters.returned;
@@ -317,7 +314,6 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
     case Outcome::rejected:
       return try_again(step, offset, false);
     case Outcome::discarded:
-      if (step.level < kRetryLevel) return backlog_.finish(offset, &Counters::settled);
       return backlog_.give_up(offset, Reason::rejected, words);
     case Outcome::unsent:
       backlog_.give_back(offset);
@@ -327,7 +323,7 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
   }
   if (consumer.stage == Stage::dead_letters)
     return backlog_.finish(offset, &Counters::dropped_deliveries);
-  if (step.level >= kParkingLevel && !is_transfer(consumer.stage)) {
+  if (!is_transfer(consumer.stage)) {
     consumer.passed.add(offset);
     consumer.has_passed_more = true;
     return backlog_.park(offset);
@@ -340,18 +336,13 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
 
 void Queue::try_again(const Step& step, Offset offset, bool has_ended) {
   ++header_.counters.returned;
-  if (step.level >= kRetryLevel)
-    return charge(backlog_, header_.settings, offset, has_ended, step.now_ms);
-  Returned& history = backlog_.give_back(offset);
-  ++history.tries;
-  history.is_suspect = has_ended;
+  charge(backlog_, header_.settings, offset, has_ended, step.now_ms);
 }
 
 // -- the state of a sink
 
 Answer Queue::run(Step& step, const PutState& entry) {
-  if (kind_ != Kind::sink || step.level < kSinkStateLevel || entry.key.empty())
-    return {.result = Answer::Result::invalid};
+  if (kind_ != Kind::sink || entry.key.empty()) return {.result = Answer::Result::invalid};
   state_.set(entry, prefix_, step.writes);
   return {};
 }
@@ -399,13 +390,13 @@ void Queue::end_own_consumer(const Step& step, Stage stage) {
 
 Answer Queue::run(Step& step, const Declare& declare) {
   if (!is_alive() && !declare.may_found) return {.result = Answer::Result::full};
-  const std::string dead_letters = step.level >= kRetryLevel ? declare.settings.dead_letters : "";
+  const std::string& dead_letters = declare.settings.dead_letters;
   const Route& route = header_.route;
   if (declare.expected && *declare.expected != (route.declared ? route.incarnation : 0))
     return {.route = route.declared ? route : Route{}};
   const bool moves = !declare.filter.empty() && declare.filter != filter_of(id_, route.filter);
   const bool is_routed = route.declared && route.dead_letters == dead_letters && !moves &&
-                         (step.level < kFilterLevel || header_.settings == declare.settings);
+                         header_.settings == declare.settings;
   if (!id_.starts_with(topic::kShare) ||
       (moves && !is_valid_id(id_of(name_in(id_), declare.filter))) ||
       declare.settings.dead_letters == topic::parse_filter(id_).group ||
@@ -486,9 +477,8 @@ void Queue::blank(Step& step, const Blank& blank) {
   }
 }
 
-Answer Queue::run(Step& step, const Remove& remove) {
+Answer Queue::run(Step&, const Remove& remove) {
   const Offset offset = remove.offset;
-  if (step.level < kRetryLevel) return {.result = Answer::Result::invalid};
   if (remove.to == Remove::To::dead_letters && header_.settings.dead_letters.empty())
     return {.result = Answer::Result::no_dead_letters};
   Answer answer;
@@ -557,12 +547,10 @@ void Queue::end_command(Step& step) {
   passes_.drop_unreadable(Step::kWritesMax);
   passes_.compact();
   // The words of dead letters take memory, so a sink stops while many of them find no room.
-  const bool stops = kind_ == Kind::sink && step.level >= kOutcomeLevel &&
-                     backlog_.aside().given_up().size() >= kMaxReturned;
-  const bool is_exclusive = kind_ == Kind::sink && step.level >= kSinkStateLevel;
-  const Served served = stops ? Served::none : is_exclusive ? Served::one : Served::all;
+  const bool stops = backlog_.aside().given_up().size() >= kMaxReturned;
+  const Served served = kind_ != Kind::sink ? Served::all : stops ? Served::none : Served::one;
   delays() ? assign_due(header_, backlog_, consumers_, step.now_ms)
-           : assign(header_, backlog_, consumers_, step.level, served);
+           : assign(header_, backlog_, consumers_, served);
   backlog_.write(prefix_, step.writes, Step::kWritesMax, step.level);
   if (!is_alive()) state_.erase_some(prefix_, step.writes, Step::kWritesMax);
   write_consumers(step);

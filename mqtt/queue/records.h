@@ -98,8 +98,8 @@ struct Header {
 
   void fields(auto& f) {
     f(birth, route, settings, head, next, turns, admission, counters);
-    if (f.since(kParkingLevel)) f(swept);
-    if (f.since(kErasureLevel)) f(blanks);
+    if (f.since(2)) f(swept);
+    if (f.since(3)) f(blanks);
   }
 };
 
@@ -107,7 +107,7 @@ struct Header {
 struct Membership {
   std::uint64_t incarnation = 0;  ///< of its subscription
   Passed passed{};  ///< taken from its last consumer; counts only while it has no active one
-  std::optional<std::string> user{};  ///< absent if it has last joined below kOutcomeLevel
+  std::optional<std::string> user{};  ///< absent if it has last joined below level 3
   /// For a queue of dead letters, the filter that the client has named. It passes other topics,
   /// because its library would discard them. Empty: all.
   std::string topics{};
@@ -116,8 +116,8 @@ struct Membership {
 
   void fields(auto& f) {
     f(incarnation);
-    if (f.since(kParkingLevel)) f(passed);
-    if (f.since(kOutcomeLevel)) f(user, topics, is_barred);
+    if (f.since(2)) f(passed);
+    if (f.since(3)) f(user, topics, is_barred);
   }
 };
 
@@ -139,7 +139,7 @@ struct Segment {
 
   void fields(auto& f) {
     f(bytes, first_ms, last_ms, marks);
-    if (f.since(kSweepLevel)) f(expiries, sizes);
+    if (f.since(2)) f(expiries, sizes);
   }
 };
 
@@ -157,7 +157,7 @@ struct Returned {
 
   std::uint32_t tries = 0;  ///< those that were charged
   bool is_suspect = false;  ///< the consumer disconnected during the latest delivery attempt
-  /// From kParkingLevel on, only Stage::moves_back uses this; members have Consumer::passed.
+  /// Only Stage::moves_back uses this; members have Consumer::passed.
   std::vector<ConsumerId> passed_by;
   std::uint32_t ends = 0;  ///< the connections in a row that have ended while they had it
   Awaits awaits = Awaits::nothing;
@@ -167,8 +167,8 @@ struct Returned {
 
   void fields(auto& f) {
     f(tries, is_suspect, passed_by);
-    if (f.since(kRetryLevel)) f(ends, awaits, until_ms, reason);
-    if (reason == Reason::rejected && f.since(kOutcomeLevel)) f(words);
+    if (f.since(2)) f(ends, awaits, until_ms, reason);
+    if (reason == Reason::rejected && f.since(3)) f(words);
   }
 };
 
@@ -209,7 +209,7 @@ struct Consumer {
       f.delta(claim.number, before.number);
       f.delta(claim.offset, before.offset);
     });
-    if (f.since(kParkingLevel)) f(passed, is_alone, revoked);
+    if (f.since(2)) f(passed, is_alone, revoked);
   }
 };
 

@@ -1,4 +1,4 @@
-// Decides what a failed delivery costs its message (docs/guides/queues.md), from kRetryLevel on.
+// Decides what a failed delivery costs its message (docs/guides/queues.md).
 //
 // A try is *charged* only on evidence: a negative ack, an ack timeout, or the end of a connection
 // that had only this message, as its first. Any other end of a connection makes its messages

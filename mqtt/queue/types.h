@@ -37,23 +37,6 @@ inline constexpr std::size_t kMaxBlockMessages = 256;
 /// While at least this many requeued messages are waiting, no new messages are assigned.
 /// Parked messages and those that are set aside (backlog.h) do not count.
 inline constexpr std::size_t kMaxReturned = 4096;
-/// From this level on, passed messages are parked, and wait for absent members, too.
-inline constexpr std::uint32_t kParkingLevel = 2;
-/// From this level on, expired messages leave queues and sessions without waiting for a receiver.
-inline constexpr std::uint32_t kSweepLevel = 2;
-/// From this level on, sessions and queues have shares, and full queues refuse first.
-inline constexpr std::uint32_t kShareLevel = 2;
-/// From this level on, tries are charged only on evidence and are followed by a pause, operators
-/// handle single messages, and messages can be delayed.
-inline constexpr std::uint32_t kRetryLevel = 2;
-/// From this level on, a sink gives its reasons to its queue, a queue knows the users and filters
-/// of its members, and sessions are asked for room without a message.
-inline constexpr std::uint32_t kOutcomeLevel = 3;
-/// From this level on, queues and streams can change their filters, and each change of their
-/// settings gives their routes a new incarnation.
-inline constexpr std::uint32_t kFilterLevel = 3;
-/// From this level on, a sink's queue keeps the sink's state, and serves one consumer at a time.
-inline constexpr std::uint32_t kSinkStateLevel = 3;
 /// A session or queue with a connected consumer and fewer bytes than this keeps up. Messages *pass
 /// through* it even beyond its share.
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
@@ -97,7 +80,7 @@ struct Settings {
   bool operator==(const Settings&) const = default;
   void fields(auto& f) {
     f(ordered, max_bytes, max_age_s, when_full, max_deliveries, dead_letters);
-    if (f.since(kRetryLevel)) f(retry_delay_s, ack_timeout_s, prefetch);
+    if (f.since(2)) f(retry_delay_s, ack_timeout_s, prefetch);
   }
 };
 
@@ -156,8 +139,7 @@ struct Append {
     /// members, and only up to a total size of kPassingBytes.
     passing,
     none,
-    /// Others have the messages already, so a queue that refuses takes them beyond its limit. It
-    /// means `any` below kShareLevel.
+    /// Others have the messages already, so a queue that refuses takes them beyond its limit.
     admitted,
   };
   friend constexpr Room highest(Room) { return Room::admitted; }
@@ -174,11 +156,11 @@ struct Append {
   std::uint64_t refused = 0;
 
   void fields(auto& f) {
-    Room written = room == Room::admitted && !f.since(kShareLevel) ? Room::any : room;
+    Room written = room == Room::admitted && !f.since(2) ? Room::any : room;
     f(route, group_bytes, timeout_ms, written, heads, once, block);
-    f.check(written != Room::admitted || f.since(kShareLevel));
+    f.check(written != Room::admitted || f.since(2));
     if (f.reads()) room = written;
-    if (!f.since(kSweepLevel)) return;
+    if (!f.since(2)) return;
     bool expires = std::ranges::any_of(heads, [](const Head& one) { return one.expiry_ms != 0; });
     f(refused, expires);
     if (!expires) return;
@@ -202,7 +184,7 @@ struct Join {
 
   void fields(auto& f) {
     f(consumer, member, qos, credit, max_members, may_found);
-    if (f.since(kOutcomeLevel)) f(user, topics);
+    if (f.since(3)) f(user, topics);
   }
 };
 
@@ -216,7 +198,6 @@ enum class Outcome : std::uint8_t {
   unsent,    ///< requeued without counting a try
   in_doubt,  ///< dropped, because it may have reached a session that has since ended
   /// A negative ack under `$share/`, or by a sink. The message leaves the group [MQTT-4.8.2-6].
-  /// From kRetryLevel on; `done` below.
   discarded,
 };
 constexpr Outcome highest(Outcome) { return Outcome::discarded; }
@@ -247,7 +228,7 @@ struct Settle {
   }
   void fields(auto& f) {
     f(consumer, runs, credit);
-    if (f.since(kOutcomeLevel)) f(words);
+    if (f.since(3)) f(words);
   }
 };
 
@@ -270,7 +251,7 @@ struct Leave {
 
   void fields(auto& f) {
     f(consumer, sent_up_to, keeps_sent);
-    if (f.since(kRetryLevel)) f(blame);
+    if (f.since(2)) f(blame);
   }
 };
 
@@ -295,10 +276,10 @@ struct Declare {
 
   void fields(auto& f) {
     f(settings, may_found);
-    if (f.since(kFilterLevel)) f(filter, expected);
+    if (f.since(3)) f(filter, expected);
   }
 };
-/// Asks for the settings of a declared queue. From kFilterLevel on.
+/// Asks for the settings of a declared queue.
 struct Describe {};
 /// Turns a declared queue into an ordinary shared group, which ends once it has no members.
 struct Undeclare {};
@@ -306,7 +287,7 @@ struct Undeclare {};
 struct Purge {};
 /// Returns the dead letters that wait in this queue to the queues that they came from.
 struct MoveBack {};
-/// Takes one message out of the queue, even from its consumer. From kRetryLevel on.
+/// Takes one message out of the queue, even from its consumer.
 struct Remove {
   enum class To : std::uint8_t { nowhere, dead_letters, origin };
   friend constexpr To highest(To) { return To::origin; }
@@ -317,7 +298,7 @@ struct Remove {
   void fields(auto& f) { f(offset, to); }
 };
 
-/// Sets Membership::is_barred. The range's leader proposes it, from kOutcomeLevel on.
+/// Sets Membership::is_barred. The range's leader proposes it.
 struct Bar {
   Member member;
   bool is_barred = true;
@@ -325,7 +306,7 @@ struct Bar {
   void fields(auto& f) { f(member, is_barred); }
 };
 
-// The following operations come from a sink, from kSinkStateLevel on (sink_state.h).
+// The following operations come from a sink (sink_state.h).
 
 /// Sets one entry of the sink's state. An empty value erases it.
 struct PutState {
@@ -352,15 +333,15 @@ struct Route {
   /// Increases with each change, even when an ended queue is recreated under the same name.
   std::uint64_t incarnation = 0;
   bool declared = false;
-  std::string dead_letters{};  ///< as in Settings, from kRetryLevel on; see dist::QueueReceiver
+  std::string dead_letters{};  ///< as in Settings; see dist::QueueReceiver
   /// A queue's id keeps its first filter. Once that was changed, this is the present one.
   std::string filter{};
   std::string previous{};  ///< the filter whose route this incarnation removes; mostly empty
 
   void fields(auto& f) {
     f(incarnation, declared);
-    if (f.since(kRetryLevel)) f(dead_letters);
-    if (f.since(kFilterLevel)) f(filter, previous);
+    if (f.since(2)) f(dead_letters);
+    if (f.since(3)) f(filter, previous);
   }
 };
 
@@ -399,15 +380,15 @@ struct Answer {
   std::vector<std::uint32_t> left_out{};
   /// True: publishers of `left_out` get an error; false: those messages are dropped silently.
   bool refuses = false;
-  std::optional<Fill> fill{};          ///< for Append, from kShareLevel on
+  std::optional<Fill> fill{};          ///< for Append
   std::optional<Settings> settings{};  ///< for Describe
   std::vector<PutState> state{};       ///< for ReadState; empty: there are no more
 
   void fields(auto& f) {
     f(result, route, amount, left_out, refuses);
-    if (f.since(kShareLevel)) f(fill);
-    if (f.since(kFilterLevel)) f(settings);
-    if (f.since(kSinkStateLevel)) f(state);
+    if (f.since(2)) f(fill);
+    if (f.since(3)) f(settings);
+    if (f.since(3)) f(state);
   }
 };
 
@@ -453,8 +434,8 @@ struct Reroute {
   }
   void fields(auto& f) {
     f(change);
-    if (f.since(kRetryLevel)) f(dead_letters);
-    if (f.since(kFilterLevel)) f(filter, previous);
+    if (f.since(2)) f(dead_letters);
+    if (f.since(3)) f(filter, previous);
   }
 };
 
@@ -496,8 +477,8 @@ struct Claims {
 
   void fields(auto& f) {
     f(consumer, from, to, lowest, last, ordered, numbers, messages);
-    if (f.since(kRetryLevel)) f(repeats, alone, revoked, ack_timeout_s, prefetch, delays_retries);
-    if (f.since(kOutcomeLevel)) f(topics);
+    if (f.since(2)) f(repeats, alone, revoked, ack_timeout_s, prefetch, delays_retries);
+    if (f.since(3)) f(topics);
   }
 };
 
@@ -535,7 +516,7 @@ struct Counters {
     f(appended, repeated, refused, dropped_full, returned, settled, dead_letters, dropped_oldest,
       dropped_expired, dropped_passed, dropped_in_doubt, dropped_deliveries, dropped_purged,
       dropped_with_end);
-    if (f.since(kRetryLevel)) f(dropped_rejected);
+    if (f.since(2)) f(dropped_rejected);
   }
 };
 using Counter = std::uint64_t Counters::*;

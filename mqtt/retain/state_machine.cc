@@ -82,7 +82,7 @@ StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& conte
   for (const mqtt::PublicationRef& publication : command.publications) {
     ++number_;
     keys.push_back(record_key(publication->tenant(), publication->topic()));
-    applied.reply.results.push_back(store(publication, keys.back(), command, context.level));
+    applied.reply.results.push_back(store(publication, keys.back(), command));
     if (applied.reply.results.back() == StoreResult::done) leave_tombstones(*publication);
   }
   // Write only the final state of each topic.
@@ -134,7 +134,7 @@ StateMachine::Applied StateMachine::apply_clear(const Clear& command) {
 }
 
 StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::string_view key,
-                                const Store& command, std::uint32_t level) {
+                                const Store& command) {
   const std::string_view tenant = publication->tenant();
   const std::string_view topic = publication->topic();
   if (topic::check_name(topic) != topic::Refusal::none) return StoreResult::invalid;
@@ -154,7 +154,7 @@ StoreResult StateMachine::store(const mqtt::PublicationRef& publication, std::st
     if (place && is_later(*place, *publication) && SKALD_GUARD(mqtt::Guard::kStoredOnce)) {
       return;
     }
-    if (!has_room(place, *publication, command, level)) {
+    if (!has_room(place, *publication, command)) {
       result = StoreResult::quota;
       if (!place) tries.erase(tenant, topic);
       return;
@@ -191,10 +191,10 @@ void StateMachine::leave_tombstones(const mqtt::Publication& publication) {
 
 /// True if the limits allow `publication` to replace `old`, which is null for a new topic.
 bool StateMachine::has_room(const Entry& old, const mqtt::Publication& publication,
-                            const Store& command, std::uint32_t level) const {
+                            const Store& command) const {
   Usage before = usage(publication.tenant());
   // Presence states are as many as sessions, and those have their own limits.
-  if (level >= queue::kShareLevel && SKALD_GUARD(budget::Guard::kPresenceApart)) {
+  if (SKALD_GUARD(budget::Guard::kPresenceApart)) {
     if (mqtt::is_presence(publication.info().publisher)) return true;
     if (const auto states = presence_.find(publication.tenant()); states != presence_.end())
       before = {before.messages - states->second.messages, before.bytes - states->second.bytes};

@@ -80,11 +80,10 @@ class StateMachine {
 
   /// `key`: the key of the publication's record.
   StoreResult store(const mqtt::PublicationRef& publication, std::string_view key,
-                    const Store& command, std::uint32_t level);
+                    const Store& command);
   bool is_outdated(const mqtt::Publication& publication) const;
   void leave_tombstones(const mqtt::Publication& publication);
-  bool has_room(const Entry& old, const mqtt::Publication& publication, const Store& command,
-                std::uint32_t level) const;
+  bool has_room(const Entry& old, const mqtt::Publication& publication, const Store& command) const;
   void count(const Entry& entry);
   void uncount(const Entry& entry);
   bool remove(std::string_view tenant, std::string_view topic);

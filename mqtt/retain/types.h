@@ -60,7 +60,7 @@ struct Expire {
 inline constexpr std::size_t kMaxCleared = 1000;
 
 /// Removes these messages of a tenant, except those that have been replaced. The reply has one
-/// result for each that it has removed. Needs level 2.
+/// result for each that it has removed.
 struct Clear {
   struct Message {
     std::string topic;

@@ -1,6 +1,7 @@
 #include "mqtt/sink/births.h"
 
 #include "config/base/fields.h"
+#include "config/base/release.h"
 #include "mqtt/sink/metric_reader.h"
 
 namespace skald::sink {
@@ -87,7 +88,7 @@ void Births::replace(const std::string& key, Birth birth, Changes& changes) {
       birth.first = old->second.first;
     forget(old);
   }
-  changes.push_back({key, kBirthFormat.encode(queue::kSinkStateLevel, birth)});
+  changes.push_back({key, kBirthFormat.encode(kOldestLevel, birth)});
   insert(key, std::move(birth));
   while (bytes_ > max_bytes_ && births_.size() > 1) {
     changes.push_back({*by_use_.front()});

@@ -52,7 +52,7 @@ wire::Request cleanup_request(const range::Descriptor& range, std::string comman
   return {range.id, range::DataRequest{.boundary_ver = range.epoch.boundary_ver,
                                        .channel = {},
                                        .bytes = std::move(command),
-                                       .level = inbox::kCleanupLevel}};
+                                       .level = range.level}};
 }
 
 bool take_cleaned(Cleanup& cleanup, const range::Boundary& boundary, std::string_view bytes) {
@@ -85,9 +85,8 @@ void clean_inboxes(Service& service, const CleanupRef& cleanup, const range::Des
   const auto take = [cleanup, boundary = range.boundary](std::string_view bytes) {
     return take_cleaned(*cleanup, boundary, bytes);
   };
-  service.store().request(
-      cleanup_request(range, inbox::encode_command(command, inbox::kCleanupLevel)),
-      ending_with(service, cleanup, take));
+  service.store().request(cleanup_request(range, inbox::encode_command(command, range.level)),
+                          ending_with(service, cleanup, take));
 }
 
 constexpr std::size_t kUnsearchedMax = 100;
@@ -206,14 +205,13 @@ void clear_retained(Service& service, const CleanupRef& cleanup, const range::De
     return true;
   };
   const retain::Clear clear{cleanup->order.selection.tenant, retained->batch};
-  service.store().request(
-      cleanup_request(range, retain::encode_command(clear, inbox::kCleanupLevel)),
-      ending_with(service, cleanup, take));
+  service.store().request(cleanup_request(range, retain::encode_command(clear, range.level)),
+                          ending_with(service, cleanup, take));
 }
 
 }  // namespace
 
-std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level) {
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order) {
   using Stage = Cleanup::Stage;
   const auto& erasure = order.erasure;
   const bool is_deleted = order.selection.cause == inbox::Selection::Cause::tenant_deleted;
@@ -221,7 +219,7 @@ std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t le
   const bool has_retained = erasure || is_purged || !order.filter.empty();
   const std::pair<Stage, bool> all[] = {
       {Stage::queues, is_purged},
-      {Stage::messages, erasure || (is_deleted && level >= queue::kErasureLevel)},
+      {Stage::messages, erasure || is_deleted},
       {Stage::sessions, !erasure && order.filter.empty()},
       {Stage::list_retained, has_retained},
       {Stage::clear_retained, has_retained},

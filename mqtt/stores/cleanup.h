@@ -82,7 +82,7 @@ struct Cleanup {
 using CleanupRef = std::shared_ptr<Cleanup>;
 
 /// The stages of one round.
-std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level);
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order);
 
 /// Takes one step. Requires: `service` is the store of the first of the stages.
 void step_cleanup(Service& service, const CleanupRef& cleanup);

@@ -26,13 +26,6 @@ Cleanups::Job& Cleanups::add(const CleanupOrder& order) {
 }
 
 void Cleanups::run(const CleanupOrder& order, Told told) {
-  if (order.erasure && dist_.node().level() < queue::kErasureLevel)
-    return told(
-        Error{"erasing needs level 3; when all nodes are upgraded, run `skald ctl level 3`"});
-  if (dist_.node().level() < inbox::kCleanupLevel) {
-    return told(Error{
-        "deleting in bulk needs level 2; when all nodes are upgraded, run `skald ctl level 2`"});
-  }
   dist_.store().wake();
   const std::uint64_t now_us = dist_.node().now_us();
   const auto found = std::ranges::find_if(
@@ -49,7 +42,7 @@ void Cleanups::run(const CleanupOrder& order, Told told) {
     return told(Error{"too many deletions are under way; try again"});
   Job& job = is_new ? add(order) : *found;
   if (is_new) {
-    job.cleanup->stages = stages_of(order, dist_.node().level());
+    job.cleanup->stages = stages_of(order);
     if (!order.dry_run) job.cleanup->born_before[""] = UINT64_MAX;
     job.stepped_us = now_us;
   }
@@ -91,7 +84,7 @@ void Cleanups::end_round_of_erasure(Job& job) {
   if (job.order.dry_run || job.rounds == kRoundsMax) return;
   if (++job.rounds == 1 || (cleanup.counts.hits > 0 && job.rounds < kRoundsMax)) {
     cleanup.counts.hits = 0;
-    cleanup.stages = stages_of(job.order, dist_.node().level());
+    cleanup.stages = stages_of(job.order);
   } else {
     job.rounds = kRoundsMax;
     cleanup.stages = {Stage::files};
@@ -193,9 +186,7 @@ bool Cleanups::is_marked(const Job& job) {
 
 void Cleanups::find_deleted_tenants() {
   const records::Table* table = led_records();
-  if (table == nullptr || dist_.node().level() < inbox::kCleanupLevel ||
-      !SKALD_GUARD(cleanup::Guard::kDeletedPurged))
-    return;
+  if (table == nullptr || !SKALD_GUARD(cleanup::Guard::kDeletedPurged)) return;
   const std::uint64_t revision = records::revision_of(*table);
   if (std::exchange(searched_, revision) == revision) return;
   std::size_t purges =
@@ -226,7 +217,7 @@ void Cleanups::begin_round(Job& job) {
     next.counts = {};
     next.is_unsettled = false;
     // A round clears the retained messages that the round before has listed.
-    next.stages = stages_of(job.order, dist_.node().level());
+    next.stages = stages_of(job.order);
     std::rotate(next.stages.begin(), std::ranges::find(next.stages, Stage::clear_retained),
                 next.stages.end());
     go_on(job);
@@ -252,8 +243,7 @@ void Cleanups::finish_purge(Job& job) {
       dist_.store().notice(Notice::Level::info,
                            "the deleted tenant " + job.order.selection.tenant + " is purged");
   };
-  is_last&& dist_.node().level() >= records::kNoteLevel ? order_rewrite(std::move(changes), done)
-                                                        : writer_.write(std::move(changes), done);
+  is_last ? order_rewrite(std::move(changes), done) : writer_.write(std::move(changes), done);
 }
 
 }  // namespace skald::stores

@@ -16,7 +16,7 @@ liveness::EndEpochDriver::Tables table_of(StoreKind kind, const route::RouteTabl
 
 /// The command that ends a liveness epoch in the state machines of this kind of store.
 std::string EpochEnds::command(LivenessEpoch epoch, const range::Descriptor* range) const {
-  const std::uint32_t level = range == nullptr ? 1 : range->level;
+  const std::uint32_t level = range == nullptr ? kOldestLevel : range->level;
   if (kind_ == StoreKind::dist) return dist::encode_command(dist::EndEpoch{epoch, sweep_}, level);
   if (kind_ != StoreKind::inbox) return {};
   inbox::Command command;

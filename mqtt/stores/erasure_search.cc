@@ -340,7 +340,7 @@ class ErasureSearch {
 void search_here(Service& service, const inbox::SearchQuestion& question, Searched done) {
   host::Store& store = service.store();
   range::Range* const range = store.placement().led_here(question.from);
-  if (range == nullptr || range->descriptor().level < queue::kErasureLevel) return done({});
+  if (range == nullptr) return done({});
   auto records = store.data().iterate(range->applier().record().extents);
   if (!records) return done({});
   ErasureSearch search(store, *range, std::move(*records), question);
@@ -358,11 +358,11 @@ void search_here(Service& service, const inbox::SearchQuestion& question, Search
   // Without a command, a read at the end of the range shows that this node still leads it.
   wire::Request request{range->descriptor().id, range::ReadRequest{}};
   if (erases) {
-    request.body =
-        range::DataRequest{.boundary_ver = range->epoch().boundary_ver,
-                           .channel = {},
-                           .bytes = inbox::encode_command(search.command, queue::kErasureLevel),
-                           .level = queue::kErasureLevel};
+    request.body = range::DataRequest{
+        .boundary_ver = range->epoch().boundary_ver,
+        .channel = {},
+        .bytes = inbox::encode_command(search.command, range->descriptor().level),
+        .level = range->descriptor().level};
   }
   store.request_here(std::move(request), [answer, done](const range::Reply& reply) {
     done(reply.outcome == range::Outcome::kDone ? answer : inbox::SearchAnswer{});

@@ -13,16 +13,15 @@ namespace skald::stores {
 
 /// Returns `range` if the session is connected at `node`, and otherwise null. So a replaced
 /// connection reads nothing, even before the order to close it has arrived.
-/// A leader of release 1.0.0 does not check this, so Broker::on_fetched() checks the epoch, too.
 static range::Range* if_owned_at(NodeId node, const inbox::Name& name, range::Range* range) {
   if (!SKALD_GUARD(broker::Guard::kEndedReadsNothing)) return range;
   const auto owner = range == nullptr ? std::nullopt : inbox_of(*range).owner(name);
   return owner && owner->epoch.node == node ? range : nullptr;
 }
 
-void InboxPeers::send(NodeId to, const inbox::PeerMessage& message, std::uint32_t least_level) {
+void InboxPeers::send(NodeId to, const inbox::PeerMessage& message) {
   store_.tell(to, host::Frame::Channel::bulk,
-              inbox::encode_peer_message(message, std::max(least_level, service_.node().level())));
+              inbox::encode_peer_message(message, service_.node().level()));
 }
 
 // -- questions of this node's loops
@@ -191,10 +190,7 @@ void InboxPeers::hear_one(NodeId from, const inbox::StateQuestion& question) {
   broker::SessionStateFound found =
       find_state({question.name, 0, question.incarnation},
                  placement_.led_here(inbox::inbox_prefix(question.name)));
-  // The node learns the level of its ranges a little later than they have it.
-  const bool reads_streams = found.state && !found.state->positions.empty();
-  send(from, inbox::StateAnswer{question.id, std::move(found.state)},
-       reads_streams ? stream::kStreamLevel : 1);
+  send(from, inbox::StateAnswer{question.id, std::move(found.state)});
 }
 
 void InboxPeers::hear_one(NodeId from, inbox::StateAnswer& answer) {

@@ -78,7 +78,7 @@ class InboxPeers {
 
   void put(const Question& question, const inbox::PeerMessage& message);
   std::optional<Question> take(std::uint64_t id, NodeId from);
-  void send(NodeId to, const inbox::PeerMessage& message, std::uint32_t least_level = 1);
+  void send(NodeId to, const inbox::PeerMessage& message);
   bool is_far_behind(NodeId node) const;
   void count_shed(const mqtt::Publication& publication);
   void done_here(RangeId range, const std::vector<std::uint64_t>& intents);

@@ -85,7 +85,7 @@ std::optional<std::uint64_t> InboxReplica::next_due_ms() {
 
 /// Returns UINT64_MAX if no sweep is planned.
 std::uint64_t InboxReplica::next_sweep_us() {
-  return inbox_of(range()).next_sweep_us(range().descriptor().level).value_or(UINT64_MAX);
+  return inbox_of(range()).next_sweep_us().value_or(UINT64_MAX);
 }
 
 /// Only the leader can find the cuts, because a state machine cannot read its store.
@@ -129,7 +129,6 @@ void InboxReplica::tick() {
 
 bool InboxReplica::must_limit_expiries() {
   return range().leads_up_to_date() && service_.epoch().number &&
-         range().descriptor().level >= inbox::kCleanupLevel &&
          expiry_search_.is_due(service_.node().expiry_limits(), service_.node().now_us()) &&
          SKALD_GUARD(cleanup::Guard::kExpiryLimited);
 }

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string_view>
 
+#include "config/base/release.h"
 #include "config/tenant_settings.h"
 #include "kv/host/environment.h"
 #include "mqtt/dispatch/receivers.h"
@@ -31,7 +32,7 @@ class Node : public host::Environment {
   /// Reports the data format level of one range. Returns the cluster's level, which is the highest
   /// level reported on this node so far.
   virtual std::uint32_t merge_level(std::uint32_t level) = 0;
-  std::uint32_t level() { return merge_level(1); }
+  std::uint32_t level() { return merge_level(kOldestLevel); }
   /// Reports the result of this store's host::Store::rewrite(), and returns the least of all
   /// stores.
   virtual std::uint64_t merge_rewritten(std::uint64_t number) = 0;

@@ -27,7 +27,7 @@ void RangeLevels::raise(std::uint32_t level, std::function<void(const Status&)> 
 }
 
 void RangeLevels::tick() {
-  std::uint32_t level = 1;
+  std::uint32_t level = kOldestLevel;
   for (const auto& [id, range] : store_.placement().known().ranges()) {
     level = std::max(level, range.level);
   }

@@ -11,7 +11,6 @@
 
 namespace skald::stream {
 
-inline constexpr std::uint32_t kJournalLevel = 3;
 inline constexpr std::string_view kJournalTenant = "$journal";
 /// Partition 1 has the events of tenants, so that those never displace the others.
 inline constexpr std::string_view kJournalEvents = "events";

@@ -24,8 +24,7 @@ const Partition* Machine::find(std::string_view prefix) const {
 queue::Answer Machine::append(Step& step, const Address& address, const queue::Append& append) {
   Entry* const entry = entry_of(address);
   if (entry == nullptr) return {.result = queue::Answer::Result::invalid};
-  if (entry->is_journal && step.level >= kJournalLevel &&
-      !entry->partition.declaration().is_alive())
+  if (entry->is_journal && !entry->partition.declaration().is_alive())
     entry->partition.follow(step, journal_declaration(entry->partition.stream()));
   const Offset end = entry->partition.log().end();
   queue::Answer answer = entry->partition.append(step, append, recent_);

@@ -61,8 +61,7 @@ Answer Partition::apply(Step& step, const Operation& operation) {
     return {};
   }
   const auto* told = std::get_if<Follow>(&operation);
-  if (step.level < kStreamLevel || (told == nullptr) != (index_ == 0))
-    return {Answer::Result::invalid};
+  if ((told == nullptr) != (index_ == 0)) return {Answer::Result::invalid};
   if (told != nullptr && told->declaration.version > declaration().version)
     follow(step, told->declaration);
   return {told != nullptr ? Answer::Result::done : decide(step, operation), declaration()};
@@ -110,8 +109,7 @@ void Partition::blank(Step& step, const queue::Blank& blank) {
 }
 
 void Partition::follow(Step& step, const Declaration& next) {
-  if (step.level >= kTrimLevel && next.settings.limits != declaration().settings.limits)
-    header_.resized_at = log_.end();
+  if (next.settings.limits != declaration().settings.limits) header_.resized_at = log_.end();
   header_.follow(next, log_.end(), step.now_ms);
   write_header(step);
 }

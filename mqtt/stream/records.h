@@ -111,7 +111,7 @@ struct Header {
   }
   void fields(auto& f) {
     f(declaration, kept_from, changed_ms, refused, dropped);
-    if (f.since(kTrimLevel)) f(resized_at, cut, gap_from, gap_to, blanks);
+    if (f.since(3)) f(resized_at, cut, gap_from, gap_to, blanks);
   }
 };
 

@@ -22,11 +22,6 @@ namespace skald::stream {
 using queue::kNoOffset;
 using queue::Offset;
 
-/// The level that streams need. No format of this folder exists below it.
-inline constexpr std::uint32_t kStreamLevel = 2;
-/// From this level on, lowered limits cut a chunk, and a restore leaves a gap in the offsets.
-inline constexpr std::uint32_t kTrimLevel = 3;
-
 /// The settings that an operator can change.
 struct Limits {
   std::uint64_t max_bytes = 0;    ///< of all partitions together
@@ -74,7 +69,7 @@ struct Declaration {
   }
   void fields(auto& f) {
     f(birth, version, purges, is_deleted, settings);
-    if (f.since(queue::kFilterLevel)) f(first_filter, previous_filter);
+    if (f.since(3)) f(first_filter, previous_filter);
   }
 };
 
@@ -96,7 +91,7 @@ struct Change {
 
   void fields(auto& f) {
     f(max_bytes, max_age_s, replay_rate);
-    if (f.since(queue::kFilterLevel)) f(filter, expected);
+    if (f.since(3)) f(filter, expected);
   }
 };
 /// Drops all messages.

@@ -139,7 +139,7 @@ class Member {
         {.kind = dist::RouteChange::Kind::add,
          .route = {.tenant = "t", .filter = filter, .receiver = dist::NodeReceiver{state_.epoch}}});
     router_->submit(1, dist::route_key(change.changes.front().route),
-                    dist::encode_command(change, 1));
+                    dist::encode_command(change, kLevelNow));
     bool done = false;
     until([&] {
       router_->tick(Clock::monotonic_us());
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
   batch.evictions.emplace_back().owner.epoch = epoch;
   members[0]->network().send(
       epoch.node, Channel::bulk, Port::inbox_store,
-      wire::encode(wire::Other{inbox::encode_peer_message(std::move(batch), 1)}));
+      wire::encode(wire::Other{inbox::encode_peer_message(std::move(batch), kLevelNow)}));
   bool is_evicted = false;
   for (bool late = false; !is_evicted && !late;) {
     loop->receive([&](const InboxBatch& got) { is_evicted = !got.evictions.empty(); },

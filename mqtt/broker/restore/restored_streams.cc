@@ -56,7 +56,7 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint64_t clock_us, std::
     if (const auto table = tables_.find(name); table != tables_.end()) {
       const config::StreamOptions& wanted = table->second;
       newest.settings.limits = {wanted.max_bytes, wanted.max_age_s, wanted.replay_rate};
-      if (level >= queue::kFilterLevel) newest.set_filter(wanted.filter);
+      newest.set_filter(wanted.filter);
       if (newest.settings != found.newest.settings)
         out.replaced.push_back("stream " + tenant + "/" + stream);
     }

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "config/base/coding.h"
+#include "config/base/release.h"
 
 namespace skald::range::testing {
 
@@ -16,7 +17,7 @@ namespace skald::range::testing {
 template <class Reply, class Decode>
 void check_round_trip(const Reply& reply, Decode decode) {
   using Result = typename decltype(reply.results)::value_type;
-  const std::string bytes = encode_reply(reply, 1);
+  const std::string bytes = encode_reply(reply, kLevelNow);
   const auto read = decode(bytes);
   BOOST_REQUIRE(read.ok());
   BOOST_CHECK(*read == reply);

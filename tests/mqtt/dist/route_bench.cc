@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/release.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/dist/state_machine.h"
 
@@ -42,7 +43,7 @@ void measure(const char* name, int kind) {
   std::vector<std::pair<std::string, std::string>> stored;
   for (std::size_t i = 0; i < kRoutes; ++i) {
     const Route route = route_of(kind, i);
-    stored.emplace_back(route_key(route), route_value(route, 1));
+    stored.emplace_back(route_key(route), route_value(route, kLevelNow));
   }
   std::vector<range::Record> records;
   for (const auto& [key, value] : stored) records.push_back({key, value});

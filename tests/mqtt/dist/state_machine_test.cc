@@ -276,7 +276,7 @@ BOOST_AUTO_TEST_CASE(versions_go_on_after_a_rebuild) {
   BOOST_CHECK_GT(version, 100U);
   machine.rebuild_start();
   const std::string key = route_key(inbox(2));
-  const std::string value = route_value(inbox(2), 1);
+  const std::string value = route_value(inbox(2), kLevelNow);
   const std::vector<range::Record> records{{key, value}};
   BOOST_REQUIRE(machine.rebuild_chunk(records).ok());
   machine.rebuild_finish();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/state_machine.h"
 
@@ -90,7 +91,7 @@ void insert_all(const char* what, std::size_t batch, std::size_t targets, bool o
   std::vector<std::string> commands;
   std::uint64_t made = 0;
   for (std::uint64_t n = 0; n < inserts_in_all; n += batch * targets) {
-    commands.push_back(encode_command(inserts(kInboxes, batch, targets, once, made), 1));
+    commands.push_back(encode_command(inserts(kInboxes, batch, targets, once, made), kLevelNow));
   }
   std::size_t effects = 0;
   const auto begun = std::clock();

@@ -53,7 +53,7 @@ struct World {
       auto command = decode_command(request.bytes);
       BOOST_REQUIRE(command.ok());
       commands.push_back(std::move(*command));
-      reply.bytes = encode_reply(machine, 1);
+      reply.bytes = encode_reply(machine, kLevelNow);
     }
     client.on_reply(request.id, reply);
     take();

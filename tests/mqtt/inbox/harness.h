@@ -86,13 +86,12 @@ struct Range {
   StateMachine machine;
   Records records;
   std::uint64_t stamp_us = kStart;
-  std::uint32_t level = 1;
   StateMachine::Applied last;
 
   const StateMachine::Applied& apply(const Command& command) {
-    const auto decoded = decode_command(encode_command(command, 1));
+    const auto decoded = decode_command(encode_command(command, kLevelNow));
     BOOST_REQUIRE(decoded.ok());
-    last = machine.apply({.stamp_us = ++stamp_us, .level = level, .channel = {}}, *decoded);
+    last = machine.apply({.stamp_us = ++stamp_us, .channel = {}}, *decoded);
     store(records, last.writes);
     return last;
   }

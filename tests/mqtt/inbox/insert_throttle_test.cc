@@ -25,7 +25,9 @@ struct World {
     --to_publish;
     if (throttle.enter(kInbox, {.messages = quota}, message->size_bytes())) return went(token);
     holds[i] = token;
-    BOOST_REQUIRE(throttle.keep(kInbox, {message, {}, token}));
+    Insert insert;
+    insert.targets.emplace_back();
+    BOOST_REQUIRE(throttle.keep(kInbox, {message, insert, token}));
   }
 
   void went(std::uint64_t token) {
@@ -35,16 +37,13 @@ struct World {
 
   void answer() {
     while (!under_way.empty() && under_way.front().first + answer_ms <= now_ms) {
+      const bool is_probe = under_way.front().second == 0;
       under_way.pop_front();
-      if (queued == quota) {
-        ++dropped;
-      } else {
-        ++queued;
-      }
+      if (!is_probe) ++(queued == quota ? dropped : queued);
       throttle.answered(kInbox,
                         online && queued > quota / 2 ? InsertThrottle::Answer::pressed
                                                      : InsertThrottle::Answer::room,
-                        message->size_bytes());
+                        is_probe ? 0 : message->size_bytes());
     }
   }
 
@@ -59,6 +58,7 @@ struct World {
     delivered += takes;
     if (now_ms % (InsertThrottle::kTickUs / kMs) == 0) throttle.tick(now_ms * kMs);
     for (const auto& [key, item] : throttle.take_ready()) went(item.token);
+    if (!throttle.take_probes().empty()) under_way.emplace_back(now_ms, 0);
     ++now_ms;
   }
 
@@ -75,7 +75,7 @@ struct World {
   const mqtt::PublicationRef message;
   tenant::Budget memory;
   InsertThrottle throttle{memory, {.loops = 2, .wait_us = kWaitMs * kMs}};
-  std::deque<std::pair<std::uint64_t, std::uint64_t>> under_way;
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> under_way;  // time and token; 0 for a probe
   std::uint64_t last_token = 0;
   std::uint64_t last_went = 0;
   std::uint64_t queued = 0;

@@ -169,9 +169,7 @@ void Model::run(const Attach& attach) {
   if (const auto at = sessions_.find(name); at != sessions_.end()) {
     One& one = at->second;
     const bool mine = one.user == attach.user;
-    const bool held =
-        level >= kOwnershipLevel || one.owner || (one.persistent && !attach.clean_start);
-    if (!mine && held && !attach.take_from_others) {
+    if (!mine && !attach.take_from_others) {
       list(Result::foreign);
       told_.results.back().incarnation = one.incarnation;
       told_.results.back().user = one.user;
@@ -208,7 +206,7 @@ void Model::run(const Attach& attach) {
     one.user = attach.user;
   }
   one.owner = attach.owner;
-  one.hidden_ms = level >= queue::kSweepLevel ? now_us_ / 1000 : 0;
+  one.hidden_ms = now_us_ / 1000;
   one.expiry_s = attach.expiry_s;
   one.will = attach.will;
   one.quota = attach.quota;
@@ -284,7 +282,7 @@ void Model::count_as_sent(One& one, Seq up_to) {
 std::optional<std::size_t> Model::first_expired(const One& one) const {
   std::optional<std::size_t> first;
   const mqtt::TimeMs until_ms = one.owner ? one.hidden_ms : now_us_ / 1000;
-  for (std::size_t i = 0; i < one.queue.size() && level >= queue::kSweepLevel; ++i) {
+  for (std::size_t i = 0; i < one.queue.size(); ++i) {
     const Entry& entry = one.queue[i];
     if (entry.seq <= one.sent_up_to || entry.expiry_ms == 0 || entry.expiry_ms > until_ms) continue;
     if (!first || entry.expiry_ms < one.queue[*first].expiry_ms) first = i;

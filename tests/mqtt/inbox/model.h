@@ -62,7 +62,6 @@ class Model {
 
   const std::map<Name, One>& sessions() const { return sessions_; }
   std::size_t outbox = 0;
-  std::uint32_t level = 1;
 
  private:
   void run(const Attach& attach);

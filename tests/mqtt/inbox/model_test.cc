@@ -272,10 +272,9 @@ void run_against_the_model(std::uint64_t seed, int steps) {
   for (int step = 0; step < steps; ++step) {
     BOOST_TEST_INFO("seed " << seed << ", step " << step);
     stamp_us = pass_time(source.random(), stamp_us);
-    const auto command = decode_command(encode_command(source.command(4, stamp_us), 1));
+    const auto command = decode_command(encode_command(source.command(4, stamp_us), kLevelNow));
     BOOST_REQUIRE(command.ok());
-    if (step == steps / 2) model.level = queue::kSweepLevel;
-    const range::ApplyContext context{.stamp_us = stamp_us, .level = model.level, .channel = {}};
+    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
     const auto applied = machine.apply(context, *command);
     store(records, applied.writes);
     for (const auto& [scope, effect] : applied.effects) {
@@ -298,7 +297,7 @@ void run_against_the_model(std::uint64_t seed, int steps) {
     BOOST_REQUIRE(same.reply == applied.reply);
     BOOST_REQUIRE(lines_of(same).hints == got.hints);
     BOOST_REQUIRE(other->next_due_us() == machine.next_due_us());
-    BOOST_REQUIRE(other->next_sweep_us(model.level) == machine.next_sweep_us(model.level));
+    BOOST_REQUIRE(other->next_sweep_us() == machine.next_sweep_us());
     compare_gauges(machine, *other);
     compare_touched(machine, told);
     if (source.random().one_in(20)) {
@@ -321,7 +320,6 @@ Records without_intents(const Records& records) {
 
 void run_in_halves(std::uint64_t seed, int steps) {
   Model model;
-  if (seed % 2 == 0) model.level = queue::kSweepLevel;
   Source source(seed, model);
   StateMachine whole;
   Records records;
@@ -344,8 +342,7 @@ void run_in_halves(std::uint64_t seed, int steps) {
     }
     stamp_us = pass_time(source.random(), stamp_us);
     const Command command = source.command(1, stamp_us);
-    if (step == steps / 2) model.level = queue::kSweepLevel;
-    const range::ApplyContext context{.stamp_us = stamp_us, .level = model.level, .channel = {}};
+    const range::ApplyContext context{.stamp_us = stamp_us, .channel = {}};
     const auto applied = whole.apply(context, command);
     store(records, applied.writes);
     model.apply(stamp_us, command, applied.reply);

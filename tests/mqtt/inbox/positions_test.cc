@@ -10,7 +10,6 @@ const std::string kFilter = "$replay/s/earliest/a/#";
 
 struct Subscribed {
   Subscribed() {
-    range.level = stream::kStreamLevel;
     me = range(attach(60)).incarnation;
     range(Subscribe{kName, me, kFilter, {}, 0});
   }

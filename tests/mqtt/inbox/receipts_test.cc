@@ -1,4 +1,4 @@
-// Tests the receipts of direct messages where connections cannot reach: old levels, forced
+// Tests the receipts of direct messages where connections cannot reach: old commands, forced
 // takeovers, splits, and the passing of a day.
 #include <boost/test/unit_test.hpp>
 
@@ -11,7 +11,6 @@ using Outcome = Receipt::Outcome;
 
 struct Sent {
   Sent() {
-    range.level = kReceiptLevel;
     me = range(attach(kNeverExpires)).incarnation;
     range(Subscribe{kName, me, "a/#", {.qos = codec::QoS::at_least_once}, 0});
     range(SendDirect{

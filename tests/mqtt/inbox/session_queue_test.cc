@@ -260,16 +260,13 @@ BOOST_AUTO_TEST_CASE(a_sweep_takes_bounded_steps_and_goes_on_after_an_attach) {
     range.insert(kName, publication("old", "t", expiring(kStart / 1000 + 1000)));
   range.insert(kName, "live");
   range.stamp_us += 2 * kSecond;
-  BOOST_TEST(!range.machine.next_sweep_us(1).has_value());
-  BOOST_TEST(range.apply(Tick{}).writes.empty());
-  range.level = queue::kSweepLevel;
   BOOST_TEST(range.apply(Tick{}).writes.size() == 250U);
   BOOST_TEST(range.apply(attach(3600, 2)).writes.size() == 1U);
   BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok());
   BOOST_TEST((range.machine.page(kName, 1, 10)->seqs == std::vector<Seq>{901}));
   BOOST_TEST(range.apply(Tick{kMaxTick}).writes.size() == 650U);
   BOOST_TEST(range.queue(kName) == "live");
-  BOOST_TEST(!range.machine.next_sweep_us(range.level).has_value());
+  BOOST_TEST(!range.machine.next_sweep_us().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(what_is_expired_is_not_queued) {
@@ -340,7 +337,7 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   std::uint64_t stamp_us = kStart;
   const auto apply = [&machine, &stamp_us](const Command& command) {
     auto applied =
-        machine.apply({.stamp_us = ++stamp_us, .channel = {}}, encode_command(command, 1));
+        machine.apply({.stamp_us = ++stamp_us, .channel = {}}, encode_command(command, kLevelNow));
     BOOST_REQUIRE(applied.ok());
     return std::move(applied->effects);
   };

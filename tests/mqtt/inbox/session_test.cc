@@ -204,12 +204,9 @@ BOOST_AUTO_TEST_CASE(what_only_persistent_sessions_may_ask) {
   BOOST_TEST(range.records.empty());
 }
 
-/// A device may switch to another account and connect with clean start. The old account's session
-/// must not lock it out. But that session is replaced only if it is offline.
 BOOST_AUTO_TEST_CASE(an_offline_session_and_a_pending_will_belong_to_their_user) {
   for (const std::uint32_t expiry_s : {0U, 60U}) {
     Range range;
-    range.level = kOwnershipLevel;
     Attach mine = with_will(attach(expiry_s), "w", 50);
     mine.user = "me";
     Detach drained = detach(range(mine).incarnation);
@@ -221,26 +218,6 @@ BOOST_AUTO_TEST_CASE(an_offline_session_and_a_pending_will_belong_to_their_user)
     BOOST_TEST(range.last.writes.empty());
     BOOST_TEST((range.result(mine) == Result::done));
     BOOST_TEST(range.machine.take_lost().empty());
-  }
-}
-
-BOOST_AUTO_TEST_CASE(at_level_1_a_clean_start_replaces_an_offline_session_of_another_user) {
-  for (const bool online : {true, false}) {
-    Range range;
-    Attach mine = attach(60);
-    mine.user = "me";
-    const Incarnation first = range(mine).incarnation;
-    range(Subscribe{kName, first, "a", {}, 0});
-    if (!online) range(detach(first));
-    Attach other = attach(60, 2);
-    other.user = "other";
-    other.clean_start = true;
-    const OperationResult result = range(other);
-    BOOST_TEST((result.result == (online ? Result::foreign : Result::done)));
-    if (online) continue;
-    BOOST_TEST(!result.session_present);
-    BOOST_TEST(range.machine.session_state(kName)->subscriptions.empty());
-    BOOST_TEST((range.result(mine) == Result::foreign));
   }
 }
 

@@ -10,7 +10,6 @@ namespace skald::inbox::unknown_tenant_test {
 namespace {
 
 struct Empty {
-  Empty() { range.level = stream::kStreamLevel; }
   void check_no_trace_of(const Operation& operation) {
     BOOST_CHECK(range.result(operation) == Result::done);
     BOOST_TEST(range.machine.usages().empty());

@@ -119,13 +119,6 @@ BOOST_AUTO_TEST_CASE(a_block_goes_with_its_last_message) {
   BOOST_TEST(usage_of(kId).bytes == bytes_of(1));
 }
 
-BOOST_AUTO_TEST_CASE(level_1_keeps_expired_messages) {
-  level = 1;
-  run(block({now_ms + 1000}));
-  wait(5000);
-  BOOST_TEST(waiting().size() == 1U);
-}
-
 BOOST_AUTO_TEST_CASE(one_command_sweeps_a_bounded_part) {
   const Append full = block(std::vector<std::uint64_t>(kMaxBlockMessages, now_ms + 1000));
   for (int i = 0; i < 300; ++i) run(full);

@@ -97,8 +97,7 @@ Model::Result Model::run(const Settle& settle, const Answer&) {
       if (outcome == Outcome::passed && is_dead) finish(offset, &Counters::dropped_deliveries);
       if (outcome == Outcome::expired) finish(offset, &Counters::dropped_expired);
       if (outcome == Outcome::in_doubt) finish(offset, &Counters::dropped_in_doubt);
-      if (outcome == Outcome::discarded)
-        parks() ? give_up(offset, Reason::rejected) : finish(offset, &Counters::settled);
+      if (outcome == Outcome::discarded) give_up(offset, Reason::rejected);
       if (outcome == Outcome::done)
         finish(offset, is_dead ? &Counters::dead_letters : &Counters::settled);
     }
@@ -144,7 +143,6 @@ Model::Result Model::run(const MoveBack&, const Answer&) {
 
 Model::Result Model::run(const Remove& remove, const Answer&) {
   const auto [offset, to] = remove;
-  if (!parks()) return Result::invalid;
   if (to == Remove::To::dead_letters && !has_dead_letters()) return Result::no_dead_letters;
   if (!messages_.contains(offset)) return Result::no_message;
   for (auto& [id, taker] : takers_) {
@@ -188,7 +186,6 @@ void Model::try_again(Offset offset, bool is_suspect) {
   message.is_suspect = is_suspect;
   waiting_.insert(offset);
   ++counters_.returned;
-  if (!parks()) return;
   message.ends = is_suspect ? message.ends + 1 : 0;
   if (declared_ && declared_->max_deliveries != 0 && message.tries >= declared_->max_deliveries)
     return give_up(offset, Reason::max_deliveries);
@@ -209,8 +206,7 @@ void Model::give_up(Offset offset, Reason reason) {
 }
 
 void Model::blame(const Taker& taker, std::uint64_t number, Offset offset, Leave::Blame blame) {
-  if (!parks() || (taker.is_alone && number == 1 && blame == Leave::Blame::first))
-    return try_again(offset, true);
+  if (taker.is_alone && number == 1 && blame == Leave::Blame::first) return try_again(offset, true);
   waiting_.insert(offset);
   ++counters_.returned;
   if (blame == Leave::Blame::none) return;
@@ -253,12 +249,6 @@ void Model::remember(const ConsumerId& id, const Taker& taker) {
   last_of_[{taker.member.client_id, taker.member.incarnation}] = id;
 }
 
-void Model::forget_passes() {
-  for (auto& [offset, message] : messages_)
-    std::erase_if(message.passed_by,
-                  [](const ConsumerId& id) { return id.epoch.node != NodeId{}; });
-}
-
 // -- checks of the choices that the state machine makes
 
 bool Model::is_used_up(const Message& message) const {
@@ -281,9 +271,7 @@ bool Model::is_held_back(const Message& message) const {
 }
 
 bool Model::goes_alone(const Message& message, bool is_first) const {
-  if (parks()) return message.is_suspect && (is_first || message.ends >= kAloneFromEnds);
-  const bool is_last_try = declared_ && message.tries + 1 == declared_->max_deliveries;
-  return message.is_suspect && (message.tries >= kAloneFrom || is_last_try);
+  return message.is_suspect && (is_first || message.ends >= kAloneFromEnds);
 }
 
 std::set<ConsumerId> Model::active() const {
@@ -307,7 +295,6 @@ std::set<ConsumerId> Model::holders_of(std::uint8_t hash) const {
 bool Model::all_have_passed(const Message& message) const {
   const std::set<ConsumerId> connected = active();
   if (!std::ranges::includes(message.passed_by, connected)) return false;
-  if (!parks()) return !connected.empty();
   return std::ranges::all_of(members_, [&](const auto& one) {
     const auto is_its = [&](const ConsumerId& id) {
       const Member& member = takers_.at(id).member;
@@ -322,7 +309,7 @@ bool Model::is_first_of_topic(Offset offset, const ConsumerId& id) const {
   return std::none_of(waiting_.begin(), waiting_.find(offset), [&](Offset earlier) {
     return messages_.at(earlier).head.hash == messages_.at(offset).head.hash &&
            messages_.at(earlier).given_up == Reason::none &&
-           !(parks() && messages_.at(earlier).passed_by.contains(id));
+           !messages_.at(earlier).passed_by.contains(id);
   });
 }
 
@@ -409,7 +396,7 @@ void Model::follow_claims(const ConsumerId& id, const Consumer& consumer) {
     waiting_.erase(claim.offset);
     Message& message = messages_.at(claim.offset);
     message.paused_until_ms = 0;
-    taker.is_alone = parks() && id.epoch.node && goes_alone(message, taker.last == 0);
+    taker.is_alone = id.epoch.node && goes_alone(message, taker.last == 0);
     taker.claims[++taker.last] = claim.offset;
     bytes += message.bytes;
   }

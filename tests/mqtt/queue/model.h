@@ -30,8 +30,6 @@ class Model {
   void apply(const Operation& operation, const Answer& answer);
   void end_epoch(LivenessEpoch epoch);
   void end_command(bool is_busy);
-  /// Call this at the raise to kParkingLevel, after which members are offered each message again.
-  void forget_passes();
 
   const std::string& id() const { return id_; }
   std::uint64_t birth() const { return birth_; }
@@ -81,7 +79,6 @@ class Model {
   std::set<ConsumerId> active() const;
   std::set<ConsumerId> holders_of(std::uint8_t hash) const;
   bool is_first_of_topic(Offset offset, const ConsumerId& id) const;
-  bool parks() const { return replica_.level >= kParkingLevel; }
   bool all_have_passed(const Message& message) const;
   void remember(const ConsumerId& id, const Taker& taker);
   void found(const Answer& answer);

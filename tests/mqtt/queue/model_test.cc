@@ -14,17 +14,8 @@ namespace {
 class Script {
  public:
   explicit Script(std::uint64_t seed) : random_(seed), passes_often_(seed % 3 == 0) {
-    leader_.level = follower_.level = 1;
     for (const char* id : {"$oshare/g/a", "$share/g/a", "$share/h/a"})
       models_.emplace_back(leader_, id);
-  }
-
-  void raise_level() {
-    leader_.level = follower_.level = kParkingLevel;
-    for (Model& model : models_) model.forget_passes();
-    command([this](Step& leader, Step& follower) {
-      for (Model& model : models_) apply(leader, follower, model, Settle{});
-    });
   }
 
   void step() {
@@ -88,8 +79,8 @@ class Script {
   }
   void apply(Step& leader, Step& follower, Model& model, const Operation& operation) {
     const Answer answer = leader_.apply(leader, model.id(), operation);
-    BOOST_REQUIRE(encoded(answer, 1) ==
-                  encoded(follower_.apply(follower, model.id(), operation), 1));
+    BOOST_REQUIRE(encoded(answer, kLevelNow) ==
+                  encoded(follower_.apply(follower, model.id(), operation), kLevelNow));
     model.apply(operation, answer);
   }
   void end_epoch(LivenessEpoch epoch) {
@@ -146,7 +137,6 @@ class Script {
   Settings some_settings() {
     Settings settings{random_.one_in(2),  some_limit(), 4 * below(2),
                       below<WhenFull>(3), below(4),     random_.one_in(2) ? "dead" : ""};
-    if (leader_.level < kRetryLevel) return settings;
     settings.retry_delay_s = below(3);
     settings.prefetch = below(2) * below(4);
     return settings;
@@ -178,10 +168,7 @@ BOOST_AUTO_TEST_CASE(random_scripts_against_the_model_and_a_rebuilt_replica,
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     BOOST_TEST_CONTEXT("seed " << seed) {
       Script script(seed);
-      for (int i = 0; i < 400; ++i) {
-        if (i == 50 && seed % 4 != 0) script.raise_level();
-        script.step();
-      }
+      for (int i = 0; i < 400; ++i) script.step();
       script.split();
       for (int i = 0; i < 100; ++i) script.step();
       script.end(sum);

@@ -53,21 +53,6 @@ BOOST_AUTO_TEST_CASE(an_ordered_queue_looks_a_bounded_way_past_a_topic_that_is_s
   BOOST_TEST(held(2) == std::to_string(1 + kLookAhead));
 }
 
-BOOST_AUTO_TEST_CASE(at_level_1_a_message_that_ends_its_consumers_is_claimed_alone) {
-  level = 1;
-  run(Declare{{.max_deliveries = 5}});
-  append(3);
-  for (std::uint64_t number = 1; number <= 5; ++number) {
-    join(number, 10);
-    append(0);
-    BOOST_TEST(held(number) == (number <= kAloneFrom ? "0 1 2" : "0"));
-    die(number);
-  }
-  join(6, 10);
-  for (int i = 0; i < 2; ++i) settle_all(consumer(6));
-  BOOST_TEST((counters().dropped_deliveries == 1U && counters().settled == 2U));
-}
-
 BOOST_AUTO_TEST_CASE(only_a_group_drops_what_all_have_passed) {
   for (const bool declared : {false, true}) {
     id += "/more";

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/machine.h"
@@ -93,7 +94,7 @@ struct Replica {
   }
 
   Machine machine;
-  std::uint32_t level = kParkingLevel;
+  static constexpr std::uint32_t level = kLevelNow;
   std::map<std::string, std::string> records;
   std::uint64_t now_ms = 1'000'000;
   std::uint64_t last_number = 0;

@@ -6,7 +6,6 @@ namespace skald::queue::sink_state_test {
 struct SinkQueue : OneQueue {
   SinkQueue() {
     id = "$share/sink:out/a";
-    level = kSinkStateLevel;
     run(Declare{{.ordered = true}});
   }
 };

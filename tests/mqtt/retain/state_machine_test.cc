@@ -106,7 +106,7 @@ class Model {
   Records records() const {
     Records all;
     for (const auto& [name, message] : messages) {
-      all[record_key(name.first, name.second)] = record_value(*message, 1);
+      all[record_key(name.first, name.second)] = record_value(*message, kLevelNow);
     }
     return all;
   }
@@ -400,7 +400,7 @@ BOOST_AUTO_TEST_CASE(the_last_one_of_a_batch_wins) {
   BOOST_REQUIRE_EQUAL(records.erase(number_key()), 1U);
   BOOST_REQUIRE_EQUAL(records.size(), 1U);
   BOOST_CHECK_EQUAL(records.begin()->second,
-                    record_value(*make({.payload = "3", .sequence = 4}), 1));
+                    record_value(*make({.payload = "3", .sequence = 4}), kLevelNow));
 }
 
 BOOST_AUTO_TEST_CASE(quota_leaves_what_was_there) {
@@ -449,7 +449,8 @@ BOOST_AUTO_TEST_CASE(limits_of_a_tenant) {
 BOOST_AUTO_TEST_CASE(lowered_limits) {
   Records records;
   for (const char* topic : {"a", "b", "c"}) {
-    records[record_key("t", topic)] = record_value(*make({.topic = topic, .payload = "12345"}), 1);
+    records[record_key("t", topic)] =
+        record_value(*make({.topic = topic, .payload = "12345"}), kLevelNow);
   }
   const std::uint64_t one = make({.payload = "12345"})->size_bytes();
   const Limits most{.max_messages = 2, .max_bytes = one};

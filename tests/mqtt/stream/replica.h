@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/stream/machine.h"
@@ -76,7 +77,7 @@ struct Replica {
   Machine machine;
   std::string inbox = queue::inbox_of(partition_id("s", 0));
   std::map<std::string, std::string> records;
-  std::uint32_t level = kStreamLevel;
+  static constexpr std::uint32_t level = kLevelNow;
   queue::Append::Room room = queue::Append::Room::any;
   std::uint64_t now_ms = 1'000'000;
   std::uint64_t last_number = 0;

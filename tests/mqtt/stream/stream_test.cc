@@ -63,7 +63,6 @@ BOOST_AUTO_TEST_CASE(the_key_reaches_to_the_last_plus_or_one_level_into_the_hash
 }
 
 BOOST_FIXTURE_TEST_CASE(a_second_erasure_does_not_bring_back_what_the_first_has_taken, OneStream) {
-  level = queue::kErasureLevel;
   declare();
   append({"s/a", "s/b", "s/c"});
   const auto without = [this](std::string_view name) {
@@ -119,10 +118,7 @@ BOOST_AUTO_TEST_CASE(starts_are_words_ages_or_times) {
 
 BOOST_FIXTURE_TEST_SUITE(one_stream, OneStream)
 
-BOOST_AUTO_TEST_CASE(it_needs_its_level_and_keeps_its_first_settings) {
-  level = 1;
-  BOOST_CHECK(declare() == Outcome::invalid && records.empty());
-  level = kStreamLevel;
+BOOST_AUTO_TEST_CASE(it_keeps_its_first_settings) {
   BOOST_CHECK(run(Purge{}).result == Outcome::no_stream);
   BOOST_CHECK(append({"s/a"}).result == queue::Answer::Result::no_queue);
   BOOST_CHECK(declare() == Outcome::changed);

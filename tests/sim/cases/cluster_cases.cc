@@ -359,23 +359,25 @@ Violation a_will_comes_once_though_the_next_leader_repeats_it() {
 Violation a_dropped_message_does_not_follow_a_later_one() {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
     for (const std::size_t dead : {1U, 2U, 3U}) {
-      // From level 2 on, a sweep would drop the message before the connection sees it.
-      MqttNodeOptions options = kThree;
-      options.config.node.founding_level = 1;
-      Cluster world(options);
+      Cluster world(kThree);
       const std::size_t other = dead % 3 + 1;
+      // The message expires behind a full window. If it expired while the client is away, a sweep
+      // would drop it before the connection sees it.
       MqttSession& session = world.stage.session("r", kHour);
-      MqttConnection& first = world.connect_to(other, session);
-      world.subscribe(first, "a", qos);
-      first.disconnect();
+      session.receive_maximum = 1;
+      MqttConnection& before = world.connect_to(dead, session);
+      world.subscribe(before, "a", qos);
+      before.set_hanging(true);
       MqttConnection& writer = world.connect_to(other, world.stage.session("w", 0));
+      writer.publish("a", qos);
       writer.publish("a", qos, false, false, 1);
       const std::uint64_t expired = world.stage.history.last_message();
       writer.publish("a", qos);
       world.pass(2 * kSecond);
-      const MqttConnection& before = world.begin_to_connect(dead, session);
-      for (int i = 0; i < 10'000 && world.delivered(before) == 0; ++i) world.pass(100);
-      if (world.messages(before) != std::vector{expired + 1}) return {"I1", "nothing came"};
+      before.set_hanging(false);
+      for (int i = 0; i < 10'000 && world.delivered(before) < 2; ++i) world.pass(100);
+      if (world.messages(before) != std::vector{expired - 1, expired + 1})
+        return {"I1", "nothing came"};
       world.pass(20 * kMillisecond);
       world.cluster.nodes[dead - 1]->crash();
       world.pass(5 * kSecond);
