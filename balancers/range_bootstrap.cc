@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "balancers/guards.h"
-#include "balancers/view.h"
 #include "kv/timing.h"
 
 namespace skald::balancers {
@@ -109,12 +108,12 @@ BootstrapPlan without_seeds(const BootstrapView& view) {
   return wait("waiting for contact with a node of the cluster; " + help);
 }
 
-/// Release 1.0.0 would give an edge node a vote.
-BootstrapPlan join_as_edge(const BootstrapView& view) {
-  const Introduction* there = cluster_to_join(view);
-  if (there == nullptr) return wait("this edge node waits for contact with a node of the cluster");
-  if (there->level >= kSpreadLevel) return {Action::kJoin, there->cluster, {}, {}};
-  return wait("an edge node needs level 2; when all nodes are upgraded, run `skald ctl level 2`");
+/// Waits for an old cluster, because a node of the previous release also tells a low level for a
+/// moment after its start.
+BootstrapPlan join(const Introduction& member) {
+  if (member.level >= kOldestLevel) return {Action::kJoin, member.cluster, {}, {}};
+  return wait("the cluster of " + member.name + " has level " + std::to_string(member.level) +
+              ", but " + kOldLevelAdvice);
 }
 
 BootstrapPlan stay(const BootstrapView& view) {
@@ -137,10 +136,8 @@ BootstrapPlan range_bootstrap(const BootstrapView& view) {
   const Introduction& self = view.self;
   if (settled(self) || (self.cluster && !view.clustered)) return stay(view);
   if (!view.clustered) return {Action::kFound, {}, {}, {}};
-  if (self.is_edge) return join_as_edge(view);
-  if (const Introduction* there = cluster_to_join(view)) {
-    return {Action::kJoin, there->cluster, {}, {}};
-  }
+  if (const Introduction* there = cluster_to_join(view)) return join(*there);
+  if (self.is_edge) return wait("this edge node waits for contact with a node of the cluster");
   for (const Peer& peer : view.peers) {
     if (!peer.says.bootstrap || !is_recent(view, peer)) continue;
     if (!self.bootstrap) return wait(peer.says.name + " is to found the cluster");

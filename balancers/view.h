@@ -22,10 +22,6 @@
 
 namespace skald::balancers {
 
-/// From this level on, replicas, sinks and bridges spread over all nodes, the counts of replicas
-/// are records of the cluster, and edge nodes may join.
-inline constexpr std::uint32_t kSpreadLevel = 2;
-
 struct StoreInfo {
   range::StoreId store;
   std::uint64_t silent_us = 0;  ///< how long a dead store has been silent; 0 if it is alive
@@ -89,7 +85,7 @@ struct View {
   config::StoreOptions settings = {};
   /// False if the cluster may have newer `settings` than this node has seen.
   bool are_settings_current = true;
-  /// True for the inbox store from kSpreadLevel on.
+  /// True for the inbox store .
   bool spreads = false;
 
   /// False if leaders should be in another zone than this store's.

@@ -110,7 +110,7 @@ constexpr Key kKeys[] = {
    "from nothing each time", {}},
   {"node", "founding_level", in<kNode, &N::founding_level>, 0, kLevelNow, "",
    "level of the data formats with which this node begins a new cluster, or new data of its own; "
-   "0 = the newest", {}},
+   "at least 3, or 0 = the newest", {}},
   {"node", "disk_reserve_bytes", in<kNode, &N::disk_reserve_bytes>, 0, 1024 * kGiB, "bytes",
    "free space on the disk of `data_dir` below which the node refuses to store more (0x97); a "
    "ballast file holds a part of it; keep it at 48 MiB or more",

@@ -8,6 +8,7 @@
 #include "config/api_token.h"
 #include "config/auth_check.h"
 #include "config/backup.h"
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/base/units.h"
 #include "config/base/utf8.h"
@@ -247,6 +248,7 @@ class Loader {
     fill_in_name();
     // Rules between keys are checked only when each key is valid by itself.
     if (errors_.empty()) check_public_address();
+    if (errors_.empty()) check_founding_level();
     if (errors_.empty()) check_listeners();
     if (errors_.empty()) check_bridges();
     if (errors_.empty()) check_queues();
@@ -327,6 +329,14 @@ class Loader {
         text->replace(at, kNameMark.size(), options.node.name);
       }
     }
+  }
+
+  void check_founding_level() {
+    const std::uint32_t level = loaded_.options.node.founding_level;
+    if (level == 0 || level >= kOldestLevel) return;
+    errors_.push_back(origin_of("node", "founding_level") +
+                      ": [node] founding_level = " + std::to_string(level) +
+                      ": must be 0, or at least " + std::to_string(kOldestLevel));
   }
 
   void check_public_address() {

@@ -18,10 +18,7 @@ namespace skald::gossip {
 /// The version of the messages between nodes. A release speaks its own version and that of the
 /// previous release.
 inline constexpr std::uint32_t kProtocol = 8;
-inline constexpr std::uint32_t kOldestProtocol = 7;  // Skald 1.0 and 1.1
-/// From this version on, a node answers pressing calls at once, and reads compressed messages and
-/// the interleaved pieces of different ports.
-inline constexpr std::uint32_t kThinLinkProtocol = 8;
+inline constexpr std::uint32_t kOldestProtocol = 8;
 
 struct Hello {
   std::uint64_t cluster = 0;  ///< the sender's cluster id; 0 if it may still join any cluster

@@ -19,14 +19,14 @@ void LinkFlow::confirmed(const Call& call, std::uint64_t now_us) {
   // The link has carried `call.under_way` bytes in that time. The window at most doubles.
   const std::uint64_t fits = call.under_way * wanted_us / std::max(took_us, wanted_us / 2);
   window_ =
-      std::clamp(took_us > wanted_us ? fits : std::max(fits, window_), least_window_, kMostWindow);
+      std::clamp(took_us > wanted_us ? fits : std::max(fits, window_), kLeastWindow, kMostWindow);
 }
 
 void LinkFlow::pinged(std::uint64_t round_trip_us) {
   if (pings_ == 0) pings_us_.fill(round_trip_us);
   pings_us_[pings_++ % pings_us_.size()] = round_trip_us;
   // If the way has become longer, the window shrinks to its least, and the next ping counts.
-  if (round_trip_us < unloaded_us_ || window_ == least_window_ || under_way_ <= least_window_)
+  if (round_trip_us < unloaded_us_ || window_ == kLeastWindow || under_way_ <= kLeastWindow)
     unloaded_us_ = this->round_trip_us();
 }
 

@@ -26,9 +26,6 @@ class LinkFlow {
     bool is_pressing = false;
   };
 
-  explicit LinkFlow(std::uint64_t least_window = kLeastWindow)
-      : least_window_(least_window), window_(least_window) {}
-
   /// The most bytes for the next call; 0 if the window is full.
   std::uint64_t room() const { return under_way_ < window_ ? window_ / 4 : 0; }
   Call sent(std::uint64_t bytes, std::uint64_t now_us);
@@ -41,8 +38,7 @@ class LinkFlow {
   std::uint64_t allowance_us() const;
 
  private:
-  std::uint64_t least_window_;
-  std::uint64_t window_;
+  std::uint64_t window_ = kLeastWindow;
   std::uint64_t under_way_ = 0;
   std::uint64_t unloaded_us_ = 0;  // the round trip without our own queue
   std::array<std::uint64_t, 3> pings_us_{};

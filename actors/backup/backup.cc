@@ -52,7 +52,7 @@ class Backup {
     if (Status s = write_records(); !s) return s;
     return write(writer_.end());
   }
-  BackupMade made() const { return {copies_.size(), bytes_, warning_}; }
+  BackupMade made() const { return {copies_.size(), bytes_}; }
 
  private:
   struct Copy {
@@ -186,18 +186,7 @@ class Backup {
     return {};
   }
 
-  Status write_clock() {
-    if (clock_.wall_ahead_ms == 0) return {};
-    const auto allows = [](const auto& one) {
-      return one.second.head.level >= range::BackupClock::kLevel;
-    };
-    if (std::ranges::any_of(copies_, allows)) return write(writer_.add(clock_));
-    warning_ =
-        "the clock has been set ahead by " + std::to_string(clock_.wall_ahead_ms / 1000) +
-        " s, which a backup of level 1 cannot record. After a restore, sessions, messages and "
-        "bans expire early by that much. To avoid it, run `skald ctl level 2` first";
-    return {};
-  }
+  Status write_clock() { return clock_.wall_ahead_ms == 0 ? Status() : write(writer_.add(clock_)); }
 
   /// Writes the records of all ranges to the backup. It reads one page from each range in turn,
   /// because a copy that is left unread times out.
@@ -248,7 +237,6 @@ class Backup {
   }
 
   const BackupTask& task_;
-  std::string warning_;
   std::uint64_t bytes_ = 0;
   std::uint64_t number_ = random_u64();
   std::optional<Marks> marks_;  // result of take_marks() before the first copy was opened

@@ -26,7 +26,6 @@ struct BackupTask {
 struct BackupMade {
   std::uint64_t ranges = 0;
   std::uint64_t bytes = 0;
-  std::string warning;  ///< for the operator; mostly empty
 };
 
 Result<BackupMade> make_backup(const BackupTask& task);

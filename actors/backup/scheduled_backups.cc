@@ -113,7 +113,6 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
   if (Status noted = note_origin(now_s); !noted) return noted;
   if (Status finished = file.finish(); !finished) return finished;
   spdlog::info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
-  if (!made->warning.empty()) spdlog::warn("backup: {}", made->warning);
   for (const std::uint64_t old_s : schedule_->succeeded(now_s, notes_)) {
     if (const Status gone = directory_->remove(old_s); !gone)
       spdlog::warn("backup: {}", config::escaped(gone.error().message));

@@ -17,6 +17,7 @@
 #include "actors/state/log_stats.h"
 #include "actors/state/peer_stats.h"
 #include "balancers/cluster/ready.h"
+#include "config/base/release.h"
 #include "mqtt/journal/buffer.h"
 #include "mqtt/node/expiry.h"
 #include "mqtt/problems/watch.h"
@@ -69,7 +70,7 @@ struct NodeFacts {
   std::uint64_t backlog_bytes = 0;
   bool reload_failed = false;
   std::uint64_t nodes_with_other_files = 0;
-  std::uint64_t level = 1;
+  std::uint64_t level = kOldestLevel;
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
   std::vector<std::pair<std::string, bool>> stores_failing;

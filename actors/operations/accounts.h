@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "actors/operations/users.h"
+#include "config/base/release.h"
 #include "config/base/wall_time.h"
 #include "config/options.h"
 #include "mqtt/auth/directory.h"
@@ -21,8 +22,8 @@ struct Accounts {
   const config::Options& files;
   std::uint64_t now_ms = 0;  ///< node time
   WallTime wall{};
-  std::uint32_t level = 1;  ///< the cluster's level
-  std::string tenant{};     ///< the only tenant that the requester may see and change; empty: all
+  std::uint32_t level = kOldestLevel;  ///< the cluster's level
+  std::string tenant{};  ///< the only tenant that the requester may see and change; empty: all
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().

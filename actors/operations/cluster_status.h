@@ -8,6 +8,7 @@
 
 #include "actors/operations/record.h"
 #include "config/base/cluster_id.h"
+#include "config/base/release.h"
 
 namespace skald::admin {
 
@@ -81,7 +82,7 @@ struct RangeInfo {
   std::uint64_t bytes = 0;  ///< approximate size on disk
   std::string halted;       ///< why this copy has halted; empty if it has not
   std::string start;        ///< prefix of the range's first key, in hexadecimal; empty: unbounded
-  std::uint64_t level = 1;
+  std::uint64_t level = kOldestLevel;
   /// Of an inbox range, rounded, as its leader tells them. The bytes are without garbage.
   std::uint64_t stored_bytes = 0;
   std::uint64_t operations_per_s = 0;
@@ -128,8 +129,9 @@ struct ClusterStatus {
   std::vector<std::string> bridge_troubles;
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
-  std::uint64_t level = 1;     ///< the cluster's data format version (docs/guides/upgrades.md)
-  std::uint64_t supported_level = 1;  ///< the highest level that this release supports
+  std::uint64_t level =
+      kOldestLevel;  ///< the cluster's data format version (docs/guides/upgrades.md)
+  std::uint64_t supported_level = kOldestLevel;  ///< the highest level that this release supports
   std::vector<SettingInfo> balancer_settings{};
   /// Denied on this node within kDenialsShownS.
   std::uint64_t denied_publishes = 0;

@@ -166,14 +166,13 @@ void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connec
   if (pair_ == nullptr) {
     pair_ = std::make_unique<Pair>();
     pair_->id = pair;
-    if (!knows_thin_links()) pair_->flow = gossip::LinkFlow(2 * kUnansweredBytes);
     pair_->since_us = loop().awake_us();
     pair_->tasks = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
   }
   ChannelLink& one = link_of(*pair_, channel);
   pair_->tasks->add(connection->ended().then([this, pair] { lose(pair, "the connection ended"); }));
   // The control channel carries the same few numbers again and again, and no data of clients.
-  if (channel == Channel::control && knows_thin_links()) connection->compress();
+  if (channel == Channel::control) connection->compress();
   one.connection = kj::mv(connection);
   one.link = kj::mv(link);
   one.answered_us = loop().awake_us();
@@ -311,7 +310,7 @@ void Peer::pump(Channel channel) {
     one.is_full = one.calls >= kCallsUnderWay || room == 0;
     if (one.is_full) return;
     const std::size_t bytes = std::min(room - room % sizeof(capnp::word), kCallBytes);
-    std::vector<SendQueue::Piece> pieces = send_queue_->take(channel, bytes, knows_thin_links());
+    std::vector<SendQueue::Piece> pieces = send_queue_->take(channel, bytes);
     if (pieces.empty()) return;
     push(channel, std::move(pieces));
   }

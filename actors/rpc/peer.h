@@ -145,7 +145,6 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   }
   void taskFailed(kj::Exception&& exception) override;
   void connected();
-  bool knows_thin_links() const { return hello_.protocol >= gossip::kThinLinkProtocol; }
   void measure();
   void pump(Channel channel);
   void push(Channel channel, std::vector<SendQueue::Piece> taken);

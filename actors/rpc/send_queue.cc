@@ -148,8 +148,7 @@ void SendQueue::noticed() {
 }
 
 /// A turn lasts until the port's queue is empty, or the call is full.
-std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes,
-                                              bool interleaves) {
+std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes) {
   std::vector<Piece> taken;
   const std::lock_guard lock(mutex_);
   Queue& from = queue(channel);
@@ -172,7 +171,7 @@ std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_b
       ++from.stats.frames_sent;
       port.frames.pop_front();
     }
-    has_had_turn = !port.frames.empty() && (size == left || interleaves);
+    has_had_turn = !port.frames.empty();
     if (port.frames.empty()) from.turns.pop_front();
   }
   if (has_had_turn) std::rotate(from.turns.begin(), from.turns.begin() + 1, from.turns.end());

@@ -84,8 +84,8 @@ class SendQueue {
   void noticed();
   /// Removes and returns the data for one RPC call, up to `max_bytes`. A larger frame is split over
   /// several calls, and its last piece may be followed by whole frames. Empty if nothing is queued.
-  /// Only with `interleaves` do other ports get their turns between those pieces.
-  std::vector<Piece> take(Channel channel, std::size_t max_bytes, bool interleaves);
+  /// Other ports get their turns between those pieces.
+  std::vector<Piece> take(Channel channel, std::size_t max_bytes);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);
   void received(Channel channel, std::uint64_t frames, std::uint64_t bytes);

@@ -7,11 +7,9 @@
 
 #include "actors/process/entropy.h"
 #include "config/keys.h"
-#include "mqtt/stores/format_check.h"
 
 namespace skald::actors {
 
-/// The file CHECKED spares later starts the search for old formats.
 Status NodeDirectory::inspect() {
   store::OverlayFileSystem overlay;
   const auto view = store::DataDirectory::open_damaged(overlay, path(), NodeId{1});
@@ -19,11 +17,6 @@ Status NodeDirectory::inspect() {
   Result<stores::Inspection> found = stores::inspect(**view);
   if (!found) return found.error();
   inspection_ = std::move(*found);
-  // An old format goes before damage, because a salvage could not read it either.
-  if ((*view)->in_use() && !files_.exists(path() + "/CHECKED")) {
-    spdlog::info("checking the formats in {}; later starts skip this", path());
-    if (Status s = stores::check_formats(**view, path()); !s && !s.error().is_damage) return s;
-  }
   return inspection_.lets_start(node_.options.cluster.port != 0) ? Status() : inspection_.soundness;
 }
 
@@ -43,9 +36,6 @@ Status NodeDirectory::open() {
   if (!opened) return opened.error();
   directory_ = std::move(*opened);
   node_.epoch.node = inspection_.lacks_log ? inspection_.node : directory_->node();
-  // Ignore a failure, as of a full disk: the next start only repeats the check.
-  if (const int file = inspection_.soundness ? files_.create(path() + "/CHECKED") : -1; file >= 0)
-    files_.close(file);
   return {};
 }
 

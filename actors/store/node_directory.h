@@ -20,8 +20,8 @@ class NodeDirectory {
   /// The arguments must outlive this object.
   NodeDirectory(NodeState& node, store::FileSystem& files) : node_(node), files_(files) {}
 
-  /// Opens and locks the directory, or creates it. If this fails for damage, or for formats from
-  /// before Skald 1.0.0, nothing has changed. Errors are worded for the operator.
+  /// Opens and locks the directory, or creates it. If this fails for damage, or for its level,
+  /// nothing has changed. Errors are worded for the operator.
   Status open();
   /// Null if the node keeps all data in memory. If inspection().lacks_log, changes stay in memory.
   store::DataDirectory* get() const { return directory_.get(); }

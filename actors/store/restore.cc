@@ -98,6 +98,12 @@ class Restoring {
       if (known == std::end(kStoreKinds) || range.level > kRelease.level) {
         return Error{"a later release of Skald has written it"};
       }
+      if (range.level < kOldestLevel) {
+        return Error{"it has data of level " + std::to_string(range.level) + ", but " +
+                     kOldLevelAdvice +
+                     ". For a backup: restore it with that release first, and make a new one after "
+                     "the raise"};
+      }
       const StoreKind kind = *known;
       if (kind == StoreKind::dist) dist_ = range.number;
       newest_us_ = std::max(newest_us_, range.stamp_us);
@@ -106,12 +112,8 @@ class Restoring {
       return add(range.number, kind, range.boundary, range.level);
     });
     if (!read) return read;
-    if (boundaries[StoreKind::dist].empty()) {
-      return Error{backup_.path() +
-                   ": a build from before Skald 1.0.0 has written it. Restore the backup with "
-                   "1.0.0, and make a new backup"};
-    }
-    if (!range::cover_all_keys(boundaries[StoreKind::inbox]) ||
+    if (boundaries[StoreKind::dist].empty() ||
+        !range::cover_all_keys(boundaries[StoreKind::inbox]) ||
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
@@ -208,7 +210,6 @@ class Restoring {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
     if (!records) return records.error();
-    stores_[range.kind]->note_level(range.descriptor.level);
     if (range.kind != StoreKind::inbox) {
       store::DataBatch batch;
       for (const range::Record& record : *records) {

@@ -66,7 +66,7 @@ void Cluster::tick() {
     for (const auto& [node, peer] : peers_.all()) ready_.bootstrap->peers.push_back(peer);
   }
   if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
-  if (!status_.cluster) return;
+  if (!status_.cluster || refuses_old_level()) return;
   // If this node was removed while offline, it finds out only when a peer refuses its connection.
   if (environment_.is_refused_as_removed() && SKALD_GUARD(Guard::kRefusalRemoves)) {
     learn_removals({{self_.node, self_.endpoint, self_.name}});
@@ -274,6 +274,22 @@ bool Cluster::fits_level(const Introduction& says) {
     note(Level::warning, gap(says, self_));
   }
   return false;
+}
+
+/// Ends this node if all ranges that it has heard of are below kOldestLevel. That can only happen to
+/// a member without replicas, because the data directory of any other is refused.
+bool Cluster::refuses_old_level() {
+  std::uint32_t level = 0;
+  for (const StoreKind store : kStoreKinds) {
+    for (const auto& [id, range] : landscapes_.ranges(store)) {
+      if (range.level >= kOldestLevel) return false;
+      level = std::max(level, range.level);
+    }
+  }
+  if (level == 0) return false;
+  status_.gives_up = true;
+  wait_for("the cluster has level " + std::to_string(level) + ", but " + kOldLevelAdvice);
+  return true;
 }
 
 Result<LevelVerdict> Cluster::check_level(std::uint64_t wanted) const {

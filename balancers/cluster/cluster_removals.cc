@@ -1,7 +1,7 @@
 // How Cluster judges and begins an operator's removal of a node.
 //
-// From kRecordedRemovalLevel on, a setting lists the nodes that are being removed. A removal begins
-// only once it is committed there, on condition that the list is the one with which it was judged.
+// A setting lists the nodes that are being removed. A removal begins only once it is committed
+// there, on condition that the list is the one with which it was judged.
 #include <algorithm>
 #include <sstream>
 #include <utility>
@@ -14,7 +14,6 @@
 namespace skald::cluster {
 namespace {
 
-constexpr std::uint32_t kRecordedRemovalLevel = 3;
 constexpr const char* kRemovalsSetting = "removals";
 
 std::vector<NodeId> recorded_removals(const Controls& controls) {
@@ -31,15 +30,11 @@ std::vector<NodeId> recorded_removals(const Controls& controls) {
 Result<std::string> Cluster::remove(NodeId node) {
   follow_removals();
   if (std::string why = why_not_removed(node); !why.empty()) return Error{std::move(why)};
-  if (environment_.level() < kRecordedRemovalLevel) {
-    learn_removals({peers_.find(node)});
-  } else {
-    std::string list = hex_id(node.value);
-    for (const NodeId other : recorded_removals(controls_)) {
-      if (!removals_.is_gone(other)) list += " " + hex_id(other.value);
-    }
-    controls_.replace(kRemovalsSetting, std::move(list));
+  std::string list = hex_id(node.value);
+  for (const NodeId other : recorded_removals(controls_)) {
+    if (!removals_.is_gone(other)) list += " " + hex_id(other.value);
   }
+  controls_.replace(kRemovalsSetting, std::move(list));
   auto rest = states_.as_heard(states_.stores(StoreKind::dist));
   for (balancers::StoreInfo& one : rest) one.leaves |= one.store == store_of(node);
   return "the clients and ranges of " + peers_.find(node).name + " move to the other nodes" +

@@ -135,20 +135,18 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
     if (Status valid = balancers::change_setting(trial, **key, value); !valid) return valid;
   }
   const bool is_count = balancers::is_count(**key);
-  if (is_count && !records_counts())
-    return Error{setting + " needs level 2; when all nodes are upgraded, run `skald ctl level 2`"};
   change_ = Change{number_key(balancer, **key),
                    is_count && value.empty() ? config::value_text(**key, options_, 0) : value};
   return {};
 }
 
 bool Controls::knows_counts(StoreKind store) const {
-  return !records_counts() || (are_settings_current_ && first_counts(store, {}).empty());
+  return are_settings_current_ && first_counts(store, {}).empty();
 }
 
 Settings Controls::first_counts(StoreKind store, const balancers::Ranges& ranges) const {
   Settings missing;
-  if (!records_counts() || !SKALD_GUARD(balancers::Guard::kCountsRecorded)) return missing;
+  if (!SKALD_GUARD(balancers::Guard::kCountsRecorded)) return missing;
   std::size_t voters = 0;
   for (const auto& [id, range] : ranges) voters = std::max(voters, config_of(range).voters.size());
   const bool would_shrink = voters > balancers::voters_wanted(count(store), kNodesMax);
@@ -221,7 +219,6 @@ void Controls::follow() {
   // stale settings for current ones.
   are_settings_current_ = environment_.are_settings_current();
   knows_settings_ |= are_settings_current_;
-  level_ = environment_.level();
   const Settings before = std::exchange(settings_, environment_.settings());
   if (before == settings_) return;
   take_numbers();

@@ -5,8 +5,7 @@
 // validates an operator's command. The caller commits the result of take_change(), and then answers
 // the operator.
 //
-// From balancers::kSpreadLevel on, the counts of voters and learners are always such settings, so
-// that all leaders agree on them.
+// The counts of voters and learners are always such settings, so that all leaders agree on them.
 #pragma once
 
 #include <cstdint>
@@ -66,7 +65,7 @@ class Controls {
   }
 
   /// See balancers::View::spreads.
-  bool spreads(StoreKind store) const { return store == StoreKind::inbox && records_counts(); }
+  static bool spreads(StoreKind store) { return store == StoreKind::inbox; }
   balancers::ReplicaCount count(StoreKind store) const {
     return balancers::count_of(options(store), spreads(store));
   }
@@ -108,7 +107,6 @@ class Controls {
   Status check(const std::string& balancer) const;
   Status change_number(const std::string& balancer, const std::string& setting,
                        const std::string& value);
-  bool records_counts() const { return level_ >= balancers::kSpreadLevel; }
   void take_numbers();
   void warn_of_file(const Settings& before);
 
@@ -119,7 +117,6 @@ class Controls {
   // The configuration with the changes made by tune(). Only its store options are filled in.
   config::Options tuned_;
   Settings settings_;
-  std::uint32_t level_ = 1;
   bool knows_settings_ = false;
   bool are_settings_current_ = false;
   std::set<std::string> off_here_;

@@ -33,8 +33,7 @@ bool NodeStates::is_edge(NodeId node) const {
   const std::string role = entry_of(node, kRoleKey);
   // Edge nodes are not stored among the members. So after a restart of all nodes, only the ranges
   // know of a dead one.
-  const bool is_stranger = role.empty() && peers.find(node).name.empty() &&
-                           environment.level() >= balancers::kSpreadLevel;
+  const bool is_stranger = role.empty() && peers.find(node).name.empty();
   if ((role != "edge" && !is_stranger) || !SKALD_GUARD(Guard::kEdgeNeverVotes)) return false;
   if (!landscapes.votes(node)) return true;
   // `recover` makes an edge node a voter if it has the best copy, and it must pass that vote on.

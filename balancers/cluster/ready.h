@@ -56,7 +56,7 @@ class Environment {
   /// includes every acknowledged change.
   virtual bool are_settings_current() const { return true; }
   /// The highest data format version (level) of any range that this node's stores know.
-  virtual std::uint32_t level() const { return 1; }
+  virtual std::uint32_t level() const = 0;
   virtual host::DiskHealth disk_health() const { return {}; }
   /// The duration so far of the log's present write.
   virtual std::uint64_t writing_us() const { return 0; }

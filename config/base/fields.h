@@ -290,7 +290,7 @@ struct Format {
   Status read(std::string_view bytes, auto&&... values) const {
     Reader reader(bytes);
     const std::uint32_t found = reader.u8();
-    if (found < version) return error(found == 0 ? "cannot be read" : "older than Skald 1.0.0");
+    if (found < version) return error("cannot be read");
     FieldReader f(reader, found - version + 1);
     f(values...);
     if (f.level_used() < f.level()) return error("written by a newer release");

@@ -72,10 +72,11 @@ void Replicas::tell(Notice::Level level, RangeId id, const std::string& text) {
 /// In a cluster, the range's other replicas continue. A single node cannot serve without the range,
 /// so it exits. Its next start meets the entry again, and waits for an operator.
 void Replicas::report_halt(RangeId id, const std::string& why, bool has_started) {
-  const bool is_too_old = why.find("needs level") != std::string::npos;
-  const bool exits = options_.alone && (has_started || is_too_old);
+  const bool lacks_level = why.find("needs level") != std::string::npos;
+  const bool exits = options_.alone && (has_started || lacks_level);
   const std::string advice =
-      is_too_old
+      why.ends_with(kOldLevelAdvice) ? ""
+      : lacks_level
           ? ". Install the later release of Skald"
           : std::string(". Please report this. A newer release may be able to apply the entry; ") +
                 (exits ? "after a restart, " : "") + "`skald ctl skip " + hex_id(id.value) +
@@ -108,7 +109,6 @@ Result<bool> Replicas::apply(store::DataStore& data, Digests& digests, bool has_
     if (const Status written = data.write(batch); !written) return written.error();
     Replica& replica = *find(id);
     if (const Status marked = digests.applied(replica, data); !marked) return marked.error();
-    data.note_level(replica.range().descriptor().level);
     for (const store::DataWrite& write : batch.writes) {
       if (write.value || options_.in_memory) continue;
       if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())

@@ -6,6 +6,7 @@
 
 #include "config/base/cluster_id.h"
 #include "config/base/ids.h"
+#include "config/base/release.h"
 #include "kv/landscape/known_node.h"
 
 namespace skald::landscape {
@@ -21,9 +22,11 @@ struct Introduction {
   bool bootstrap = false;               ///< true if the node has `cluster.bootstrap` set
   std::vector<std::string> seeds;       ///< the node's configured seeds, each as host:port
   std::vector<KnownNode> removed = {};  ///< the removed nodes that the sender knows of
-  std::uint32_t level = 1;            ///< the format level of its cluster, as far as the node knows
-  std::uint32_t supported_level = 1;  ///< the highest format level that its release understands
-  bool is_edge = false;               ///< `node.role`
+  std::uint32_t level =
+      kOldestLevel;  ///< the format level of its cluster, as far as the node knows
+  std::uint32_t supported_level =
+      kOldestLevel;      ///< the highest format level that its release understands
+  bool is_edge = false;  ///< `node.role`
 
   bool operator==(const Introduction&) const = default;
 };

@@ -98,6 +98,9 @@ Status Applier::apply_one(const raft::Entry& entry, ApplyResult& result) {
   if (entry.kind == raft::EntryKind::kConfig) return apply_config(entry, result);
   Result<Command> decoded = decode_command(entry.data ? std::string_view(*entry.data) : "", level_);
   if (!decoded.ok()) return decoded.error();
+  // The range's level decides, not that of the command: a log also holds commands of lower levels.
+  if (descriptor_.level < kOldestLevel)
+    return Error{"it has level " + std::to_string(descriptor_.level) + ", but " + kOldLevelAdvice};
   ApplyContext context;
   context.index = entry.index;
   context.term = entry.term;

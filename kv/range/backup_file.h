@@ -22,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "config/base/release.h"
 #include "config/base/result.h"
 #include "kv/range/state_machine.h"
 
@@ -34,7 +35,7 @@ struct BackupRange {
   std::string store;         ///< the store's name, such as "inbox"
   Boundary boundary;
   std::uint64_t stamp_us = 0;  ///< the time stamp of the range's last command
-  std::uint32_t level = 1;
+  std::uint32_t level = kOldestLevel;
 
   bool operator==(const BackupRange&) const = default;
   void fields(auto& f) { f(number, store, boundary, stamp_us, level); }
@@ -48,10 +49,8 @@ struct BackupRecords {
 };
 
 /// How far the wall clock was ahead of the stamps. A backup has this block only if it was ahead. It
-/// follows the ranges, so that an older release refuses the file for their level.
+/// follows the ranges.
 struct BackupClock {
-  static constexpr std::uint32_t kLevel = 2;
-
   std::uint64_t wall_ahead_ms = 0;
 
   bool operator==(const BackupClock&) const = default;

@@ -27,6 +27,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/release.h"
 #include "config/base/result.h"
 #include "kv/raft/config.h"
 #include "kv/range/state_machine.h"
@@ -77,7 +78,8 @@ struct Descriptor {
   Boundary boundary;
   Epoch epoch;
   std::vector<Replica> replicas;  ///< sorted by id
-  std::uint32_t level = 1;        ///< the highest format version of commands that may be proposed
+  std::uint32_t level =
+      kOldestLevel;  ///< the highest format version of commands that may be proposed
   State state = State::kNormal;
 
   bool operator==(const Descriptor&) const = default;

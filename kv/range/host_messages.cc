@@ -195,7 +195,8 @@ SnapshotAck::Status StoreHost::judge_snapshot(const Descriptor& descriptor, Repl
   if (found == ranges_.end() || found->second->id() != to || slots_.at(descriptor.id).dying) {
     return Status::kRefuse;
   }
-  if (descriptor.level > options_.range.level) return Status::kRefuse;
+  if (descriptor.level < kOldestLevel || descriptor.level > options_.range.level)
+    return Status::kRefuse;
   const Range& range = *found->second;
   if (descriptor.epoch.generation() < range.epoch().generation()) return Status::kRefuse;
   if (range.is_installing() || !range.replayed() || range.halted()) return Status::kLater;

@@ -45,7 +45,7 @@ void Range::manage_body(std::uint64_t id, const SplitAt& split, std::uint64_t wa
   if (!key || *key <= boundary.start || !boundary.contains(*key) || !split.child) {
     return reply(id, Outcome::kInvalid);
   }
-  propose(id, stamped(SplitCommand{descriptor().epoch, *key, split.child}, 1, wall_us));
+  propose(id, stamped(SplitCommand{descriptor().epoch, *key, split.child}, kOldestLevel, wall_us));
   // Replicate at once: the child cannot elect a leader until followers apply the split.
   raft_.hurry();
   // Stop granting leases to replicas that have not applied the split. They would keep serving keys
@@ -83,7 +83,7 @@ void Range::manage_body(std::uint64_t id, const SetLevel& level, std::uint64_t w
 }
 
 void Range::manage_body(std::uint64_t id, const EndEpoch& end, std::uint64_t wall_us) {
-  propose(id, stamped(EndEpochCommand{end.epoch, end.bytes}, 1, wall_us));
+  propose(id, stamped(EndEpochCommand{end.epoch, end.bytes}, kOldestLevel, wall_us));
 }
 
 /// Returns the id of the store's existing replica, or a new id derived from this leader's term.

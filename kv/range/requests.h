@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "config/base/release.h"
 #include "kv/range/descriptor.h"
 
 namespace skald::range {
@@ -20,7 +21,7 @@ struct DataRequest {
   CommandChannelId channel;
   std::uint64_t seq = 0;
   std::string bytes;
-  std::uint32_t level = 1;
+  std::uint32_t level = kOldestLevel;
   Senders senders = 0;  ///< the connections that have lately given work to the command's sender
   /// True if the command may be applied and answered before it is synced (kv/host/lazy_writes.h).
   /// It does not travel to other nodes.

@@ -40,7 +40,6 @@ Result<SnapshotAck> SnapshotReceivers::begin(const SnapshotChunk& chunk, const S
     staging_.erase(old);
   }
   if (staging_.size() >= staged_max_) return ack(chunk, Answer::kLater, 0);
-  data_.note_level(head->descriptor.level);
   Staging staging;
   staging.to = chunk.to;
   staging.from = chunk.from;
@@ -93,7 +92,7 @@ Result<SnapshotAck> SnapshotReceivers::on_chunk(const SnapshotChunk& chunk, Stor
 Result<SnapshotAck> SnapshotReceivers::refuse(const SnapshotChunk& chunk, StoreHost& host) {
   const auto make_room = [&](const raft::SnapshotMeta& meta, const Descriptor& descriptor) {
     const bool is_wanted = host.judge_snapshot(descriptor, chunk.to) == Answer::kNext;
-    if (is_wanted && descriptor.level >= kDiscardLevel && SKALD_GUARD(Guard::kOldDataMakesRoom))
+    if (is_wanted && SKALD_GUARD(Guard::kOldDataMakesRoom))
       host.discard(descriptor.id, chunk.to, chunk.term, meta);
   };
   const auto found = staging_.find(chunk.range);

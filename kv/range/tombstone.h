@@ -46,9 +46,6 @@ struct Birth {
 std::string encode(const Birth& birth);
 Result<Birth> decode_birth(std::string_view bytes);
 
-/// The level from which a replica may discard its data (StoreHost::discard()).
-inline constexpr std::uint32_t kDiscardLevel = 2;
-
 /// Replaces the Birth of a replica whose log restarts at `index`, although it has no snapshot yet.
 struct Discard {
   raft::Index index = 0;

@@ -182,7 +182,7 @@ Status Blobs::write(std::span<const WriteView> writes) {
   std::size_t bytes = 0;
   for (const WriteView& one : writes)
     bytes += is_large(one) ? one.key.size() + one.value->size() + 16 : 0;
-  const bool makes_file = is_allowed_ && bytes >= options_.blob_file_bytes && bytes < INT32_MAX;
+  const bool makes_file = bytes >= options_.blob_file_bytes && bytes < INT32_MAX;
   Draft draft(*this);
   if (Status s = database_.usable(); !s) return s;
   if (makes_file) draft.file.reserve(bytes);

@@ -39,8 +39,6 @@ class Blobs {
   /// Call it after each Database::open(). Removes the files that the database does not know, and
   /// fails if one is missing or found damaged.
   Status open();
-  /// Until this is called, all new values stay in the database.
-  void allow() { is_allowed_ = true; }
 
   /// Checks all checksums of one file.
   static Status verify(FileSystem& files, const std::string& path);
@@ -93,7 +91,6 @@ class Blobs {
   Database& database_;
   const DiskEngineOptions options_;
   const std::unique_ptr<leveldb::Cache> open_files_;  // by their numbers
-  std::atomic<bool> is_allowed_ = false;
   std::atomic<std::uint64_t> freed_bytes_ = 0;
   std::mutex writing_;        // held for a whole batch; locked before mutex_
   mutable std::mutex mutex_;  // guards the following

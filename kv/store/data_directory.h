@@ -9,7 +9,6 @@
 //   COUNTERS          how far this directory and those of the other nodes have come
 //   CLOCK             by how many ms the wall clock was ahead of node time; absent: by none
 //   REBUILT           when the node last emptied the directory because of damage; absent: never
-//   CHECKED           empty; no format here is older than Skald 1.0.0 (see actors::NodeDirectory)
 //   BALLAST           holds free space for a full disk (actors/store/ballasted_disk.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
@@ -52,6 +51,7 @@ class DataDirectory {
   DataDirectory(const DataDirectory&) = delete;
   DataDirectory& operator=(const DataDirectory&) = delete;
 
+  const std::string& path() const { return path_; }
   const Status& soundness() const { return soundness_; }
   /// False if the node has certainly never met another one.
   bool may_have_peers() const { return may_have_peers_; }
@@ -77,7 +77,7 @@ class DataDirectory {
   /// if it does not exist.
   Result<std::string> read_counters();
   Status write_counters(std::string text);
-  /// The CLOCK file. Skald 1.0.0 ignores it.
+  /// The CLOCK file.
   Result<WallTime> read_clock();
   Status write_clock(WallTime wall);
   /// Resets the directory to its initial state, and gives the node the id `fresh`. It needs a new

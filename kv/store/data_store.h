@@ -94,9 +94,6 @@ class DataSnapshot {
   std::shared_ptr<EngineSnapshot> snapshot_;  // null once the store has invalidated it
 };
 
-/// The level from which large values go into blob files.
-inline constexpr std::uint32_t kBlobLevel = 3;
-
 struct DataCounters {
   std::uint64_t batches = 0;
   std::uint64_t writes = 0;
@@ -166,10 +163,6 @@ class DataStore {
     return more ? Status() : more.error();
   }
   bool is_rewriting() const { return is_rewriting_; }
-  /// Tells the level of a range that the store has or receives.
-  void note_level(std::uint32_t level) {
-    if (level >= kBlobLevel) engine_->allow_blobs();
-  }
 
   // For these three, see Engine.
   void limit_garbage(std::uint64_t bytes) { engine_->limit_garbage(bytes); }

@@ -156,7 +156,6 @@ class DiskEngine final : public Engine {
   }
   void limit_garbage(std::uint64_t bytes) override { garbage_max_ = bytes; }
   std::uint64_t freed_bytes() override { return blobs_.freed_bytes(); }
-  void allow_blobs() override { blobs_.allow(); }
   std::string slice_end(std::string_view begin, std::string_view end) override {
     return status() ? database_.slice_end(begin, end) : std::string(end);
   }

@@ -76,8 +76,6 @@ class Engine {
   virtual Status collect_blobs() { return {}; }
   /// Sets the most garbage that compact() may leave in blob files.
   virtual void limit_garbage(std::uint64_t /*bytes*/) {}
-  /// From now on, large values may go into blob files, which release 1.1.0 cannot read.
-  virtual void allow_blobs() {}
   /// The end of a first part of [begin, end) that compact() takes only seconds for.
   virtual std::string slice_end(std::string_view /*begin*/, std::string_view end) {
     return std::string(end);

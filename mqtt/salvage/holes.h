@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "config/base/release.h"
 #include "mqtt/salvage/losses.h"
 #include "mqtt/salvage/records.h"
 
@@ -13,7 +14,7 @@ namespace skald::salvage {
 struct Mending {
   Records& records;
   Losses& losses;
-  std::uint32_t level = 1;
+  std::uint32_t level = kOldestLevel;
   std::uint64_t now_ms = 0;  ///< node time
   /// Before the replay, only what a state machine reads is mended. Blocks of messages are not, and
   /// the log's commands fit best to a state that is left alone.

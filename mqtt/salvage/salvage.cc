@@ -28,8 +28,7 @@ class Salvage {
       if (Status s = store.copy(remains); !s) return s.error();
       std::ranges::move(remains.findings(), std::back_inserter(losses_.files));
     }
-    if (level() > kRelease.level)
-      return Error{source_.path + ": a later release of Skald has written it"};
+    if (Status s = check_levels(); !s) return s.error();
     mend(false);
     if (Status s = replay(); !s) return s.error();
     check_sessions();
@@ -47,6 +46,21 @@ class Salvage {
   Records& of(StoreKind kind) { return stores_.at(kind).records(); }
   std::uint64_t now_ms() const {
     return node::ClockDifference(source_.clock).at_start(source_.wall_ms);
+  }
+
+  /// A range whose descriptor is lost has level 0, and passes.
+  Status check_levels() const {
+    for (const auto& [kind, store] : stores_) {
+      for (const range::BackupRange& range : store.ranges()) {
+        if (range.level > kRelease.level)
+          return Error{source_.path + ": a later release of Skald has written it"};
+        if (range.level == 0 || range.level >= kOldestLevel) continue;
+        return Error{source_.path + ": it has data of level " + std::to_string(range.level) +
+                     ", but " + kOldLevelAdvice +
+                     ". If it is damaged, salvage it with that release first"};
+      }
+    }
+    return {};
   }
 
   std::uint32_t level() const {
@@ -116,7 +130,7 @@ class Salvage {
                                       : store::Interval{range.boundary.start, range.boundary.end});
       }
     }
-    if (source_.clock.ahead_ms > 0 && level() >= range::BackupClock::kLevel)
+    if (source_.clock.ahead_ms > 0)
       add(range::BackupClock{static_cast<std::uint64_t>(source_.clock.ahead_ms)});
     for (std::uint64_t number = 0; number < ranges.size(); ++number) {
       Records& records = of(ranges[number].first);

@@ -40,12 +40,25 @@ class Inspector {
     };
     auto data = open(true);
     if (!passes(data) && !passes(data = open(false))) return false;
+    if (!passes(check_levels(**data))) return false;
     if (!found_.node) find_node(**data);
     if (log == nullptr) return true;
     const auto logs = range::read_log(*log, static_cast<store::StoreNumber>(kind),
                                       range::applied_indexes(**data));
     found_.lacks_log |= !passes(logs);
     return !logs || passes(range::check_logs(*logs, **data, store_name(kind)));
+  }
+
+  /// The flushed descriptors decide. A raise that is only in the log does not count, because the
+  /// entries before it would have to be applied under the older level.
+  Status check_levels(const store::DataStore& data) const {
+    for (const store::ReplicaRecord& record : data.replicas()) {
+      const auto descriptor = range::decode_descriptor(record.config);
+      if (!descriptor || descriptor->level >= kOldestLevel) continue;
+      return Error{view_.path() + ": was left as it is. It has data of level " +
+                   std::to_string(descriptor->level) + ", but " + kOldLevelAdvice};
+    }
+    return {};
   }
 
   /// Each replica knows on which node it is.

@@ -23,7 +23,8 @@ struct Inspection {
 };
 
 /// Opens the log and all stores of `view`, which must lie on a store::OverlayFileSystem. A log that
-/// has only lost its end passes, unless the node has peers. Fails for anything but damage.
+/// has only lost its end passes, unless the node has peers. Fails for anything but damage,
+/// such as a replica below kOldestLevel.
 Result<Inspection> inspect(store::DataDirectory& view);
 
 }  // namespace skald::stores

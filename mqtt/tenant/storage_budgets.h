@@ -19,6 +19,7 @@
 
 #include "config/base/ids.h"
 #include "config/base/notice.h"
+#include "config/base/release.h"
 #include "mqtt/tenant/cost.h"
 #include "mqtt/tenant/share.h"
 
@@ -55,8 +56,8 @@ class StorageBudgets {
     std::uint64_t memory = kUnlimited;  ///< the size of that budget
     /// False while the node is drained or its disk refuses writes. It then limits no other node.
     bool works = true;
-    bool is_in_reserve = false;  ///< host::DiskRoom::is_full()
-    std::uint32_t level = 1;     ///< of the cluster
+    bool is_in_reserve = false;          ///< host::DiskRoom::is_full()
+    std::uint32_t level = kOldestLevel;  ///< of the cluster
   };
   struct NodeBudgets {
     std::string name{};

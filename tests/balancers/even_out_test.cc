@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_repair_passes_over_a_full_zone_but_keeps_its_own_copy) {
   BOOST_TEST(seats_of(half_copied, 4) == 1U);
 }
 
-BOOST_AUTO_TEST_CASE(nothing_evens_out_while_a_voter_is_silent_or_at_level_1) {
+BOOST_AUTO_TEST_CASE(nothing_evens_out_while_a_voter_is_silent_or_in_a_store_that_does_not_spread) {
   Scene scene = grown(4, 8);
   scene.silent_us[3] = 1;
   BOOST_TEST(moves_until_rest(scene) == 0U);

@@ -58,8 +58,6 @@ int back_up(const std::string& file, std::uint64_t megabytes, bool json, const A
   if (!made) return report_failure(made.error());
   if (const Status done = is_piped ? Status() : target.finish(); !done)
     return report_failure(done.error());
-  if (!made->warning.empty())
-    std::fprintf(stderr, "skald ctl: warning: %s\n", made->warning.c_str());
   const auto ranges = static_cast<unsigned long long>(made->ranges);
   const auto bytes = static_cast<unsigned long long>(made->bytes);
   std::FILE* const out = is_piped ? stderr : stdout;

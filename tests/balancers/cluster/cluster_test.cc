@@ -15,6 +15,7 @@ Introduction member(std::uint64_t number) {
   says.node = NodeId{number};
   says.name = says.endpoint = "n" + std::to_string(number);
   says.cluster = ClusterId{7};
+  says.level = says.supported_level = kLevelNow;
   return says;
 }
 
@@ -30,6 +31,7 @@ struct Fixture : Environment {
   std::uint64_t silent_us(NodeId) const override { return 0; }
   std::string refusal() const override { return {}; }
   bool is_refused_as_removed() const override { return false; }
+  std::uint32_t level() const override { return kLevelNow; }
 
   std::uint64_t now = 1;
   config::Options options;
@@ -52,6 +54,27 @@ BOOST_FIXTURE_TEST_CASE(a_voter_without_data_is_no_part_of_the_margin, Fixture) 
   says.empty = {range.id};
   cluster.landscapes().announce(StoreKind::inbox, says, {});
   BOOST_TEST(margin_of(cluster.landscapes(), all) == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_ends_if_all_ranges_are_below_the_oldest_level) {
+  for (const std::uint32_t level : {kOldestLevel - 1, kOldestLevel}) {
+    Fixture node;
+    node.cluster.settle();
+    range::Descriptor range;
+    range.id = RangeId{1};
+    range.replicas = {{store_of(NodeId{1}), ReplicaId{1}}};
+    for (const StoreKind store : kStoreKinds) {
+      range.level = store == StoreKind::retain ? level : kOldestLevel - 1;
+      landscape::StoreAnnouncement says;
+      says.replicas = {{range}};
+      node.cluster.landscapes().announce(store, says, {});
+    }
+    node.cluster.tick();
+    const Ready ready = node.cluster.take_ready();
+    const std::string why = ready.waits_for.value_or("");
+    BOOST_TEST((ready.news.status && ready.news.status->gives_up) == (level < kOldestLevel));
+    BOOST_TEST(why.ends_with(kOldLevelAdvice) == (level < kOldestLevel));
+  }
 }
 
 /// Introductions must be repeated. Otherwise a peer that missed the first one would ignore this

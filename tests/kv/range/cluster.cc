@@ -170,10 +170,12 @@ void Cluster::until(const std::function<bool()>& so) {
   SKALD_ASSERT(so());
 }
 
-Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores) {
+Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores,
+                            std::uint32_t level) {
   Descriptor first;
   first.id = id;
   first.epoch = {1, 1};
+  first.level = level;
   std::uint64_t replica = 0;
   for (const std::uint64_t store : stores) {
     first.replicas.push_back({StoreId{store}, ReplicaId{++replica}, {}});
@@ -181,11 +183,11 @@ Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores
   return first;
 }
 
-void Cluster::genesis(std::uint64_t voters) {
+void Cluster::genesis(std::uint64_t voters, std::uint32_t level) {
   std::vector<std::uint64_t> stores;
   for (std::uint64_t store = 1; store <= voters; ++store) stores.push_back(store);
   for (const std::uint64_t store : stores) {
-    node(store).bootstrap(first_descriptor(RangeId{1}, stores));
+    node(store).bootstrap(first_descriptor(RangeId{1}, stores, level));
   }
   until([this] { return leader(RangeId{1}) != 0; });
 }

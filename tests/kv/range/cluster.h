@@ -80,7 +80,7 @@ class Cluster {
   /// Ticks until the predicate `so` returns true. An assertion fails after 2000 ticks.
   void until(const std::function<bool()>& so);
   /// Creates range 1, over the whole key space, on the first `voters` stores. Waits for a leader.
-  void genesis(std::uint64_t voters);
+  void genesis(std::uint64_t voters, std::uint32_t level = kLevelNow);
   /// Returns the store whose replica is the established leader of `range`, or 0 if there is none.
   /// Stores that are down or cut off do not count.
   std::uint64_t leader(RangeId range);
@@ -90,7 +90,8 @@ class Cluster {
 
   /// Sends the range's leader a command that writes `key`, and returns the reply.
   Reply write(RangeId range, const std::string& key, std::uint64_t op,
-              CommandChannelId channel = {}, std::uint64_t seq = 0, std::uint32_t level = 1);
+              CommandChannelId channel = {}, std::uint64_t seq = 0,
+              std::uint32_t level = kLevelNow);
   Reply manage(RangeId range, decltype(ManageRequest::body) body);
   std::uint64_t now_us() const { return now_us_; }
 
@@ -103,6 +104,7 @@ class Cluster {
 
 /// Builds the initial descriptor of range `id`. It has one replica on each of `stores`, numbered
 /// from 1.
-Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores);
+Descriptor first_descriptor(RangeId id, const std::vector<std::uint64_t>& stores,
+                            std::uint32_t level = kLevelNow);
 
 }  // namespace skald::range

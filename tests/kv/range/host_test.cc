@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(a_place_in_a_channel_can_be_left_empty) {
                                  .channel = channel(9),
                                  .seq = seq,
                                  .bytes = std::move(bytes),
-                                 .level = 1});
+                                 .level = kLevelNow});
     c.settle();
     return node.replies().at(1000 + seq);
   };

@@ -8,8 +8,8 @@ namespace skald::range::level_test {
 namespace {
 
 constexpr RangeId kRange{1};
-constexpr std::uint32_t kOlder = 1;
-constexpr std::uint32_t kNewer = 2;
+constexpr std::uint32_t kOlder = kOldestLevel;
+constexpr std::uint32_t kNewer = kOlder + 1;
 
 RangeOptions with_a_short_log() {
   RangeOptions options;
@@ -21,7 +21,7 @@ RangeOptions with_a_short_log() {
 /// A cluster of three voters that start on the older release. Logs are kept short, so a store that
 /// was down needs a snapshot to catch up.
 struct Releases {
-  Releases() { cluster.genesis(3); }
+  Releases() { cluster.genesis(3, kOlder); }
 
   void restart(std::uint64_t store, std::uint32_t level) {
     if (cluster.node(store).up()) cluster.node(store).crash();
@@ -140,6 +140,26 @@ BOOST_FIXTURE_TEST_CASE(a_reply_tells_a_sender_of_the_raised_level, Releases) {
   const Reply reply = cluster.write(kRange, "a", 1, {{NodeId{1}, EpochNumber{1}}, 1}, 1, kOlder);
   BOOST_REQUIRE(reply.descriptors.size() == 1);
   BOOST_TEST(reply.descriptors.front().level == kNewer);
+}
+
+BOOST_FIXTURE_TEST_CASE(commands_below_the_oldest_level_are_applied, Releases) {
+  for (std::uint32_t level = 1; level < kOldestLevel; ++level)
+    BOOST_CHECK(write(level) == Outcome::kDone);
+  expect_all_writes_everywhere();
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_below_the_oldest_level_halts_and_such_a_snapshot_is_refused) {
+  Cluster cluster(1);
+  cluster.genesis(1, kOldestLevel - 1);
+  StoreHost& host = cluster.node(1).host();
+  const Range& replica = *host.find(kRange);
+  BOOST_CHECK(host.judge_snapshot(replica.descriptor(), replica.id()) ==
+              SnapshotAck::Status::kRefuse);
+  host.request(kRange,
+               DataRequest{.id = 1, .boundary_ver = 1, .channel = {}, .bytes = {}, .level = 1});
+  cluster.run(10);
+  BOOST_REQUIRE(replica.halted());
+  BOOST_TEST(replica.halted()->message.ends_with(kOldLevelAdvice));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -87,14 +87,23 @@ BOOST_AUTO_TEST_CASE(a_command_carries_the_level_for_which_it_was_made) {
   router.learn(whole_range());
   router.submit(1, "k", "before");
   Descriptor raised = whole_range();
-  raised.level = 2;
+  raised.level = kOldestLevel + 1;
   const auto read = std::get<range::ReadRequest>(router.take().requests.at(0).body);
   router.on_reply(read.id, {Outcome::kDone, {}, 1, {}, {raised}});
   router.learn(whole_range());  // a stale descriptor must not lower the level again
   router.submit(2, "k", "after");
   const auto requests = router.take().requests;
-  BOOST_TEST(std::get<range::DataRequest>(requests.at(0).body).level == 1U);
-  BOOST_TEST(std::get<range::DataRequest>(requests.at(1).body).level == 2U);
+  BOOST_TEST(std::get<range::DataRequest>(requests.at(0).body).level == kOldestLevel);
+  BOOST_TEST(std::get<range::DataRequest>(requests.at(1).body).level == raised.level);
+}
+
+BOOST_AUTO_TEST_CASE(no_command_is_made_below_the_oldest_level) {
+  Router router({{NodeId{1}, EpochNumber{1}}, 1}, {});
+  BOOST_TEST(router.level_for("k") == kOldestLevel);
+  Descriptor stale = whole_range();
+  stale.level = kOldestLevel - 1;
+  router.learn(stale);
+  BOOST_TEST(router.level_for("k") == kOldestLevel);
 }
 
 /// The router's clock is 0 until its first tick. Requests made before that tick must not time out

@@ -25,7 +25,6 @@ struct World {
     auto opened = open_disk_engine(files, options);
     BOOST_REQUIRE_MESSAGE(opened.ok(), (opened.ok() ? "" : opened.error().message));
     engine = std::move(*opened);
-    engine->allow_blobs();
   }
   void crash() {
     files.crash_now();
@@ -196,14 +195,12 @@ BOOST_AUTO_TEST_CASE(the_format_changes_with_the_first_blob) {
   FaultFileSystem files(1);
   const auto directory = std::move(*DataDirectory::open(files, "/data", NodeId{1}));
   const auto store = std::move(*directory->open_store("inbox", {}));
-  DataBatch batch;
-  batch.put(store->allocate_space(), "key", std::string(1 << 20, 'v'));
-  for (const std::uint32_t level : {kBlobLevel - 1, kBlobLevel}) {
-    store->note_level(level);
+  for (const bool is_large : {false, true}) {
+    DataBatch batch;
+    batch.put(store->allocate_space(), "key", std::string(is_large ? 1 << 20 : 1, 'v'));
     BOOST_REQUIRE(store->write(batch).ok() && store->flush().ok());
-    BOOST_TEST(files.exists("/data/stores/inbox/1.blob") == (level == kBlobLevel));
-    BOOST_TEST(files.content("/data/FORMAT").starts_with("skald-data-directory 2") ==
-               (level == kBlobLevel));
+    BOOST_TEST(files.exists("/data/stores/inbox/1.blob") == is_large);
+    BOOST_TEST(files.content("/data/FORMAT").starts_with("skald-data-directory 2") == is_large);
   }
 }
 

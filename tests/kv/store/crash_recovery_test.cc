@@ -132,10 +132,9 @@ Status World::open() {
                                            .write_buffer_bytes = 64 << 10,
                                            .mode = {.verifies = true},
                                            .hold_background = true,
-                                           .blob_value_bytes = 500,
+                                           .blob_value_bytes = s > 0 ? 500 : SIZE_MAX,
                                            .blob_file_bytes = 2000});
     if (!data) return data.error();
-    if (s > 0) (*data)->note_level(kBlobLevel);
     data_[s] = std::move(*data);
   }
   log_ = std::move(*log);

@@ -52,7 +52,6 @@ Result<Node> start(FileSystem& files, const std::string& path = "/data") {
                                            .hold_background = true,
                                            .blob_file_bytes = 6000});
   if (!data) return data.error();
-  (*data)->note_level(kBlobLevel);
   node.data = std::move(*data);
   const LogContents contents = must(node.log->recover());
   for (const auto& [who, replica] : contents.replicas) {

@@ -67,7 +67,6 @@ std::uint64_t run_with_crash(std::uint64_t seed, std::uint64_t crash_at, int ste
   std::size_t flushed = 0;
   {
     Result<std::unique_ptr<DataStore>> store = open_disk(files);
-    if (store.ok() && seed > 1) (*store)->note_level(kBlobLevel);
     for (int i = 0; store.ok() && i < steps; ++i) {
       const DataStep step = workload.next(*twin);
       BOOST_REQUIRE(perform(*twin, step).ok());
@@ -104,7 +103,6 @@ BOOST_AUTO_TEST_CASE(data_equals_its_twin) {
     const auto stores = both(files);
     DataWorkload workload(seed, seed % 3 == 0 ? 3000 : 100);
     for (int i = 0; i < 400; ++i) {
-      if (i == 150) stores[0]->note_level(kBlobLevel);
       const DataStep step = workload.next(*stores[1]);
       for (const auto& store : stores) BOOST_REQUIRE(perform(*store, step).ok());
       if (i % 100 == 99) {

@@ -48,7 +48,7 @@ ScriptedStores::ScriptedStores(std::uint32_t stores, std::uint32_t voters, bool 
   range::Descriptor first;
   first.id = kFirstRange;
   first.epoch = {1, 1};
-  first.level = range::kDiscardLevel;
+  first.level = kLevelNow;
   for (std::uint64_t voter = 1; voter <= voters; ++voter) {
     first.replicas.push_back({range::StoreId{voter}, ReplicaId{voter}, {}});
   }

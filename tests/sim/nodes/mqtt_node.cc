@@ -93,7 +93,7 @@ void MqttNode::start() {
   clock_ = node::ClockDifference(directory_.clock);
   wall_base_ = machine_base_ - (machine_ms() - clock_.at_start(machine_ms())) * 1000;
   epoch_ = {id_, EpochNumber{0}};
-  level_ = 1;
+  level_ = kOldestLevel;
   rewritten_.clear();
   file_outcome = nullptr;
   refusal.clear();
@@ -374,9 +374,9 @@ void MqttNode::measure_room() {
       trace_.say(id_.value, text);
     }
   }
-  for (const Notice& notice : budgets_->measure(
-           {address, free, capacity.memory, state().limits_room(),
-            capacity.disk != kBoundless.disk && disk_room.is_full(), std::max(level_, 1U)})) {
+  for (const Notice& notice :
+       budgets_->measure({address, free, capacity.memory, state().limits_room(),
+                          capacity.disk != kBoundless.disk && disk_room.is_full(), level_})) {
     if (trace_.loud()) trace_.say(id_.value, notice.text);
   }
 }

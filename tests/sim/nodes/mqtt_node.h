@@ -428,7 +428,7 @@ class MqttNode final : private broker::Shared {
   std::shared_ptr<const setup::File> file_;
   records::TableRef records_;
   std::uint64_t records_version_ = 0;
-  std::uint32_t level_ = 1;
+  std::uint32_t level_ = kOldestLevel;
   std::map<StoreKind, std::uint64_t> rewritten_;
   Micros epoch_until_ = 0;
   host::DiskHealth health_;

@@ -304,10 +304,9 @@ std::string Operator::imbalance() const {
       const std::string name =
           title(*node) + ": " + store_name(store) + " range " + std::to_string(range.id.value);
       const bool is_inbox = store == StoreKind::inbox;
-      const std::size_t wanted =
-          balancers::voters_wanted({is_inbox ? inbox_voters_ : cluster_.voter_count(), 0,
-                                    is_inbox && range.level >= 2 ? 3U : 5U},
-                                   stores.size());
+      const std::size_t wanted = balancers::voters_wanted(
+          {is_inbox ? inbox_voters_ : cluster_.voter_count(), 0, is_inbox ? 3U : 5U},
+          stores.size());
       if (node->is_edge() &&
           (is_inbox || balancers::voters_among(range, {store_of(node->id())}) > 0))
         return name + " counts on an edge node";

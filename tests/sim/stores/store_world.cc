@@ -36,7 +36,7 @@ void StoreWorld::genesis() {
   range::Descriptor first;
   first.id = RangeId{1};
   first.epoch = {1, 1};
-  if (options_.no_room_per_mille > 0) first.level = range::kDiscardLevel;
+  first.level = kLevelNow;
   for (std::uint64_t voter = 1; voter <= options_.voters; ++voter) {
     first.replicas.push_back({range::StoreId{voter}, ReplicaId{voter}, {}});
   }
