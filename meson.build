@@ -1,5 +1,5 @@
 project('skald', 'cpp',
-  version: '1.2.0',
+  version: '2.0.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: ['cpp_std=c++20', 'buildtype=plain', 'optimization=2', 'debug=false',

@@ -2,8 +2,6 @@
 //
 //   NAME ROLE HASH [tenant=TENANT] [expires=SECONDS] [topics=FILTER,FILTER...]
 //
-// The restrictions follow the hash, because 1.0.0 rejects a token with any text there.
-//
 // Pure. A token has 256 random bits, so nobody can guess one from its hash, and a plain SHA-256 is
 // enough.
 #pragma once

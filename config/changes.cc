@@ -37,16 +37,4 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
   return lines;
 }
 
-Status check_sink_filters(const Options& running, const Options& wanted) {
-  for (const SinkOptions& sink : wanted.sinks) {
-    const auto old = std::ranges::find(running.sinks, sink.name, &SinkOptions::name);
-    if (old == running.sinks.end() || (old->filter == sink.filter && old->tenant == sink.tenant))
-      continue;
-    return Error{sink.place.text + ": [[sink]] " + sink.name +
-                 ": its queue keeps its filter and tenant; add a sink with another name, and "
-                 "remove this one when its lag is 0"};
-  }
-  return {};
-}
-
 }  // namespace skald::config

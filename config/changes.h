@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "config/base/result.h"
 #include "config/options.h"
 
 namespace skald::config {
@@ -19,8 +18,5 @@ std::vector<std::string> waiting_for_restart(const Options& running, const Optio
 /// True if both configurations use TLS between nodes. A reload then takes the certificate files of
 /// `wanted`.
 bool keeps_node_tls(const Options& running, const Options& wanted);
-
-/// Fails if a sink's filter or tenant has changed. Below level 3 its queue can change neither.
-Status check_sink_filters(const Options& running, const Options& wanted);
 
 }  // namespace skald::config

@@ -120,8 +120,6 @@ class SetUpCommand {
   }
 
   Status read(bool only_of_sinks) {
-    if (!node_.stores_definitions())
-      return Error{"this needs level 3; when all nodes are upgraded, run `skald ctl level 3`"};
     if (!await([this] { return node_.has_lease() && node_.file_outcome.newest(); }))
       return Error{"this node does not reach all ranges of its cluster; `status` tells why"};
     if (const Status known = read_declared(only_of_sinks); !known) return known;

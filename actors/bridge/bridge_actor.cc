@@ -52,15 +52,6 @@ void BridgeActor::take(const BridgeWanted& wanted) {
   tick();
 }
 
-/// The name of the node that should run the bridge, if its configuration lacks it; otherwise empty.
-std::string BridgeActor::runner_without_it(std::string_view key) const {
-  const auto view = node_.inboxes.newest();
-  const range::StoreId runner = view == nullptr ? range::StoreId{} : view->runner_of(key);
-  return node_.bridges.lacks(node_of(runner), core_->settings().options.name)
-             ? view->name_of(runner)
-             : "";
-}
-
 void BridgeActor::end() {
   take({});
   if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
@@ -87,7 +78,6 @@ void BridgeActor::tick() {
     core_->tick(now_ms());
   } else {
     core_->stop();
-    core_->stand_by(node_.stores_definitions() ? "" : runner_without_it(key), now_ms());
   }
   settle();
   report();

@@ -32,7 +32,6 @@ class BridgeActor final : public Pinned {
   static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void take(const BridgeWanted& wanted);
   void tick();
-  std::string runner_without_it(std::string_view key) const;
   /// Carries out the core's requests until no immediate work is left.
   void settle();
   bool connect_or_close(Side side);

@@ -208,11 +208,6 @@ void ClusterActor::command(const OperatorCommand& wanted) {
       return send(admin, Commanded{wanted.requester, admin::Refused{verdict.error().message}});
     if (!verdict->raises)
       return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
-    std::vector<NodeId> cores;
-    for (const landscape::KnownNode& one : cluster_.peers().members()) cores.push_back(one.node);
-    if (const Status same = node_.problems->check_same_definitions(cores);
-        !same && raise->to >= setup::kLevel)
-      return send(admin, Commanded{wanted.requester, admin::Refused{same.error().message}});
     return caf::send_as(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
   }
   cluster_.follow_removals();
@@ -280,21 +275,15 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.symptoms) node_.problems->add(std::move(*ready.symptoms));
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
   const gossip::Gossip& gossip = cluster_.gossip();
-  if (ready.registry_changed) {
+  if (ready.registry_changed)
     usage_exchange_.learn(gossip.registry(), cluster_.peers().members_heard());
-    node_.sinks_elsewhere.publish(std::make_shared<const std::string>(
-        sink::list_of_others(gossip.registry(), cluster_.self().node)));
-  }
   if (!ready.news.empty())
     return send(main_, ClusterChanged{std::move(ready.news), std::move(then)});
   if (then) then({});
 }
 
 void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::View>& view) {
-  if (store == StoreKind::inbox) {
-    node_.inboxes.publish(view);
-    exchange_bridges();
-  }
+  if (store == StoreKind::inbox) node_.inboxes.publish(view);
   for (const Balancer& one : balancers_) {
     if (one.store != store) continue;
     const bool is_on = cluster_.controls().is_on(one.name);
@@ -316,15 +305,6 @@ void ClusterActor::exchange_lacks() {
   const auto members = std::make_shared<std::set<NodeId>>(std::set{self});
   for (const landscape::KnownNode& one : cluster_.peers().members()) members->insert(one.node);
   node_.members.publish(members);
-}
-
-/// Gossips the names of this node's bridges. That lets each node notice if one of its bridges is
-/// missing from the configuration of the node that should run it.
-void ClusterActor::exchange_bridges() {
-  constexpr std::string_view kKey = "bridges";
-  gossip::Gossip& gossip = cluster_.gossip();
-  if (node_.state().has_loops()) gossip.set(kKey, node_.bridges.names());
-  node_.bridges.set_elsewhere(gossip.registry().values(kKey, cluster_.peers().connected()));
 }
 
 }  // namespace skald::actors

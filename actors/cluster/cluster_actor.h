@@ -79,7 +79,6 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   void carry_out(std::function<void(const Status&)> then = nullptr);
   void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);
   void exchange_lacks();
-  void exchange_bridges();
 
   NodeState& node_;
   caf::actor main_;

@@ -194,7 +194,7 @@ void Monitor::set_tokens(const NewRules& rules) {
 void Monitor::tick_tokens() {
   follow_stored_tokens();
   if (node_.state().has_loops() && node_.has_lease()) {
-    if (auto notes = token_uses_.take_notes(*node_.records.newest(), node_.level); !notes.empty())
+    if (auto notes = token_uses_.take_notes(*node_.records.newest()); !notes.empty())
       send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
            RecordsWanted{std::move(notes), {}, {}});
   }

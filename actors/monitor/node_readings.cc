@@ -45,7 +45,6 @@ problem::Readings NodeReadings::take() {
                         .expiries = node_.expiries.all()};
   now.has_lease = now.state.has_loops() && node_.has_lease();
   if (now.state.has_loops()) now.role_warnings = role_warnings(now.records);
-  now.stores_definitions = node_.stores_definitions();
   if (const auto outcome = node_.file_outcome.newest()) {
     for (const auto& one : outcome->conflicts) now.conflicts[one.title] = one.detail;
   }

@@ -241,9 +241,6 @@ class Node {
     auto config = read();
     if (!config) return config.error();
     watched_.watch(state_.options, config->options);
-    if (const Status kept = config::check_sink_filters(rules_.file(), config->options);
-        !kept && !state_.stores_definitions())
-      return kept.error();
     auto users = load_users(config->options);
     if (!users) return users.error();
     if (const Status renewed = certificates_.renew(config->options); !renewed)
@@ -341,10 +338,9 @@ class Node {
          .is_damaged = state_.disk.get().is_damaged()});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
-    for (const Notice& notice :
-         state_.budgets.measure({state_.options.node.name, free_disk(), state_.queue_memory_bytes,
-                                 lifecycle_->state().limits_room(), files_.room().is_full(),
-                                 std::max(state_.level.load(), 1U)}))
+    for (const Notice& notice : state_.budgets.measure(
+             {state_.options.node.name, free_disk(), state_.queue_memory_bytes,
+              lifecycle_->state().limits_room(), files_.room().is_full(), state_.level}))
       log_notice(notice);
     unused_memory_.tick(Clock::monotonic_us());
   }

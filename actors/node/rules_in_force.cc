@@ -36,8 +36,6 @@ void RulesInForce::set(auth::DirectoryRef users, config::Options options) {
 }
 
 std::string RulesInForce::await_edits() {
-  if (!node_.stores_definitions())
-    return file().roles.empty() ? "" : "\n[[role]] needs `skald ctl level 3`";
   const auto before = node_.file_outcome.newest();
   if (before && before->file != file_ && before->file->definitions == file_->definitions &&
       before->conflicts.empty() && !node_.has_lease())
@@ -75,9 +73,8 @@ void RulesInForce::await_queues_of_sinks() {
 
 bool RulesInForce::take_records() {
   const records::TableRef table = node_.records.newest();
-  const std::pair now(records::revision_of(*table), node_.stores_definitions());
-  if (now == std::pair(revision_, stores_definitions_)) return false;
-  std::tie(revision_, stores_definitions_) = now;
+  const std::uint64_t now = records::revision_of(*table);
+  if (std::exchange(revision_, now) == now) return false;
   const bool has_changed = publish(false);
   if (records::has_had_users(*table) && !std::exchange(has_stored_users_, true)) {
     log_who_is_let_in(*users_->with(table), node_.options);
@@ -111,8 +108,7 @@ void RulesInForce::log_conflicts() {
 
 /// Returns false if the options are as before.
 bool RulesInForce::publish(bool has_new_file) {
-  const records::TableRef table = node_.stores_definitions() ? node_.records.newest() : nullptr;
-  config::Options options = setup::in_force(*file_, table.get(), node_.author());
+  config::Options options = setup::in_force(*file_, *node_.records.newest(), node_.author());
   if (!has_new_file && options == *options_) return false;
   options_ = std::make_shared<const config::Options>(std::move(options));
   node_.tenant_rules.publish(

@@ -54,8 +54,7 @@ class RulesInForce {
   // The options in force, without the operators' changes in changes_.
   std::shared_ptr<const config::Options> options_;
   tenant::Changes changes_;
-  std::uint64_t revision_ = 0;       // of the records that were last read
-  bool stores_definitions_ = false;  // at that time
+  std::uint64_t revision_ = 0;  // of the records that were last read
   // The records have had stored users, and we have logged who may connect as a result.
   bool has_stored_users_ = false;
 };

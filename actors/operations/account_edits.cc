@@ -163,8 +163,7 @@ struct Edits {
   }
   Answer operator()(const DeleteTenant& q) {
     return done(editor.delete_tenant(q.name, q.forget), q.name,
-                words_for(q) + (editor.level() >= 2 ? "; its data is being purged"
-                                                    : "; its data stays until level 2"));
+                words_for(q) + "; its data is being purged");
   }
   Answer operator()(const AddToken& q) {
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));

@@ -154,8 +154,6 @@ struct ListClients {
     return id.starts_with(prefix) && id.find(contains) != std::string_view::npos;
   }
   void merge(Clients& whole, Clients& part) const {
-    // A node of 1.0.0 ignores `contains`.
-    std::erase_if(part.clients, [this](const ClientInfo& one) { return !fits_id(one.name.id); });
     whole.more |= join_clients(whole.clients, part.clients, rows_of(limit), !sort.empty());
   }
   static std::string view(const Clients& answer, const ClusterStatus& status) {

@@ -93,11 +93,6 @@ Status Message::check() {
   return check_properties(*this);
 }
 
-bool Message::has_options() const {
-  return payload_is_utf8 || !encoding.empty() || message_expiry_s != 0 || !content_type.empty() ||
-         !response_topic.empty() || !correlation_data.empty() || !user_properties.empty();
-}
-
 client::Publisher::Message Message::outgoing() && {
   using codec::Property;
   std::string properties;

@@ -40,8 +40,6 @@ struct Message {
   /// Decodes base64, and rejects all that would make a PUBLISH malformed. That would end the
   /// connection which other requests share. It may be called again.
   Status check();
-  /// True if the message needs more than a node of 1.0.0 knows.
-  bool has_options() const;
   /// Requires: check() has passed.
   client::Publisher::Message outgoing() &&;
 };

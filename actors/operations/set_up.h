@@ -87,8 +87,7 @@ struct ListDefinitions {
   using Answer = DefinitionList;
   static constexpr OperationInfo kInfo{
       .name = "definitions",
-      .details =
-          "The keys of all sinks and bridges, as in `export`. The list is empty below level 3.",
+      .details = "The keys of all sinks and bridges, as in `export`. ",
       .role = config::Role::read,
       .handler = {Handler::set_up}};
 };

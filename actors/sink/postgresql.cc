@@ -159,7 +159,7 @@ class PostgresqlTarget final : public Target {
     outcome = run(statement(), arrays_of({}, true));
     const auto lacks_key = [this] { return state_ == "42P10" && options().statement.empty(); };
     if (lacks_key()) {
-      key_ = "id";  // as release 1.0.0 made its tables
+      key_ = "id";  // a table may also have this key alone
       outcome = run(statement(), arrays_of({}, true));
     }
     if (is_ok(outcome)) return check_columns();

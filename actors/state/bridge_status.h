@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "config/base/ids.h"
-
 namespace skald::actors {
 
 struct BridgeStats {
@@ -52,28 +50,8 @@ class BridgeStatus {
     return all;
   }
 
-  /// The names of all bridges as "/a/b/", to be sent to the other nodes.
-  std::string names() const {
-    const std::lock_guard lock(mutex_);
-    std::string all(1, '/');
-    for (const auto& [name, stats] : stats_) all.append(name).push_back('/');
-    return all;
-  }
-  /// Records the names() of the other nodes.
-  void set_elsewhere(const std::map<NodeId, std::string_view>& names) {
-    const std::lock_guard lock(mutex_);
-    elsewhere_ = {names.begin(), names.end()};
-  }
-  /// True if `node` has told its names, and `bridge` is not among them.
-  bool lacks(NodeId node, const std::string& bridge) const {
-    const std::lock_guard lock(mutex_);
-    const auto names = elsewhere_.find(node);
-    return names != elsewhere_.end() && names->second.find('/' + bridge + '/') == std::string::npos;
-  }
-
  private:
   mutable std::mutex mutex_;
-  std::map<NodeId, std::string> elsewhere_;
   std::map<std::string, BridgeStats> stats_;
 };
 

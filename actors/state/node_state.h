@@ -43,6 +43,7 @@
 #include "actors/state/tenant_usage.h"
 #include "balancers/cluster/ready.h"
 #include "config/base/ids.h"
+#include "config/base/release.h"
 #include "config/options.h"
 #include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
@@ -145,7 +146,6 @@ struct NodeState {
   std::function<host::DiskRoom()> disk_room = [] { return host::DiskRoom{}; };
   BridgeStatus bridges;
   SinkStatus sinks;
-  Published<std::string> sinks_elsewhere;  // sink::list_of_others(); null without a cluster
   BalancerStatus balancers;
   ReloadStatus reloads;
   Published<admin::BackupInfo> backups;  // by ScheduledBackups; null without a schedule
@@ -205,7 +205,7 @@ struct NodeState {
   std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
   std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
   /// The cluster's data format version (mqtt/stores/range_levels.h). The stores write it.
-  std::atomic<std::uint32_t> level{1};
+  std::atomic<std::uint32_t> level{kOldestLevel};
   SharedCounters counters;
   /// The network to other nodes; null without a cluster.
   Network* network = nullptr;
@@ -219,10 +219,6 @@ struct NodeState {
     const auto able = runners.newest();
     return view && able &&
            able->runner_of(id, NodeId{view->runner_of(key).value}).value == view->self.value;
-  }
-  /// The records may tell of the level before the stores do.
-  bool stores_definitions() const {
-    return level >= setup::kLevel || records.newest()->count(records::Kind::origin) > 0;
   }
   setup::Author author() const {
     const auto known = members.newest();

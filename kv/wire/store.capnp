@@ -87,7 +87,7 @@ struct AppendResponse {
   rejectedIndex @2 :UInt64;
   hintIndex @3 :UInt64;
   hintTerm @4 :UInt64;
-  needsSnapshot @5 :Bool;  # only from level 2 on
+  needsSnapshot @5 :Bool;
 }
 
 struct Heartbeat {

@@ -104,13 +104,6 @@ Status AccountEditor::erase(const std::string& key, const char* kind, std::strin
   return {};
 }
 
-Status AccountEditor::needs_level(std::uint32_t level, std::string_view feature) const {
-  if (level_ >= level) return {};
-  const std::string words = "level " + std::to_string(level);
-  return Error{std::string(feature) + " needs " + words +
-               "; when all nodes are upgraded, run `skald ctl " + words + "`"};
-}
-
 /// A tenant's token may add users or bans while its tenant holds less than four times what is still
 /// free (dynamic thresholds: Choudhury and Hahne, 1998). So it leaves room to others.
 Status AccountEditor::check_share(Kind kind) {
@@ -184,11 +177,6 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
   const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
   if (edit.credentials() > 1)
     return wrong("can have only one of password, generated secret, certificate and access token");
-  if (edit.certificate || edit.access_token || edit.keep_old_s != 0) {
-    if (Status fits = needs_level(kCredentialLevel, "a certificate, an access token or --keep-old");
-        !fits)
-      return fits.error();
-  }
   if (edit.secret) return digest_of(*edit.secret);
   if (edit.access_token && edit.access_token->size() < kLeastAccessToken)
     return wrong("has an access token of less than 16 characters, which could be guessed");
@@ -209,8 +197,6 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
   if (!edit.hash || edit.hash->empty()) return std::string();
   const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
   if (!parsed) return wrong("is refused: " + parsed.error().message);
-  if (Status fits = needs_level(parsed->level(), "this kind of password hash"); !fits)
-    return fits.error();
   // All tenants share the threads that verify passwords.
   if (!only_tenant_.empty() && parsed->is_costly())
     return wrong("has a hash that is too slow for a tenant's token to set");
@@ -269,7 +255,6 @@ Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
       return about("role", role, "cannot be combined with others");
     if (role == kRoleNone || !table_.find(records::key_of(Kind::role, role)).empty()) continue;
     if (role != kRoleAll) return about("role", role, "does not exist; `role set` makes it");
-    if (Status fits = needs_level(2, "the role all"); !fits) return fits;
   }
   user.roles = roles;
   return {};
@@ -308,11 +293,6 @@ Status AccountEditor::set_role(const std::string& name, const std::string& rules
   if (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty())
     return about("role", name, "is built in");
   if (Status sound = check_role(name, rules); !sound) return sound;
-  const auto parsed = parse_role(rules);
-  if (std::ranges::any_of(*parsed, has_level_2_syntax)) {
-    if (Status fits = needs_level(2, "a rule with ${...}, client-id, a group or a queue"); !fits)
-      return fits;
-  }
   changes_.push_back({records::key_of(Kind::role, name), rules});
   return {};
 }
@@ -358,9 +338,6 @@ Status AccountEditor::add_tenant(const std::string& name) {
   const std::string key = records::key_of(Kind::tenant, name);
   const std::string_view state = table_.find(key);
   if (awaits_purge(state)) {
-    if (Status level = needs_level(2, "purging a deleted tenant, so that it can be added again,");
-        !level)
-      return level;
     return about("tenant", name,
                  "is still being purged; try again when `tenants --deleted` shows it as purged");
   }
@@ -387,7 +364,6 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   const std::string key = records::key_of(Kind::tenant, name);
   if (table_.find(key).empty() || (is_deleted_tenant(table_.find(key)) && !forgets))
     return about("tenant", name, "does not exist");
-  if (Status level = needs_level(2, "forgetting a tenant"); forgets && !level) return level;
   const auto names_it = [&name](const auto& tables) {
     return std::ranges::any_of(tables, [&name](const auto& one) { return one.tenant == name; });
   };
@@ -408,7 +384,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   });
   if (!table_.find(limits_key(name)).empty()) replace(limits_key(name), "");
   std::string mark(kTenantDeleted);
-  if (level_ >= 2) mark.append(" ").append(std::to_string(records::version_of(table_)));
+  mark.append(" ").append(std::to_string(records::version_of(table_)));
   replace(key, mark.append(forgets ? kTenantForgets : ""));
   return {};
 }
@@ -453,16 +429,6 @@ Status AccountEditor::set_token(const std::string& name, const std::string& role
   const auto token = role == kTokenDisabled ? restrictions_of(name, role + rest)
                                             : config::read_api_token(name + " " + role + rest);
   if (!token) return token.error();
-  if (token->role == config::Role::send || token->expires_s != 0) {
-    if (Status may =
-            needs_level(kCredentialLevel, "a stored token that expires or has the role send");
-        !may)
-      return may;
-  }
-  if (role == config::name_of(config::Role::publish) || rest != " " + token->hash) {
-    if (Status may = needs_level(2, "a stored token for one tenant or for publishing"); !may)
-      return may;
-  }
   replace(records::key_of(Kind::token, name), role + rest);
   return {};
 }

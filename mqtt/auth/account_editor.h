@@ -108,7 +108,6 @@ class AccountEditor {
   bool has_disabled() const { return has_disabled_; }
   /// True if the tenant exists and is enabled. Otherwise its tokens are refused.
   bool is_tenant_active(const std::string& name) const;
-  std::uint32_t level() const { return level_; }
   records::Changes take_changes() { return std::move(changes_); }
 
  private:
@@ -118,8 +117,6 @@ class AccountEditor {
   Result<std::string> credential_in(const UserEdit& edit, const std::string& key);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;
-  /// Fails below that level, and names the command that raises it. `feature` begins the sentence.
-  Status needs_level(std::uint32_t level, std::string_view feature) const;
   Status check_token_name(const std::string& name) const;
   Status set_token(const std::string& name, const std::string& role, const std::string& rest);
   Status erase_tokens_of(const std::string& tenant);

@@ -423,7 +423,7 @@ Policy Directory::policy_of_roles(std::string_view roles) const {
     auto role = roles_.find(name);
     if (role == roles_.end()) {
       const std::string_view text = records_->find(records::key_of(records::Kind::role, name));
-      // A role that 1.0.0 has stored as "all" keeps its rules, because they may allow less.
+      // A role that was stored as "all" at level 1 keeps its rules, because they may allow less.
       role = roles_
                  .emplace(name, name == kRoleAll && text.empty() ? std::vector{everything_}
                                                                  : read_role(name, text))

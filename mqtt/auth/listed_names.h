@@ -1,4 +1,4 @@
-// The cluster's record of the users and tokens that nodes' files have listed, from level 3 on.
+// The cluster's record of the users and tokens that nodes' files have listed.
 //
 // Pure. A name that leaves the files must not gain rights by that (P11), also if its node is
 // stopped meanwhile. So the record is written while a file still has the name.

@@ -79,8 +79,6 @@ class PasswordHash {
   /// The text that parse() accepts.
   std::string text() const;
   Kind kind() const { return kind_; }
-  /// The lowest level at which all nodes can read this kind of hash.
-  std::uint32_t level() const { return kind_ >= Kind::bcrypt ? 2 : 1; }
   /// True if a check costs more than the usual strong settings: Argon2 with 64 MiB and 4 passes,
   /// a million iterations for a result of 64 bytes, or bcrypt's 12.
   bool is_costly() const {

@@ -81,12 +81,4 @@ std::vector<RuleSet> read_role(std::string_view name, std::string_view text) {
   return sets ? std::move(*sets) : std::vector<RuleSet>();
 }
 
-bool has_level_2_syntax(const RuleSet& rules) {
-  const auto is_new = [](const Rule& rule) {
-    return names_group(rule.filter) || rule.filter.find("${") != std::string::npos;
-  };
-  return !rules.client_ids.empty() || std::ranges::any_of(rules.publish, is_new) ||
-         std::ranges::any_of(rules.subscribe, is_new) || std::ranges::any_of(rules.receive, is_new);
-}
-
 }  // namespace skald::auth

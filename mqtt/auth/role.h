@@ -20,9 +20,7 @@ inline constexpr std::string_view kRoleNone = "none";
 /// wrong.
 Result<std::vector<RuleSet>> parse_role(std::string_view text);
 /// Parses the record of a role; the result is empty if it is unreadable. It tolerates wrong
-/// placeholders (rights.h says what they match), because 1.0.0 stores them.
+/// placeholders (rights.h says what they match), which records of level 1 may have.
 std::vector<RuleSet> read_role(std::string_view name, std::string_view text);
-/// True if the rules have group rules, client ids or `${...}`, which 1.0.0 does not understand.
-bool has_level_2_syntax(const RuleSet& rules);
 
 }  // namespace skald::auth

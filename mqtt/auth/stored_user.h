@@ -14,9 +14,6 @@
 
 namespace skald::auth {
 
-/// The level for fingerprints, old credentials, and tokens that expire or have the role `send`.
-inline constexpr std::uint32_t kCredentialLevel = 3;
-
 /// The means by which a stored user logs in. At most one field is set; see StoredUser.
 struct Credential {
   std::string_view hash{};
@@ -57,8 +54,7 @@ struct StoredUser {
     old_until_ms = 0;
   }
 
-  /// The record that a deleted user leaves (P11). To 1.0.0 it is a disabled user without a password
-  /// and with a role that cannot exist, so it needs no new level.
+  /// The record that a deleted user leaves (P11). It is a disabled user without a password, and with a role that cannot exist.
   static StoredUser deleted(std::uint64_t now_ms = 0) {
     return {.disabled = true, .roles = "-", .deleted_ms = now_ms};
   }
@@ -94,8 +90,7 @@ std::string digest_of(std::string_view secret);
 /// The values of a tenant's record. Any other one counts as disabled.
 inline constexpr std::string_view kTenantEnabled = "enabled";
 inline constexpr std::string_view kTenantDisabled = "disabled";
-/// The mark of a deleted tenant whose data the cluster has yet to purge. From level 2 on, a number
-/// follows that tells it from earlier deletions, and then kTenantForgets if no record is to stay.
+/// The mark of a deleted tenant whose data the cluster has yet to purge. A number follows that tells it from earlier deletions (a mark of level 1 has none), and then kTenantForgets if no record is to stay.
 inline constexpr std::string_view kTenantDeleted = "deleted";
 inline constexpr std::string_view kTenantForgets = " forget";
 inline constexpr std::string_view kTenantPurged = "purged";

@@ -20,11 +20,11 @@ class TokenUses {
   void used(const config::ApiToken& token, std::uint64_t wall_ms) {
     if (!token.is_person) used_ms_[token.name] = wall_ms;
   }
-  records::Changes take_notes(const records::Table& table, std::uint32_t level) {
+  records::Changes take_notes(const records::Table& table) {
     records::Changes changes;
     for (const auto& [name, at_ms] : std::exchange(used_ms_, {})) {
       const std::string key = records::token_use_key(name);
-      if (level >= records::kNoteLevel && at_ms >= records::noted(table, key) + kEveryMs)
+      if (at_ms >= records::noted(table, key) + kEveryMs)
         changes.push_back(records::note(key, at_ms));
     }
     return changes;

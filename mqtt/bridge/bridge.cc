@@ -30,9 +30,6 @@ constexpr std::uint64_t kRepeatMs = 30 * kSecond;
 /// (RetainedSync). If the remote session was resumed, the bridge reports that it is up after this
 /// long, even if those subscriptions are still waiting.
 constexpr std::uint64_t kAnnounceMs = 2 * kSecond;
-/// The delay before warning that no node runs a bridge. Nodes that start or reload together need
-/// this time to learn of each other's bridges.
-constexpr std::uint64_t kOrphanMs = 3 * kSecond;
 
 /// True if the CONNECT was refused for a reason other than its protocol version, so that trying an
 /// older version would not help.
@@ -64,7 +61,6 @@ void Bridge::start(std::uint64_t now_ms) {
   dialects_.rewind();
   state_told_ = tell_next_ = false;
   why_down_.clear();
-  stand_by({}, now_ms);
   failures_ = 0;
   address_ = 0;
   enter(Phase::calling_remote, now_ms + kAnswerMs);
@@ -74,19 +70,6 @@ void Bridge::stop() {
   hang_up();
   stuck_ = {};
   phase_ = Phase::stopped;
-}
-
-void Bridge::stand_by(const std::string& runner, std::uint64_t now_ms) {
-  if (runner.empty()) {
-    orphan_ms_.reset();
-    return orphan_.clear();
-  }
-  if (!orphan_ms_) orphan_ms_ = now_ms;
-  if (now_ms - *orphan_ms_ < kOrphanMs) return;
-  const std::string report = "does not run: the node " + config::escaped(runner) +
-                             " should run it, and has no such [[bridge]]; write it "
-                             "into the configuration of all nodes";
-  if (std::exchange(orphan_, report) != report) log(true, report);
 }
 
 void Bridge::enter(Phase phase, std::uint64_t deadline_ms) {
@@ -215,7 +198,6 @@ void Bridge::check_stuck(Side to, std::uint64_t now_ms) {
 
 std::vector<std::string> Bridge::troubles() const {
   std::vector<std::string> all;
-  if (!orphan_.empty()) all.push_back(orphan_);
   if (phase_ == Phase::stopped) return all;
   if (phase_ == Phase::releasing) {
     all.emplace_back("down: a session may be lost; the bridge clears its packet ids");

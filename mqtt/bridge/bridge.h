@@ -52,10 +52,6 @@ class Bridge {
   /// Starts running the bridge in this process, until stop() is called.
   void start(std::uint64_t now_ms);
   void stop();
-  /// Call this instead of tick() while the bridge is stopped. One node of the cluster runs
-  /// it. If that node's configuration lacks this bridge, pass the node's name as `runner`, so
-  /// that a warning is logged. Otherwise pass an empty string.
-  void stand_by(const std::string& runner, std::uint64_t now_ms);
   /// Call this several times a second.
   void tick(std::uint64_t now_ms);
 
@@ -179,9 +175,6 @@ class Bridge {
   bool state_told_ = false;  // the bridge has published its state at the local node since start()
   unsigned failures_ = 0;    // failures since the last stable connection
   std::uint64_t connects_ = 0;
-  // The time when we noticed that this bridge is not configured on the node that should run it.
-  std::optional<std::uint64_t> orphan_ms_;
-  std::string orphan_;  // The warning that no node runs this bridge, or empty if it does not apply.
   std::string why_down_;  // the reason for the last failure; not cleared by a reconnect
   // The failure reason that was last logged, kept to avoid repeating the line.
   std::string last_why_;

@@ -53,7 +53,6 @@ struct Readings {
   std::shared_ptr<const Digests> settings{};  ///< the pointer changes when they do
   std::string reload_error{};
   std::vector<std::string> needs_restart{};
-  bool stores_definitions = false;  ///< so files may differ in them
   // Both are by the title of a definition.
   std::map<std::string, std::string> conflicts{};   ///< of this node's file
   std::map<std::string, std::string> unrunnable{};  ///< on any node

@@ -32,16 +32,7 @@ std::vector<std::string> differing_keys(std::string_view one, std::string_view o
   return keys;
 }
 
-/// Only the nodes that make backups have this key, so its absence is no difference.
-constexpr std::string_view kScheduleKey = "backup";
-
-std::string schedule_in(std::string_view settings) {
-  const auto all = kSettingsFormat.decode<DigestList>(settings);
-  if (!all) return {};
-  const auto found = std::ranges::find(*all, kScheduleKey, &DigestList::value_type::first);
-  return found == all->end() ? "" : found->second;
-}
-
+/// The cluster stores definitions, so files may differ in them.
 bool is_of_definition(std::string_view key) {
   return std::ranges::count(config::kDefinitionSections, key.substr(0, key.find_first_of(".["))) >
          0;
@@ -84,9 +75,7 @@ void Watch::add(std::vector<Symptom> symptoms) {
 
 Watch::Ready Watch::look(Readings now) {
   Ready ready;
-  stores_definitions_ = now.stores_definitions;
-  if (now.settings &&
-      (now.settings != before_.settings || stores_definitions_ != before_.stores_definitions))
+  if (now.settings && now.settings != before_.settings)
     ready.reloaded = take_settings(*now.settings);
   own_[kClients] = Fleets::report_of(std::move(now.clients));
   Symptoms symptoms;
@@ -124,27 +113,7 @@ void Watch::hear(Entry entry, const std::map<NodeId, std::string_view>& values) 
 
 void Watch::compare(Other& other) const {
   other.differing = differing_keys(own_[kSettings], other.entries[kSettings]);
-  std::erase(other.differing, kScheduleKey);
-  if (stores_definitions_) std::erase_if(other.differing, is_of_definition);
-}
-
-Status Watch::check_same_definitions(const std::vector<NodeId>& nodes) const {
-  if (stores_definitions_) return {};
-  const auto differ = [](const std::string& one, const std::string& other, const std::string& key) {
-    return Error{"the files of " + one + " and " + other + " differ in " + key +
-                 "; make them equal first, because the cluster will store their definitions"};
-  };
-  std::map<std::string, std::string> by_schedule{{schedule_in(own_[kSettings]), name_}};
-  for (const auto& [node, other] : others_) {
-    if (std::ranges::count(nodes, node) == 0) continue;
-    const auto key = std::ranges::find_if(other.differing, is_of_definition);
-    if (key != other.differing.end()) return differ(name_, other.report.name, *key);
-    by_schedule.emplace(schedule_in(other.entries[kSettings]), other.report.name);
-  }
-  by_schedule.erase("");
-  if (by_schedule.size() < 2) return {};
-  return differ(by_schedule.begin()->second, by_schedule.rbegin()->second,
-                "the schedule of [backup]");
+  std::erase_if(other.differing, is_of_definition);
 }
 
 std::vector<std::string> Watch::take_settings(const Digests& digests) {

@@ -64,8 +64,6 @@ class Watch {
   /// The number of problems that other nodes have left out of their reports.
   std::uint64_t left_out() const;
   bool has_other_settings(NodeId node) const;
-  /// Fails if the file of one of these nodes has other definitions than ours, and names the key.
-  Status check_same_definitions(const std::vector<NodeId>& nodes) const;
   std::size_t nodes_with_other_settings() const;
   std::uint64_t messages_dropped() const { return messages_dropped_; }
 
@@ -76,7 +74,7 @@ class Watch {
 
   struct Report {
     std::string name{};
-    std::uint64_t started_ms = 0;  // 0: the node has not told, as Skald 1.1 never does
+    std::uint64_t started_ms = 0;  // 0: the node has not told yet
     bool is_sound = false;
     std::uint64_t leased_ms = 0;  // since when it has had its lease; 0: it has none
     std::uint64_t left_out = 0;
@@ -119,7 +117,6 @@ class Watch {
   std::set<Key> reported_;                                   // it owes their ends, whoever reports
   std::deque<Change> unsent_;
   std::uint64_t messages_dropped_ = 0;
-  bool stores_definitions_ = false;
 };
 
 }  // namespace skald::problem

@@ -13,8 +13,6 @@
 
 namespace skald::records {
 
-inline constexpr std::uint32_t kNoteLevel = 3;
-
 /// The number of the newest order that all nodes rewrite their files (kv/host/rewrite.h).
 inline std::string rewrite_key() { return key_of(Kind::note, "rewrite"); }
 /// The newest of these orders that the node has carried out. Without a node: their prefix.

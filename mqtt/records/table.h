@@ -25,7 +25,6 @@ enum class Kind : std::uint8_t {
   ban,
   limit,
   setting,
-  // From level 3 on:
   definition,   // mqtt/setup/stored.h
   origin,       // likewise
   listed,       // mqtt/auth/listed_names.h

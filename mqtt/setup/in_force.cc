@@ -26,13 +26,13 @@ std::string entry_for(const Id& id) { return "\n" + id.path() + "\n"; }
 
 }  // namespace
 
-config::Options in_force(const File& file, const records::Table* table, const Author& author) {
+config::Options in_force(const File& file, const records::Table& table, const Author& author) {
   config::Options options = file.options;
   options.tenants.clear();
   options.sinks.clear();
   options.bridges.clear();
   options.backup = {};
-  for (const auto& [id, one] : table != nullptr ? after_edits(file, *table, author) : file.tables) {
+  for (const auto& [id, one] : after_edits(file, table, author)) {
     const State own = file.own(id);
     if (!is_obeyed_by_nodes(id) || (id.kind == Kind::tenant && one.empty() && !own)) continue;
     const Result<Definition> whole =
@@ -43,16 +43,15 @@ config::Options in_force(const File& file, const records::Table* table, const Au
       options.tenants.back().is_of_file = own.has_value();
     } else if (id.kind == Kind::sink) {
       options.sinks.back().lacks = lacks;
-      options.sinks.back().is_of_file = table == nullptr || has_own_address(id, one, own);
+      options.sinks.back().is_of_file = has_own_address(id, one, own);
     } else if (id.kind == Kind::bridge) {
       options.bridges.back().lacks = lacks;
-      if (table != nullptr)
-        options.bridges.back().former_topics = origin_in(*table, id).former_topics;
+      options.bridges.back().former_topics = origin_in(table, id).former_topics;
     } else if (id.kind == Kind::backup) {
       options.backup.directory = file.options.backup.directory;
       options.backup.command = file.options.backup.command;
       options.backup.command_timeout_s = file.options.backup.command_timeout_s;
-      if (table != nullptr && options.backup.directory.empty())
+      if (options.backup.directory.empty())
         options.backup.lacks = "it needs a node whose file has a [backup] directory";
     }
   }

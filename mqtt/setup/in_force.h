@@ -7,8 +7,7 @@ namespace skald::setup {
 
 /// The file's options, with the cluster's tenants, sinks, bridges and schedule in place of its own.
 /// The file's edits count even before they are stored, so that a start never goes by old limits.
-/// Below kLevel, `table` is null, and the file alone counts.
-config::Options in_force(const File& file, const records::Table* table, const Author& author);
+config::Options in_force(const File& file, const records::Table& table, const Author& author);
 
 /// The sinks, bridges and schedule that are not paused, but that this node cannot run, and why.
 std::map<Id, std::string> lacking_in(const config::Options& options);

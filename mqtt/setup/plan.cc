@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/base/release.h"
 #include "config/keys.h"
 #include "config/limits.h"
 #include "config/sinks.h"
@@ -190,7 +191,7 @@ Status record(const Step& step, bool is_whole, const auth::Directory& users, con
   const records::Table& table = *users.records();
   if (step.id.kind >= Kind::sink && find(table, step.id) != step.before)
     return Error{step.id.title() + ": another command has changed it meanwhile; try again"};
-  auth::AccountEditor editor(users, file.options, kLevel);
+  auth::AccountEditor editor(users, file.options, kOldestLevel);
   if (const Status may = edit_account(step, editor); !may) return may;
   std::ranges::move(editor.take_changes(), std::back_inserter(changes));
   Origin origin = origin_in(table, step.id);

@@ -20,8 +20,6 @@ using Kind = config::DefinitionKind;
 /// Empty if there is no such definition.
 using State = std::optional<Definition>;
 
-/// Below this level each node obeys its own file.
-inline constexpr std::uint32_t kLevel = 3;
 /// A command with more bytes of changes than this is split, between two definitions.
 inline constexpr std::size_t kBatchBytes = 64 << 10;
 

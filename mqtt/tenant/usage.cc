@@ -232,8 +232,7 @@ std::optional<UseNews> Usage::news(std::uint64_t now_ms) {
   }
   if (news.is_whole) {
     changed_.clear();
-    // Skald 1.1 knows only whole reports, and keeps the limits of no more tenants than that.
-    constexpr std::size_t kWholeMax = 1000;  // 1.1.0 reads so many, and no changes
+    constexpr std::size_t kWholeMax = 1000;  // up to so many tenants, every report is whole
     changes_left_ = limited_.size() > kWholeMax ? limited_.size() : 0;
   }
   changes_left_ -= changed_.size();

@@ -40,5 +40,5 @@ struct DeliveryAck @0x892de9252e4842c8 {
   id @0 :DeliveryChannelId;
   through @1 :UInt64;
   gap @2 :Bool;
-  readsShortItems @3 :Bool;  # always true; without it, 1.0.0 sends none (delivery_item.h)
+  readsShortItems @3 :Bool;  # always true, and not read
 }

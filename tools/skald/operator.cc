@@ -146,7 +146,7 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
   return {};
 }
 
-/// Asks only at a terminal, because scripts for 1.0.0 have no --yes.
+/// Asks only at a terminal, so that scripts need no --yes.
 Status confirm_single_copy(const Command& command) {
   if (isatty(STDIN_FILENO) == 0) return {};
   return confirm(
@@ -289,13 +289,6 @@ int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
   if (!others.empty()) what += "Do the same on the other nodes with a copy:" + others + "\n";
   if (const Status sure = confirm(command.yes, what); !sure) return call.fail(sure.error().message);
   return call.show(admin::SkipEntry{range.store, range.id, range.applied + 1});
-}
-
-/// A node of 1.0.0 would ignore the properties.
-int perform(const Command&, admin::Publish& publish, const Invocation& call) {
-  if (call.status.supported_level < 2 && publish.message.has_options())
-    return call.fail("the node's release knows only --qos and --retain; upgrade it");
-  return call.show(publish);
 }
 
 void add_words(Command& command, admin::ListClients&) {
@@ -524,16 +517,16 @@ void add_words(Command& command, admin::DeleteTenant&) {
   command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
 }
 
-/// Asks only at a terminal, because scripts for 1.0.0 have no --yes. Waits for the purge, so that
+/// Asks only at a terminal, so that scripts need no --yes. Waits for the purge, so that
 /// `tenant add` can follow.
 int perform(const Command& command, admin::DeleteTenant& tenant, const Invocation& call) {
-  if (isatty(STDIN_FILENO) != 0 && call.status.level >= 2) {
+  if (isatty(STDIN_FILENO) != 0) {
     const Status sure = count_and_confirm(
         command, admin::PurgeTenant{{tenant.name}}, call,
         "The tenant itself is deleted, with its queues, tokens, bans and limits.\n");
     if (!sure) return call.fail(sure.error().message);
   }
-  if (const int code = call.show(tenant); code != 0 || call.status.level < 2) return code;
+  if (const int code = call.show(tenant); code != 0) return code;
   std::fflush(stdout);
   admin::ListTenants list;
   list.prefix = tenant.name;
@@ -546,7 +539,7 @@ int perform(const Command& command, admin::DeleteTenant& tenant, const Invocatio
     const auto found = admin::expect<admin::Tenants>(call.ask(list));
     if (!found) return call.fail(found.error().message);
     if (std::ranges::none_of(found->tenants, is_purging))
-      return command.no_wait || call.status.level < 3 ? 0 : wait_for_rewrites(call);
+      return command.no_wait ? 0 : wait_for_rewrites(call);
     if (polls % 25 == 0) std::fputs("still purging; that goes on if you stop waiting\n", stderr);
   }
 }
@@ -642,13 +635,6 @@ void add_words(Command& command, admin::SetRole&) {
   command.line.get_option("rules")->expected(1, -1)->allow_extra_args()->join('\n');
 }
 
-/// A node of 1.0.0 would ignore the restrictions, and make a token without them.
-int perform(const Command&, admin::AddToken& token, const Invocation& call) {
-  if (call.status.supported_level < 2 && !(token.tenant.empty() && token.topics.empty()))
-    return call.fail("the node's release does not know --tenant and --topics; upgrade it");
-  return call.show(token);
-}
-
 template <std::derived_from<admin::DiffSetUp> Question>
 int perform(const Command&, Question& question, const Invocation& call) {
   const auto found = ask_about_file(question, call);
@@ -686,13 +672,6 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
     if constexpr (requires { add_words(*command, one); }) add_words(*command, one);
   });
   const auto run = [command](const Invocation& call) {
-    // A node of 1.1.0 would ignore these, and so cut a device off, or make a token that lasts.
-    for (const std::string word : {"--keep-old", "--certificate", "--access-token", "--expires"}) {
-      const CLI::Option* const option = command->line.get_option_no_throw(word);
-      if (option != nullptr && option->count() > 0 && call.status.self &&
-          call.status.supported_level < 3)
-        return call.fail("the node's release does not know " + word + "; upgrade it");
-    }
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;

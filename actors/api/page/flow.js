@@ -145,7 +145,7 @@ export function show(page, {kind, ...given}, signal) {
     const row = given.name ? await find(kind, given, asks) : null;
     if (given.name && !row) return update(figures, empty(`There is no such ${kind}.`));
     update(figures, row && flowTable(kind, [row], rateOf));
-    if (row && !row.keys) return update(rest, empty("It has no stored definition: it was deleted, or the cluster is below level 3."));
+    if (row && !row.keys) return update(rest, empty("It has no stored definition: it was deleted."));
     const buttons = el("div.actions", row && commands(kind, row, then));
     if (!buttons.isEqualNode(tools)) tools.replaceChildren(...buttons.children);
     if (tools.isConnected) return;

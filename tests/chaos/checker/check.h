@@ -62,7 +62,7 @@ struct Options {
   /// messages may arrive first.
   std::vector<Silence> silences{};
   /// A tenant that holds little while others fill the broker. Naming one turns on I15 and I16,
-  /// which need level 2, and tenants without configured limits.
+  /// which need tenants without configured limits.
   std::string modest_tenant{};
   /// Step limit of the linearizability search per topic. A topic that needs more is left unjudged.
   std::uint64_t search_steps = 20'000'000;

@@ -188,19 +188,6 @@ BOOST_AUTO_TEST_CASE(a_stranger_at_the_other_end_does_no_harm) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_bridge_that_no_node_runs_says_so) {
-  Bridge bridge(settings_of({"# out"}), 1);
-  bridge.stand_by("node2", 0);
-  // No problem is reported yet, because node2 may be about to reload its configuration and start
-  // the bridge.
-  BOOST_TEST(bridge.troubles().empty());
-  for (const std::uint64_t now_ms : {5000U, 6000U}) bridge.stand_by("node2", now_ms);
-  BOOST_TEST(bridge.troubles().at(0).starts_with("does not run: the node node2 "));
-  BOOST_TEST(bridge.take_lines().size() == 1U);
-  bridge.stand_by("", 7000);
-  BOOST_TEST(bridge.troubles().empty());
-}
-
 BOOST_AUTO_TEST_CASE(only_a_bridge_writes_its_state) {
   StateGuard guard;
   guard.set({settings_of({"# out"}).options});

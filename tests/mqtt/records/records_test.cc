@@ -2,6 +2,7 @@
 // them, and their replication among simulated nodes.
 #include <boost/test/unit_test.hpp>
 
+#include "config/base/release.h"
 #include "mqtt/auth/account_editor.h"
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/authorizer.h"
@@ -28,7 +29,7 @@ struct Fixture {
   }
   Changes plan(const std::function<Status(Editor&)>& command) const {
     const auth::DirectoryRef now = users();
-    Editor editor(*now, options, 1);
+    Editor editor(*now, options, kLevelNow);
     BOOST_REQUIRE(command(editor).ok());
     return editor.take_changes();
   }
@@ -104,7 +105,7 @@ BOOST_FIXTURE_TEST_CASE(the_token_of_a_tenant_leaves_room_and_time_to_others, Fi
   apply(bans);
   const auth::DirectoryRef now = users();
   for (const std::string tenant : {"shop", "default", ""}) {
-    Editor editor(*now, options, 2);
+    Editor editor(*now, options, kLevelNow);
     editor.confine_to(tenant);
     BOOST_TEST(editor.ban({0, "client", "", "more"}, 0).ok() == (tenant != "shop"));
     const auth::UserEdit slow{"eve", "$2b$13$" + std::string(53, '.')};

@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
+#include "config/base/release.h"
 #include "mqtt/auth/account_editor.h"
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/authorizer.h"
@@ -28,11 +29,7 @@ using Answers = std::map<std::string, bool>;
 
 class World {
  public:
-  explicit World(std::uint64_t seed)
-      : random_(seed),
-        level_(random_.one_in(4)   ? 1
-               : random_.one_in(3) ? 2
-                                   : 3) {
+  explicit World(std::uint64_t seed) : random_(seed) {
     source_.allow_anonymous = random_.one_in(3);
     source_.users_meant = true;
     source_.certified_users = random_.one_in(2);
@@ -172,11 +169,11 @@ class World {
                   .roles = maybe(kRoles, 1),
                   .client_id = maybe({"ann"}),
                   .disabled = random_.one_in(5)};
-    const std::uint64_t kind = level_ < kCredentialLevel ? 0 : random_.below(3);
+    const std::uint64_t kind = random_.below(3);
     if (kind == 0) user.secret = pick({"secret", "secret", "next"});
     if (kind == 1) user.certificate = pick(kCertificates);
     if (kind == 2) user.access_token = pick(kAccessTokens);
-    user.keep_old_s = level_ >= kCredentialLevel && random_.one_in(2);
+    user.keep_old_s = random_.one_in(2);
     return user;
   }
   std::string rules() {
@@ -199,14 +196,13 @@ class World {
   }
   bool edit(const std::function<Status(AccountEditor&)>& command) {
     const DirectoryRef now = users();
-    AccountEditor editor(*now, options_, level_);
+    AccountEditor editor(*now, options_, kLevelNow);
     std::vector<range::Write> writes;
     return command(editor) && state_.apply({NodeId{1}, ++last_, editor.take_changes()}, writes) ==
                                   records::Verdict::done;
   }
 
   Random random_;
-  const std::uint32_t level_;
   const config::Options options_{};
   DirectorySource source_;
   DirectoryRef files_;

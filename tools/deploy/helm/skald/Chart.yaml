@@ -2,7 +2,7 @@ apiVersion: v2
 name: skald
 description: A distributed MQTT broker
 type: application
-version: 1.2.0
-appVersion: "1.2.0"
+version: 2.0.0
+appVersion: "2.0.0"
 kubeVersion: ">=1.27.0-0"
 keywords: [mqtt, broker]
