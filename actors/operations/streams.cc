@@ -34,7 +34,7 @@ void sum_up(StreamInfo& one) {
     one.messages += part.next_offset - part.first_offset - part.skipped;
     one.bytes += part.bytes;
     one.oldest_age_s = std::max(one.oldest_age_s, part.oldest_age_s);
-    one.appended += part.appended != 0 ? part.appended : part.next_offset;  // 1.1.0 has no leaps
+    one.appended += part.appended;
     one.refused += part.refused;
     one.dropped += part.dropped;
   }

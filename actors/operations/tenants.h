@@ -142,7 +142,7 @@ struct SetLimit {
             {"name", &name, "name", "name of the limit, such as TotalConnections", kRequired},
             {"value", &value, {}, "a number, or \"true\" or \"false\""}};
   }
-  /// Converts a value with a unit, because nodes of older releases read only numbers.
+  /// Converts a value with a unit into a number.
   Status check() {
     for (const config::TenantRow& row : config::tenant_rows()) {
       if (row.name == name && row.words.empty() && row.value_of(value) >= 0)

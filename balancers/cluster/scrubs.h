@@ -39,7 +39,7 @@ class Scrubs {
   DiskReport& own() { return reports_[states_.self]; }
   void tell();
 
-  /// Those of this node, and of the nodes that it hears. Release 1.1.0 makes none.
+  /// Those of this node, and of the nodes that it hears.
   const std::map<NodeId, DiskReport>& reports() const { return reports_; }
   /// The newest scrub that the node has finished, with files and digests; 0 if there is none.
   std::uint64_t scrubbed_ms(NodeId node) const;

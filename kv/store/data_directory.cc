@@ -23,7 +23,7 @@
 namespace skald::store {
 namespace {
 
-/// A directory has format 1 until its first blob file, so that release 1.1.0 opens it.
+/// A directory has format 1 until its first blob file.
 constexpr int kFormat = 2;
 constexpr std::string_view kFormatWords = "skald-data-directory ";
 constexpr std::string_view kNodeWords = "skald-node ";

@@ -13,7 +13,6 @@ void RemoteHolds::tell() {
   for (const auto& loop : std::exchange(told_, {})) lists[loop];
   for (const bool qos0 : {false, true}) {
     for (const auto& [publisher, receivers] : loop_.dispatch.back_pressure().held_elsewhere(qos0)) {
-      // Release 1.1.0 knows only the first list.
       const bool is_brief = qos0 && !loop_.node.options.mqtt.waits_for_qos0();
       lists[{publisher.epoch, publisher.loop}][is_brief].push_back(publisher.session);
       told_.emplace(publisher.epoch, publisher.loop);

@@ -84,9 +84,8 @@ BOOST_AUTO_TEST_CASE(a_field_in_the_elements_of_a_list_is_written_from_its_level
 
 BOOST_AUTO_TEST_CASE(errors_tell_other_releases_from_damage) {
   const auto why = [](const char* bytes) { return kFormat.decode<Item<2>>(bytes).error().message; };
-  BOOST_TEST(why("\4\1") == "sample: older than Skald 1.0.0");
   BOOST_TEST(why("\7\1\2") == "sample: written by a newer release");
-  for (const char* bytes : {"", "\6\1", "\5\1\2"})
+  for (const char* bytes : {"", "\4\1", "\6\1", "\5\1\2"})
     BOOST_TEST(why(bytes) == "sample: cannot be read");
 }
 

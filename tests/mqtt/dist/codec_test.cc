@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(routes_from_before_the_first_release_are_neither_applied_no
     BOOST_TEST(!loads(key, value));
   }
   BOOST_TEST((!applies(3, inbox, user) && !applies(4, inbox, user)));
-  BOOST_TEST(applies(2, queue, no_user));  // 1.0.0 proposes this removal
+  BOOST_TEST(applies(2, queue, no_user));  // a log of level 1 may hold this removal
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -242,7 +242,7 @@ BOOST_AUTO_TEST_CASE(what_there_is_room_for) {
 BOOST_AUTO_TEST_CASE(versions_from_before_the_first_release_are_refused) {
   std::string older = encode_command({}, 1);
   for (older[0] = 1; older[0] < 7; ++older[0])
-    BOOST_TEST(decode_command(older).error().message == "inbox command: older than Skald 1.0.0");
+    BOOST_TEST(decode_command(older).error().message == "inbox command: cannot be read");
 }
 
 BOOST_AUTO_TEST_CASE(damaged_commands_have_one_encoding_or_none) {
