@@ -130,7 +130,7 @@ def test_a_rejected_message_comes_again_becomes_a_dead_letter_and_is_moved_back(
         equal(publish_many(broker.client(), "jobs/a", [b"bad"]), [0])
         with traced(data, "topic", "jobs/#") as trace:
             equal(work(worker, 3, 0x80), [b"bad"] * 3)
-            trace.tells("queued", "as a dead letter of $share/jobs/jobs/#")
+            trace.tells("queued", "as a dead letter of jobs")
         until(lambda: seen(data)["counts"]["dead_letters"] == 1, "it is a dead letter")
         check(publish_many(broker.client(), "$dead-letters/failed", [b"x"])[0] >= 0x80, "refused")
         reader = broker.subscriber(("$queue/failed", 1))
