@@ -1,4 +1,6 @@
 """`skald ctl export`, `diff` and `apply`, and what a definition from outside may do."""
+import select
+import socket
 import tomllib
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
@@ -178,18 +180,18 @@ def test_a_secret_goes_to_no_new_host():
 
 @OWN
 def test_the_host_of_a_bridge_is_not_read_from_its_path():
-    def bridge(name, host, path):
-        return table("bridge", name=name, addresses=[f"ws://{host}:1/{path}"], topics=["a"],
-                     user="u", password="${secret:k}")
+    def dialled():
+        return [one.getsockname()[0] for one in select.select([listed, unlisted], [], [], 0)[0]]
 
-    def lacks_secret():
-        return {one["name"]: "[[secret]]" in str(one) for one in site.ask("bridges")["bridges"]}
-
-    with SetUpSite(1, table("secret", name="k", value=SECRET, hosts=["127.0.0.1"])) as site:
-        site.apply(bridge("listed", "127.0.0.1", "a@127.0.0.2")
-                   + bridge("unlisted", "127.0.0.2", "a@127.0.0.1"))
-        until(lambda: len(found := lacks_secret()) == 2 and any(found.values()), "one cannot run")
-        equal(lacks_secret(), {"listed": False, "unlisted": True})
+    with (socket.create_server(("127.0.0.1", 0)) as listed,
+          socket.create_server(("127.0.0.2", 0)) as unlisted,
+          SetUpSite(1, table("secret", name="k", value=SECRET, hosts=["127.0.0.1"])) as site):
+        for name, server, path in (("a", unlisted, "a@127.0.0.1"), ("b", listed, "a@127.0.0.2")):
+            host, port = server.getsockname()
+            site.apply(table("bridge", name=name, addresses=[f"ws://{host}:{port}/{path}"],
+                             topics=["a"], user="u", password="${secret:k}"))
+        until(dialled, "a bridge connects")
+        equal(dialled(), ["127.0.0.1"], "only the secret's host")
 
 
 @slow

@@ -90,8 +90,9 @@ def test_route_and_trace_follow_a_changed_filter():
                                               url="http://127.0.0.1:1/")
 
     def route(topic):
+        found = site.ask("route", topic=topic)["receivers"]
         return [(one["group"], one["client"], one["filter"])
-                for one in site.ask("route", topic)["receivers"] if one["client"] in ("", "worker")]
+                for one in found if one["client"] in ("", "worker")]
 
     with SetUpSite(1, taking("a/#")) as site:
         site.reload(taking("b/#"))
