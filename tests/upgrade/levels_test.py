@@ -11,13 +11,15 @@ from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.process.node_test import run
 from tools.testbed import Cluster, Node, WireError, check, equal, free_ports, until
 from tools.testbed.packets import PUBACK, publish
 
 OWN = brokers(None)
-LEVEL = 3  # kLevelNow
+OLDEST = 3  # kOldestLevel
+LEVEL = 4  # kLevelNow
 NEXT = LEVEL + 1
-AT_LEVEL_1 = {"node.founding_level": 1}
+AT_OLDEST = {"node.founding_level": OLDEST}
 
 
 def trial():
@@ -86,6 +88,12 @@ def test_a_single_node_and_its_backups():
             has_data(node, NEXT)
 
 
+@OWN
+def test_no_cluster_is_founded_below_the_oldest_level():
+    code, _, error = run("node", "--check", env={"SKALD_NODE_FOUNDING_LEVEL": str(OLDEST - 1)})
+    check(code == 1 and f"must be 0, or at least {OLDEST}" in error, error)
+
+
 def stop(cluster, index):
     node, cluster.nodes[index] = cluster.nodes[index], None
     equal(node.stop(READY), 0, "exit code")
@@ -107,14 +115,14 @@ def test_joining_keeps_the_level_of_the_cluster():
     with Cluster(loops=1, admin=True, start=False) as cluster:
         with Node(arguments=("--port", "0", "--data", cluster.data(2))):
             await_level(cluster.data(2), LEVEL)
-        for index, env in enumerate((AT_LEVEL_1, None, None)):
+        for index, env in enumerate((AT_OLDEST, None, None)):
             cluster.configure(index, cluster.seeds[:1])
             cluster.start(index, env=env)
             cluster.wait_until_ready(READY)
             ctl(cluster.data(0), "ban", "client", f"client-{index}")  # the cluster holds data
         until(lambda: cluster.has_voters(3), "three voters", READY)
         for index in range(3):
-            answers(cluster.data(index), f"the level is 1; all nodes support level {LEVEL}")
+            answers(cluster.data(index), f"the level is {OLDEST}; all nodes support level {LEVEL}")
         answers(cluster.data(1), f"the level is {LEVEL}", LEVEL)
         for index in range(3):
             await_level(cluster.data(index), LEVEL)

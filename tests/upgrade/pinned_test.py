@@ -1,5 +1,10 @@
 """The data directories and backups of each release open with all that they hold; pin.py has
-written them. Those of a build before 1.0.0 are refused, and stay as they are."""
+written them. Those below the oldest level are refused, and stay as they are.
+
+Release 1.2.0 has made two archives from those of earlier releases, and was stopped in order:
+* `raised-from-level-1` has a directory of level 1 that it has raised to level 3, and its backup.
+* `level-2` has a directory of that level and its backup. `killed` is a copy that it was raising to
+  level 3 when it was killed, so the raise is only in the log."""
 import contextlib
 import functools
 import hashlib
@@ -12,7 +17,7 @@ import tarfile
 import time
 
 from tests.upgrade import level_2, level_3, pin, stored
-from tests.upgrade.levels_test import await_level
+from tests.upgrade.levels_test import LEVEL, OLDEST, await_level
 from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.attacks.state_and_clock_attack_test import WallClock
 from tests.wire.cluster.cluster_test import READY
@@ -24,6 +29,8 @@ from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubco
 
 OWN = brokers(None)
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
+RAISED = "raised-from-level-1"
+ADVICE = "Run Skald 1.2.0, raise the level with `skald ctl level 3`, and stop that release in order"
 EXPIRY = 0x02
 
 
@@ -236,53 +243,39 @@ def unpacked(name, count=1):
 @slow
 @OWN
 def test_the_archives_have_every_kind_of_record():
-    for release, more in (("1.0.0", set()), ("1.1.0", set()), ("1.2.0", stored.KINDS_OF_LEVEL_3)):
-        with folder() as place:
-            unpack(f"{release}-cluster", place)
-            equal(pin.missing_kinds(place, stored.KINDS | more), set(), f"missing in {release}")
-            equal(any(pathlib.Path(place).glob("data-*/**/*.blob")), bool(more), "blob files")
+    with folder() as place:
+        unpack("1.2.0-cluster", place)
+        equal(pin.missing_kinds(place), set(), "missing kinds")
+        check(any(pathlib.Path(place).glob("data-*/**/*.blob")), "blob files")
 
 
 @OWN
-def test_a_node_opens_and_stays_at_level_1_until_it_is_raised():
-    with unpacked("1.0.0-node") as cluster:
+def test_records_of_level_1_open_and_stay_at_level_3_until_it_is_raised():
+    with unpacked(RAISED) as cluster:
         data = cluster.data(0)
         cluster.start_all()
-        await_level(data, 1)
-        check("level     1; a raise to 3 waits" in ctl(data, "status"), "status")
-        ctl(data, "level", "3")
-        await_level(data, 3)
+        await_level(data, OLDEST)
+        check(f"level     {OLDEST}; a raise to {LEVEL} waits" in ctl(data, "status"), "status")
+        ctl(data, "level", str(LEVEL))
+        await_level(data, LEVEL)
         check("a raise" not in ctl(data, "status"), "status after the raise")
         all_is_there(cluster)
 
 
 @slow
 @OWN
-@memory(400)
-def test_a_cluster_opens():
-    with unpacked("1.0.0-cluster", 4) as cluster:
-        cluster.start_all()
-        cluster.wait_until_ready(READY)
-        all_is_there(cluster)
-        equal({one["name"]: one["value"] for one in ask(cluster.data(0), "status")
-               ["balancer_settings"] if one["changed"]}, {"max_ranges": 32}, "settings")
-        await_level(cluster.data(0), 1)
-
-
-@slow
-@OWN
-def test_a_backup_is_restored():
-    with unpacked("1.0.0-cluster") as cluster:
+def test_a_backup_with_records_of_level_1_is_restored():
+    with unpacked(RAISED) as cluster:
         shutil.rmtree(cluster.data(0))
         cluster.start(0, "--restore", f"{cluster.folder.name}/backup").wait_until_it_serves()
         all_is_there(cluster, is_restored=True)
-        await_level(cluster.data(0), 1)
+        await_level(cluster.data(0), OLDEST)
 
 
 @slow
 @OWN
 def test_a_restored_directory_opens_and_its_pending_work_is_done():
-    with unpacked("1.0.0-cluster") as cluster:
+    with unpacked("1.2.0-cluster") as cluster:
         data, backup = cluster.data(0), f"{cluster.folder.name}/backup"
         shutil.rmtree(data)
         os.rename(f"{cluster.folder.name}/restored", data)
@@ -300,18 +293,21 @@ def test_a_restored_directory_opens_and_its_pending_work_is_done():
 @OWN
 @memory(400)
 def test_a_node_grows_to_three():
-    with unpacked("1.0.0-node", 3) as cluster:
+    with unpacked(RAISED, 3) as cluster:
         cluster.start_all()
         until(lambda: cluster.has_voters(3), "three voters", READY)
         cluster.kill(0)
         cluster.wait_until_ready(READY)
         all_is_there(cluster)
-        await_level(cluster.data(1), 1)
+        await_level(cluster.data(1), OLDEST)
 
 
-def node_cluster_and_backup_open(release, level):
+@slow
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_3_open():
     for name, count, restores in (("node", 1, False), ("cluster", 4, False), ("cluster", 1, True)):
-        with unpacked(f"{release}-{name}", count) as cluster:
+        with unpacked(f"1.2.0-{name}", count) as cluster:
             if restores:
                 shutil.rmtree(cluster.data(0))
             for index in range(count):
@@ -320,69 +316,59 @@ def node_cluster_and_backup_open(release, level):
             cluster.wait()
             contents = all_is_there(cluster, restores)
             level_2.find(cluster.data(0), cluster.nodes[0], "alice")
-            if level >= 3:
-                level_3.find(cluster.data(0), cluster.nodes[0], "alice", contents["secrets"],
-                             restores)
-                ctl(cluster.data(0), "scrub")
-            await_level(cluster.data(0), level)
+            level_3.find(cluster.data(0), cluster.nodes[0], "alice", contents["secrets"], restores)
+            ctl(cluster.data(0), "scrub")
+            if count > 1:
+                equal({one["name"]: one["value"] for one in ask(cluster.data(0), "status")
+                       ["balancer_settings"] if one["changed"]}, {"max_ranges": 32}, "settings")
+            await_level(cluster.data(0), 3)
 
 
-@slow
+def is_refused(place, named, *command):
+    """The command fails for the level of `named`, and leaves all in `place` as it is."""
+    def hashes():
+        return {path: path.is_dir() or hashlib.sha256(path.read_bytes()).hexdigest()
+                for path in pathlib.Path(place).rglob("*")}
+    before = hashes()
+    code, out, error = run(*command)
+    equal(code, 1, f"exit code of {command}")
+    for words in (f"{named}: ", "data of level 2", ADVICE):
+        check(words in out + error, f"'{words}' in: {out}{error}")
+    equal(hashes(), before, "the files")
+
+
+def directory_is_refused(place, data):
+    is_refused(place, data, "node", "--port", "0", "--data", data)
+    is_refused(place, data, "salvage", data, f"{place}/salvaged")
+
+
 @OWN
-@memory(400)
-def test_a_node_a_cluster_and_a_backup_of_level_2_open():
-    node_cluster_and_backup_open("1.1.0", 2)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_node_a_cluster_and_a_backup_of_level_3_open():
-    node_cluster_and_backup_open("1.2.0", 3)
-
-
-def is_refused(data, backup=None, only_log=False):
-    """`data` and `backup` in the archive are of a build that had no queues. Its sessions are in
-    groups, and have `$queue/a` as a plain filter. `opened` is that directory after 1.0.0 has
-    run on it and written `opened.backup`."""
+def test_a_directory_of_level_2_is_refused_even_if_its_log_has_the_raise():
     with folder() as place:
-        def hashes():
-            return {path: path.is_dir() or hashlib.sha256(path.read_bytes()).hexdigest()
-                    for path in pathlib.Path(place).rglob("*")}
-        unpack("before-1.0.0", place)
-        if only_log:
-            unpack("1.0.0-node", f"{place}/release")
-            shutil.rmtree(f"{place}/{data}/stores")
-            os.rename(f"{place}/release/data-1/stores", f"{place}/{data}/stores")
-        before = hashes()
-        code, out, error = run("node", "--port", "0", "--data", f"{place}/{data}",
-                               *(("--restore", f"{place}/{backup}") if backup else ()))
-        equal(code, 1, "exit code")
-        for words in (f"{place}/{backup or data}: ", "from before Skald 1.0.0",
-                      "make a new backup" if backup else "skald ctl backup"):
-            check(words in out + error, f"'{words}' in: {out}{error}")
-        equal(hashes(), before, "the files")
+        unpack("level-2", place)
+        for name in ("data-1", "killed"):
+            directory_is_refused(place, f"{place}/{name}")
 
 
 @OWN
-def test_a_directory_of_an_earlier_build_is_refused():
-    is_refused("data")
+def test_one_store_of_level_2_is_enough():
+    for store in ("dist", "inbox", "retain"):
+        with folder() as place:
+            unpack(RAISED, place)
+            unpack("level-2", f"{place}/old")
+            shutil.rmtree(f"{place}/data-1/stores/{store}")
+            os.rename(f"{place}/old/data-1/stores/{store}", f"{place}/data-1/stores/{store}")
+            directory_is_refused(place, f"{place}/data-1")
 
 
 @OWN
-def test_old_commands_in_the_log_are_refused():
-    is_refused("data", only_log=True)
-
-
-@OWN
-def test_old_records_that_1_0_0_has_kept_are_refused():
-    is_refused("opened")
-    is_refused("new", "opened.backup")
-
-
-@OWN
-def test_a_backup_of_an_earlier_build_is_refused():
-    is_refused("new", "backup")
+def test_a_backup_of_level_2_is_refused():
+    with folder() as place:
+        unpack("level-2", place)
+        backup = f"{place}/backup"
+        is_refused(place, backup, "node", "--port", "0", "--data", f"{place}/new",
+                   "--restore", backup)
+        is_refused(place, backup, "ctl", "verify", backup)
 
 
 if __name__ == "__main__":

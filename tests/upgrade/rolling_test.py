@@ -24,7 +24,7 @@ from tools.testbed import Cluster, Node, check, equal, free_ports, until
 
 OWN = brokers(None)
 BASE = os.environ.get("SKALD_BASE")
-BASE_LEVEL = 2
+BASE_LEVEL = 3
 AT_BASE_LEVEL = {"node.founding_level": BASE_LEVEL}
 STEPS = 20 if BASE else 3  # of each kind of load, after each restart
 COMPARED = {"inbox route", "queue route", "route tombstone", "user", "session", "subscription",

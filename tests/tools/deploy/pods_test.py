@@ -165,7 +165,7 @@ class Story:
         pods = self.release.pods()
         check(all(self.lets_in(pod, "first", "first") for pod in pods), "bob is refused")
         self.set_secrets("second")
-        self.release.upgrade("config.tenant.shop.profile=iot,level=1")
+        self.release.upgrade("config.tenant.shop.profile=iot,level=3")
         for pod in pods:
             self.release.wait_for(lambda: self.lets_in(pod, "second", "second"), "the new Secrets")
             check(not self.lets_in(pod, "second", "first"), "the old password is accepted")
@@ -200,9 +200,9 @@ class Story:
         image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
                       f"{self.folder}/trial")
         self.kubelet.registry.push(image, image.tag)
-        self.release.upgrade(f"image.tag={image.tag},level=4")  # the Job has to await the rollout
+        self.release.upgrade(f"image.tag={image.tag},level=5")  # the Job has to await the rollout
         self.release.wait(3)
-        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {4}, "levels")
+        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {5}, "levels")
 
     def scale(self, count):
         staying = self.release.pods()[:count]

@@ -110,26 +110,6 @@ def test_a_new_tenant_inherits_nothing(count):
 
 
 @slow
-@OWN
-def test_at_level_1_a_deleted_tenant_waits_for_its_purge():
-    with Site(1, env={"node.founding_level": 1}) as site:
-        populate(site, "shop")
-        site.ctl("user", "delete", "shop/bob")
-        site.ctl("tenant", "delete", "shop")
-        for words in ("tenant add shop", "tenant delete shop --forget", "tenant purge shop --yes",
-                      "end --prefix a --yes", "clear # --yes"):
-            check("ctl level 2" in site.ctl(*words.split(), fails=True), words)
-        site.kill(0)
-        site.start_all()
-        until(lambda: site.api.raw("GET", "/readyz")[0] == 200, "ready")
-        check("purging" in site.ctl("tenants", "--deleted"), "the mark")
-        site.ctl("level", "2")
-        until(lambda: "purged" in site.ctl("tenants", "--deleted"), "the purge", LONG)
-        site.ctl("tenant", "add", "shop")
-        equal(holdings(site, "shop"), EMPTY)
-
-
-@slow
 @on_one_and_three
 def test_a_purged_tenant_keeps_its_settings(count):
     with Site(count) as site:

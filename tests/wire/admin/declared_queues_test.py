@@ -59,27 +59,6 @@ def test_messages_wait_without_a_worker_from_the_start_and_over_a_restart():
 
 
 @OWN
-def test_at_level_2_a_file_creates_and_changes_and_never_deletes():
-    with Lasting("[node]\nfounding_level = 2\n") as broker:
-        data = broker.path("data")
-        broker.reload(table(), "the queue jobs takes jobs/#")
-        equal(publish_many(broker.client(), "jobs/a", [b"x"]), [0])
-        broker.reload(table(more="max_bytes = 5000"))
-        until(lambda: seen(data)["max_bytes"] == 5000, "the new size")
-        for command in (("undeclare", "jobs", "--yes"), ("declare", "jobs", "--ordered")):
-            check("the configuration declares" in ctl(data, *command, fails=True), command)
-        complaint = r'node.toml:\d+: \[\[queue\]\]: the queue jobs has the filter "jobs/#"'
-        broker.reload(table(pattern="other"), complaint)
-        broker.kill()
-        broker.wait_for_log(complaint)
-        equal(publish_many(broker.client(), "other", [b"x"]), [NOBODY], "clients are served")
-        broker.reload(table("more"), "the queue more takes")
-        equal((names(data), seen(data)["waiting"]), (["jobs", "more"], 1))
-        ctl(data, "undeclare", "jobs", "--yes")
-        equal(names(data), ["more"])
-
-
-@OWN
 def test_a_full_queue_refuses_or_drops():
     ways = ("refuse", "drop_newest", "drop_oldest")
     tables = "".join(table(way, f"max_bytes = 4096\nwhen_full = '{way}'") for way in ways)

@@ -256,10 +256,7 @@ def test_the_role_publish():
 @slow
 @OWN
 def test_no_restriction_is_dropped_in_silence():
-    with Site(1, env={"node.founding_level": 1}) as site:
-        site.add("token", "plain")
-        for words in ("add a --tenant default", "add a --role publish", "change plain publish"):
-            check("ctl level 2" in site.ctl("token", *words.split(), fails=True), words)
+    with Site(1) as site:
         for command in (("token",), ("ctl", "--data", site.data(0), "token", "add")):
             for wrong in (("--tenant", ""), ("--tenant", "a b"), ("--topics", "a")):
                 done = subprocess.run([Node.program, *command, "a", *wrong], capture_output=True,

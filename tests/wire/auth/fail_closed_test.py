@@ -233,16 +233,5 @@ def test_denials_show(count):
             equal((answer["decision"], answer["rule"]), (decision, rule))
 
 
-@slow
-@on_one_and_three
-def test_level_1_refuses_new_rules_and_keeps_deletions(count):
-    with Fleet(count, env={"node.founding_level": 1}) as fleet:
-        for rule in ("deny all ${username}", "deny subscribe $queue/#", "allow client-id %u"):
-            check("skald ctl level 2" in fleet.ctl("role set new", rule, fails=True), rule)
-        fleet.add("bob", "allow all own/#")
-        fleet.ctl("user delete bob")
-        equal(fleet.reason("bob"), NOT_AUTHORIZED)
-
-
 if __name__ == "__main__":
     raise SystemExit(main(globals()))

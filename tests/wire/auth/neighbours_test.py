@@ -110,13 +110,6 @@ def test_a_clean_start_does_not_end_the_session_of_another_user(count):
 
 @slow
 @on_one_and_three
-def test_nor_does_it_at_level_1(count):
-    with Site(count, {"node.founding_level": 1}) as site:
-        clean_starts_are_refused(site)
-
-
-@slow
-@on_one_and_three
 def test_replace_counts_and_logs_the_messages_that_it_drops(count):
     with Site(count, {"auth.foreign_session": "replace"}) as site:
         def metrics():

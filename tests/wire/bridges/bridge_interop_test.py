@@ -238,21 +238,5 @@ def test_a_folder_of_authorities_and_a_state_topic():
                 near.wait_for_log("down: .*ca_dir .*/none: No such file")
 
 
-@slow
-@OWN
-@memory(400)
-def test_at_level_2_a_bridge_that_the_leading_node_lacks_is_reported():
-    with Cluster(start=False) as cluster:
-        for index in range(3):
-            with open(cluster.config(index), "a", encoding="ascii") as file:
-                file.write(f'[[bridge]]\nname = "only{index}"\naddresses = ["localhost:1"]\n'
-                           'topics = ["x"]\n')
-        cluster.start_all(env={"node.founding_level": 2})
-        until(lambda: sum(bool(node.logged("does not run: the node node. should run it"))
-                          for node in cluster.nodes) >= 2, "two warnings", 3 * PATIENCE)
-        until(lambda: any("does not run" in troubles(cluster.data(index)) for index in range(3)),
-              "the status")
-
-
 if __name__ == "__main__":
     raise SystemExit(main(globals()))

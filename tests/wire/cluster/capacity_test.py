@@ -202,22 +202,6 @@ def test_edge_nodes_die_together():
     lose_edges(2)
 
 
-@slow
-@OWN
-@memory(500)
-def test_level_1_names_the_command_that_raises_it():
-    with Growing(6) as cluster:
-        cluster.add(range(5), env={"node.founding_level": 1})
-        until(lambda: all(len(one["voters"]) == 5 for one in cluster.inboxes()), "five", READY)
-        tune = ("tune", "inbox.replica_cnt")
-        check("ctl level 2" in ctl(cluster.data(0), *tune, "voter_count", "3", fails=True), "tune")
-        cluster.start(5, env=EDGE).wait_for_log("an edge node needs level 2")
-        until(lambda: "all nodes support" in ctl(cluster.data(0), "level"), "all answer")
-        ctl(cluster.data(0), "level", "2")
-        until(lambda: "voter_count = 5" in ctl(cluster.data(1), *tune), "five voters stay", READY)
-        cluster.wait()
-
-
 def offline_clients(node):
     client = node.subscriber(("$SYS/broker/clients/disconnected", 0))
     count = int(client.next().payload)

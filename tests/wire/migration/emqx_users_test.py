@@ -137,10 +137,9 @@ def test_superusers_and_namespaces():
 
 @slow
 @OWN
-def test_mistakes_and_level_1():
+def test_mistakes():
     good = as_csv({"ann": digest(SALT + PASSWORD)})
-    with folder() as data, Node(arguments=("--port", "0", "--data", data),
-                                env={"node.founding_level": 1}) as node:
+    with folder() as data, Node(arguments=("--port", "0", "--data", data)) as node:
         for text, why, *options in (
                 (good + "bob,a\n", "line 3: it does not have the 4 fields"),
                 (good + f"bob,{PASSWORD},,false\n", "line 3: password_hash is neither"),
@@ -155,12 +154,10 @@ def test_mistakes_and_level_1():
                 (good, "--generate", "--generate"),
                 ("ann:x\n", "not a file of EMQX", "--superuser-roles", "all"),
                 ('[{"user_id": "a", "password": "b", "namespace": 1}]', "entry 1: namespace"),
-                (f'[{{\n"password" "{PASSWORD}"}}]', "line 2: it is not valid JSON"),
-                (good, "skald ctl level 2")):
+                (f'[{{\n"password" "{PASSWORD}"}}]', "line 2: it is not valid JSON")):
             complaint = take(data, text, *options, fails=True)
             check(why in complaint, complaint)
         equal(ask(data, "users")["users"], [])
-        ctl(data, "level", "2")
         take(data, good)
         equal(reason(node, "ann", PASSWORD), 0)
 

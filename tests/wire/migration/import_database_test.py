@@ -189,10 +189,10 @@ def test_the_new_directory_has_the_founding_level():
             use_mosquitto(site, 1, 1, 1)
         equal(site.convert()[0], 0)
         text = pathlib.Path(site.path("skald.toml")).read_text("utf-8")
-        site.write("skald.toml", text.replace("[node]", "[node]\nfounding_level = 1"))
+        site.write("skald.toml", text.replace("[node]", "[node]\nfounding_level = 3"))
         equal(convert_state(site)[0], 0)
         with Moved(site):
-            equal({one["level"] for one in ask(site.path("data"), "ranges")}, {1}, "levels")
+            equal({one["level"] for one in ask(site.path("data"), "ranges")}, {3}, "levels")
 
 
 @OWN

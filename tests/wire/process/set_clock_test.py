@@ -160,12 +160,10 @@ def test_a_restore_expires_nothing(count):
 
 
 @brokers(None)
-def test_level_1_remembers_the_clock_but_its_backup_cannot():
-    with wrong_by(-2 * DAY, 1, {"node.founding_level": 1}) as (site, clock):
+def test_a_directory_remembers_the_clock_and_notices_damage_to_that():
+    with wrong_by(-2 * DAY, 1) as (site, clock):
         set_right(site, clock)
         leave_things(site)
-        code, _, error = run("ctl", "--data", site.data(0), "backup", site.folder.name + "/backup")
-        check(code == 0 and "skald ctl level 2" in error, error)
         site.kill(0)
         site.start_all()
         has_things(site)

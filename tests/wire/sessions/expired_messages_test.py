@@ -127,17 +127,6 @@ def test_clients_that_return_do_not_read_their_expired_messages(count):
         until(lambda: site.queued() == len(names), "the expired messages have left")
 
 
-@brokers(None)
-def test_the_raise_to_level_2_sweeps_older_messages():
-    with Site(1, {"node.founding_level": 1}) as site:
-        site.away("reader", "a")
-        site.fill(10, 2)
-        elapse(3.5)
-        equal(site.queued(), 10, "at level 1")
-        ctl(site.data(0), "level", "2")
-        until(lambda: site.queued() == 0, "the expired messages have left")
-
-
 @slow
 @brokers(None)
 @memory(160)  # 16 MB arrive at once

@@ -156,25 +156,6 @@ def test_a_conflict_skips_one_definition():
         check("queue" not in site.exported(), "the queue stays deleted")
 
 
-@slow
-@OWN
-def test_the_level_rises_only_with_one_backup_schedule():
-    with SetUpSite(3, env={"node.founding_level": 2}) as site:
-        def keep(index, count):
-            # The user lets the last node, which makes no backups, show that it knows the file.
-            site.reload_one(index, user(f"u{index}{count}") +
-                            f"[backup]\ndirectory = '{site.folder.name}'\nkeep = {count}\n")
-            until(lambda: any(len(one["nodes"]) == 3 and one["subject"].endswith(f"u{index}{count}")
-                              for one in site.ask("problems")["problems"]), "the file", 60)
-
-        keep(0, 2)
-        keep(1, 30)
-        check("[backup]" in site.ctl("level", "3", fails=True), "the table")
-        keep(0, 30)
-        site.ctl("level", "3")
-        until(lambda: "keep = 30" in site.ctl("export"), "the schedule")
-
-
 @OWN
 def test_applied_definitions_stay_when_only_users_and_a_directory_are_left():
     with SetUpSite(1) as site:
@@ -193,26 +174,6 @@ def test_applied_definitions_stay_when_only_users_and_a_directory_are_left():
         for keep in (100, 7):  # a change to the default is an edit, too
             site.reload_one(0, rest + f"keep = {keep}\n")
         check("keep" not in site.ctl("export"), "the default")
-
-
-@slow
-@OWN
-def test_the_level_rises_only_with_equal_files():
-    tables = keeping() + table("sink", filter="a/#", **RULE)
-    with SetUpSite(3, tables, env={"node.founding_level": 2}) as site:
-        site.ctl("declare", "typed", "t/#")
-        check("level 3" in site.ctl("export", fails=True), "the level")
-        site.reload_one(0, tables + "linger_ms = 1\n")
-        until(lambda: site.problems("settings_differ"), "the nodes compare their files", 60)
-        check("linger_ms" in site.ctl("level", "3", fails=True), "the key")
-        site.reload_one(0, tables)
-        until(lambda: run("ctl", "--data", site.data(-1), "level", "3")[0] == 0, "the raise")
-        equal({kind: len(all_) for kind, all_ in site.exported().items()},
-              {"queue": 2, "stream": 1, "sink": 1})
-        site.reload(tables)  # returns when the cluster has recorded each file
-        site.reload(tables.replace("a/#", "b/#"))
-        site.send("a/1", "b/1")
-        equal([site.held()[name] for name in ("jobs", "past")], [1, 1])
 
 
 @slow

@@ -94,17 +94,6 @@ def test_a_new_sink_starts_from_the_certificates_before_its_messages():
     equal(readings(target), [*((one, "cold") for one in many), ("reborn", "hot"), ("n0", "cold")])
 
 
-@OWN
-def test_at_level_2_births_last_as_long_as_the_sink():
-    target = fresh(Http)
-    with Sinking(target, **KEYS, env={"node.founding_level": "2"}) as node:
-        send(node, birth("a", "cold"), data("a"))
-        node.until(delivered=2, lag_messages=0)
-        node.change(**KEYS, linger_ms=1)
-        send(node, data("a"))
-        node.until(delivered=0, without_birth=1, lag_messages=0)
-
-
 if __name__ == "__main__":
     with SERVERS:
         sys.exit(main(globals()))

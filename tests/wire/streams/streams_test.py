@@ -306,20 +306,6 @@ def test_commands():
 
 
 @OWN
-def test_at_level_2_a_file_creates_and_changes_and_never_deletes():
-    with Lasting("[node]\nfounding_level = 2\n") as broker:
-        data = broker.path("data")
-        broker.reload(table(), "the stream past keeps s/#")
-        broker.reload(table("max_bytes = 5000"))
-        until(lambda: described(data)["max_bytes"] == 5000, "the new size")
-        refusal = ctl(data, "stream", "delete", "past", "--yes", fails=True)
-        check("configuration declares" in refusal, "the next reload would undo it")
-        broker.reload(table("partitions = 2"), r"node.toml:\d+: \[\[stream\]\]: .* other settings")
-        broker.reload("")
-        equal(described(data)["partitions"], 8)
-
-
-@OWN
 def test_a_tenant_that_is_full_is_refused_and_keeps_its_past():
     with Lasting(table() + "[tenant.default]\nTotalQueueBytes = 4096\nTotalQueues = 1\n") as broker:
         data = broker.path("data")

@@ -119,7 +119,7 @@ def timescaledb(store):
         burst(node, numbers(0, 100))
         node.until(delivered=100)
         store.sql("ALTER TABLE mqtt_messages DROP CONSTRAINT mqtt_messages_pkey, "
-                  "ADD PRIMARY KEY (id)")  # as in 1.0.0
+                  "ADD PRIMARY KEY (id)")  # the sink also takes this key
         burst(node, numbers(100, 200))
         node.until(delivered=200)
         store.sql(new_key + hypertable)

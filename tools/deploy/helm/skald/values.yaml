@@ -10,7 +10,6 @@ image:
 replicas: 3
 
 # Further nodes behind the same Service, which serve clients, but have no vote and no volume.
-# They need level 2.
 edge:
   enabled: false
   replicas: 2           # without autoscaling; at most 64
