@@ -32,7 +32,7 @@ from tools.testbed.sites import HostedCluster
 
 # Round trips are counted at this distance, where the time of the CPU and the disk is small.
 COUNTING_MS = 200
-# Release 1.1.0 does not keep long links open without this.
+# Timeouts must not end a link while its round trips are counted.
 COUNTING_SETTINGS = {"cluster.time_scale": 5}
 LINE = "{:<58} {:>9} {:>9} {:>9}  {}"
 

@@ -14,13 +14,14 @@ import tomllib
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, stored
-from tests.upgrade.levels_test import LEVEL, answers, await_level, expect_refusal, roll, stop
+from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expect_refusal, roll,
+                                       stop)
 from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Cluster, Node, check, equal, free_ports, until
+from tools.testbed import Cluster, Node, Skip, check, equal, free_ports, until
 
 OWN = brokers(None)
 BASE = os.environ.get("SKALD_BASE")
@@ -197,6 +198,26 @@ def test_only_data_of_its_level_goes_back_to_the_last_release():
                 with Node(arguments=arguments, program=BASE if level < LEVEL else None) as node:
                     check(node.subscriber("kept").next().payload == b"value", "the message")
                     await_level(words[0], level)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_node_joins_a_cluster_below_the_oldest_level_only_after_the_raise():
+    if not BASE:
+        raise Skip("only SKALD_BASE can found such a cluster")
+    with Cluster(2, loops=1, admin=True, start=False) as cluster:
+        for index in range(2):
+            cluster.configure(index, cluster.seeds[:1])
+        cluster.start(0, program=BASE, env={"node.founding_level": OLDEST - 1})
+        cluster.wait_until_ready(READY)
+        acked(cluster.nodes[0].client(), "kept", "value", retain=True)
+        node = cluster.start(1)
+        node.wait_for_log(f"has level {OLDEST - 1}, but .* Run Skald 1.2.0", READY)
+        check(not os.path.exists(f"{cluster.data(1)}/CLUSTER"), "it has not joined")
+        answers(cluster.data(0), f"the level is {OLDEST}", OLDEST)
+        cluster.wait_until_ready(READY)
+        equal(node.subscriber("kept").next().payload, b"value", "the retained message")
 
 
 if __name__ == "__main__":
