@@ -276,8 +276,8 @@ bool Cluster::fits_level(const Introduction& says) {
   return false;
 }
 
-/// Ends this node if all ranges that it has heard of are below kOldestLevel. That can only happen to
-/// a member without replicas, because the data directory of any other is refused.
+/// Ends this node if all ranges that it has heard of are below kOldestLevel. That can only happen
+/// to a member without replicas, because the data directory of any other is refused.
 bool Cluster::refuses_old_level() {
   std::uint32_t level = 0;
   for (const StoreKind store : kStoreKinds) {

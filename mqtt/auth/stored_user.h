@@ -54,7 +54,8 @@ struct StoredUser {
     old_until_ms = 0;
   }
 
-  /// The record that a deleted user leaves (P11). It is a disabled user without a password, and with a role that cannot exist.
+  /// The record that a deleted user leaves (P11). It is a disabled user without a password, and
+  /// with a role that cannot exist.
   static StoredUser deleted(std::uint64_t now_ms = 0) {
     return {.disabled = true, .roles = "-", .deleted_ms = now_ms};
   }
@@ -90,7 +91,9 @@ std::string digest_of(std::string_view secret);
 /// The values of a tenant's record. Any other one counts as disabled.
 inline constexpr std::string_view kTenantEnabled = "enabled";
 inline constexpr std::string_view kTenantDisabled = "disabled";
-/// The mark of a deleted tenant whose data the cluster has yet to purge. A number follows that tells it from earlier deletions (a mark of level 1 has none), and then kTenantForgets if no record is to stay.
+/// The mark of a deleted tenant whose data the cluster has yet to purge. A number follows that
+/// tells it from earlier deletions (a mark of level 1 has none), and then kTenantForgets if no
+/// record is to stay.
 inline constexpr std::string_view kTenantDeleted = "deleted";
 inline constexpr std::string_view kTenantForgets = " forget";
 inline constexpr std::string_view kTenantPurged = "purged";

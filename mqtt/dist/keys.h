@@ -32,7 +32,8 @@ Result<Route> decode_route(std::string_view key, std::string_view value);
 /// The same into `route`, whose memory is reused.
 Status decode_route(std::string_view key, std::string_view value, Route& route);
 
-/// Fails for a route to an inbox that has no user, or whose filter begins with `$queue/`. A removal may name one.
+/// Fails for a route to an inbox that has no user, or whose filter begins with `$queue/`. A removal
+/// may name one.
 Status check_storable(const Route& route);
 
 /// The prefix that turns a route's key into that of its tombstone (mqtt/tombstones.h). It encodes

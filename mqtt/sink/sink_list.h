@@ -13,7 +13,8 @@
 
 namespace skald::sink {
 
-/// Only Skald 1.2 reads it: while a node has not told its list, it feeds the queues of removed sinks.
+/// Only Skald 1.2 reads it: while a node has not told its list, it feeds the queues of removed
+/// sinks.
 inline constexpr std::string_view kListGossipKey = "sinks";
 
 inline std::string list_entry(std::string_view tenant, std::string_view queue_name) {

@@ -1,6 +1,7 @@
 // Compares every binary format, except those of Cap'n Proto, with the bytes of the released levels:
-// pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its line, and must encode
-// to it again after decoding. Never change a line. A new sample fails and prints the line to add.
+// pinned_bytes.txt, whose lines are `NAME HEX`. Each sample must encode to its line, and must
+// encode to it again after decoding. Never change a line. A new sample fails and prints the line to
+// add.
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 #include <set>

@@ -234,7 +234,7 @@ def test_the_queue_of_a_removed_sink_takes_nothing_new(count):
         writer = site.node.client()
         for more, reason, lag in ((sink, 0, 1), ("", 0x10, 1), (sink, 0, 2)):
             site.reload(more)
-            elapse(1.5)  # nodes gossip their sinks, and a publish would change what is asked
+            elapse(1.5)  # each node must learn of it, and a publish would change what is asked
             equal(writer.ask(publish("a", "x", 1, 1)).reason, reason)
             until(lambda: [one["lag_messages"] for one in site.ask("sinks")["sinks"]] == [lag],
                   "the queue's messages")

@@ -11,8 +11,7 @@ import threading
 from tests.wire.bridges.bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import (PATIENCE, Client, Node, WireError, check, equal, free_ports,
-                           until)
+from tools.testbed import PATIENCE, Client, Node, WireError, check, equal, free_ports, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, frame, puback, publish,
                                    read_varint)
 
