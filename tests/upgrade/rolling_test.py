@@ -13,7 +13,7 @@ import tomllib
 
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
-from tests.upgrade import level_2, mixed_load, stored
+from tests.upgrade import level_2, mixed_load, pinned_test, stored
 from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expect_refusal, roll,
                                        stop)
 from tests.wire.admin.ctl_test import ask, ctl, manage
@@ -218,6 +218,23 @@ def test_a_node_joins_a_cluster_below_the_oldest_level_only_after_the_raise():
         answers(cluster.data(0), f"the level is {OLDEST}", OLDEST)
         cluster.wait_until_ready(READY)
         equal(node.subscriber("kept").next().payload, b"value", "the retained message")
+
+
+@slow
+@OWN
+def test_a_refused_directory_opens_when_the_advice_is_followed():
+    if not BASE:
+        raise Skip("the advice is to run SKALD_BASE")
+    with pinned_test.unpacked("level-2") as cluster:
+        data = cluster.data(0)
+        pinned_test.directory_is_refused(cluster.folder.name, data)
+        cluster.start(0, program=BASE).wait_until_it_serves()
+        answers(data, f"the level is {OLDEST}", OLDEST)
+        await_level(data, OLDEST)
+        stop(cluster, 0)
+        cluster.start_all()
+        pinned_test.all_is_there(cluster)
+        level_2.find(data, cluster.nodes[0], "alice")
 
 
 if __name__ == "__main__":
