@@ -44,6 +44,8 @@ void BridgeActor::take(const BridgeWanted& wanted) {
   if (core_) {
     core_->stop();
     settle();
+    report();
+    reported_drops_ = 0;
     node_.bridges.drop(core_->settings().options.name);
     actor_stats().say({});
   }
@@ -145,6 +147,9 @@ bool BridgeActor::read(Side side) {
 void BridgeActor::report() {
   const bridge::DirectionCounters& out = core_->passage(Side::local);
   const bridge::DirectionCounters& in = core_->passage(Side::remote);
+  node_.drops.add(config::tenant_of({.tenant = core_->settings().options.tenant}),
+                  mqtt::Drop::by_bridge, core_->own_drops() - reported_drops_);
+  reported_drops_ = core_->own_drops();
   node_.bridges.set(core_->settings().options.name,
                     {.up = core_->is_up(),
                      .connects = core_->connects(),

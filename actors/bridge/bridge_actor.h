@@ -46,6 +46,7 @@ class BridgeActor final : public Pinned {
   std::unique_ptr<bridge::Bridge> core_;  // null while the bridge does not run
   bridge::Both<std::unique_ptr<ClientStream>> streams_;
   bridge::Both<std::string> in_;
+  std::uint64_t reported_drops_ = 0;  // of core_
   event* tick_event_ = nullptr;
 };
 

@@ -95,24 +95,6 @@ constexpr TenantMetric kTenantMetrics[] = {
   {"skald_presence_dropped_total", "connections without presence events, because too many waited",
    true, [](const T& t) { return t.inboxes.presence_dropped; }},
 };
-
-constexpr TenantMetric kDrops[] = {
-  {"queue_full", "", true, [](const T& t) { return t.stats.traffic.dropped_queue_full; }},
-  {"set_aside", "", true, [](const T& t) { return t.stats.dropped_set_aside; }},
-  {"inbox_full", "", true, [](const T& t) { return t.stats.dropped_inbox_full; }},
-  {"group_full", "", true, [](const T& t) { return t.stats.dropped_group_full; }},
-  {"fan_out", "", true, [](const T& t) { return t.stats.dropped_fan_out; }},
-  {"qos0_slow", "", true, [](const T& t) { return t.stats.traffic.dropped_qos0_slow; }},
-  {"too_large", "", true, [](const T& t) { return t.stats.traffic.dropped_too_large; }},
-  {"expired", "", true,
-   [](const T& t) { return t.stats.traffic.dropped_expired + t.inboxes.dropped_expired; }},
-  {"not_authorized", "", true,
-   [](const T& t) { return t.stats.traffic.dropped_not_authorized; }},
-  {"oldest", "", true,
-   [](const T& t) { return t.queues.counters.dropped_oldest; }},
-  {"session_replaced", "", true, [](const T& t) { return t.inboxes.dropped_replaced; }},
-  {"by_client", "", true, [](const T& t) { return t.stats.traffic.dropped_by_client; }},
-};
 // clang-format on
 
 /// Writes one sample for each field of `record`. An extra label, named `label`, holds the field's
@@ -201,10 +183,12 @@ void add_tenants(const NodeSummary& summary, Families& out) {
       out.value({{"tenant", name}}, metric.of(tenant));
     });
   }
-  out.begin("skald_messages_dropped_total", "messages that did not reach a client", true);
-  for (const TenantMetric& drop : kDrops) {
+  out.begin("skald_messages_dropped_total",
+            "messages that did not reach a receiver; each is counted on one node", true);
+  for (const mqtt::DropReason& drop : mqtt::kDropReasons) {
     each([&](const std::string& name, const T& tenant) {
-      out.value({{"tenant", name}, {"reason", drop.name}}, drop.of(tenant));
+      out.value({{"tenant", name}, {"reason", drop.label}},
+                tenant.stats.traffic.dropped[drop.reason]);
     });
   }
   out.begin("skald_queues_handled_total",

@@ -198,6 +198,7 @@ void Monitor::note_elections(const StoreReport& before, const StoreReport& now) 
 
 void Monitor::complete() {
   node_.answered_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
+  add_drops(node_.drops.take(), summary_, before_);
   sum_up(loops_, stores_, summary_);
   for (const auto& [name, change] : before_) {
     const TenantSummary& now = *change.first;
@@ -312,42 +313,26 @@ std::string Monitor::most_affected(std::string_view tenant) const {
 /// Logs at most one line per second for each tenant and reason, however many messages were dropped.
 void Monitor::note_drops(const std::string& name, const TenantSummary& before,
                          const TenantSummary& now) {
-  const auto note = [&](EventKind kind, const char* reason, std::uint64_t was, std::uint64_t is,
-                        const std::string& client = {}) {
-    if (is <= was) return;
-    if (!client.empty()) {
-      events_.note(kind, LineLevel::warning, node_.clock.now_ms(),
-                   {{"tenant", escaped(name)},
-                    {"reason", reason},
-                    {"count", std::to_string(is - was)},
-                    {"most_of", escaped(client)}},
-                   is - was);
-      return;
-    }
-    events_.note(
-        kind, LineLevel::warning, node_.clock.now_ms(),
-        {{"tenant", escaped(name)}, {"reason", reason}, {"count", std::to_string(is - was)}},
-        is - was);
+  const auto note = [&](mqtt::Drop reason, const char* label, std::optional<EventKind> kind,
+                        bool names_receiver) {
+    const std::uint64_t count =
+        now.stats.traffic.dropped[reason] - before.stats.traffic.dropped[reason];
+    if (count == 0 || !kind) return;
+    const LineField tenant{"tenant", escaped(name)}, number{"count", std::to_string(count)};
+    const LineField why{"reason", reason == mqtt::Drop::qos0_slow ? "slow" : label};
+    const LineField most{"most_of", names_receiver ? escaped(most_affected(name)) : ""};
+    if (most.value.empty())
+      return events_.note(*kind, LineLevel::warning, node_.clock.now_ms(), {tenant, why, number},
+                          count);
+    events_.note(*kind, LineLevel::warning, node_.clock.now_ms(), {tenant, why, number, most},
+                 count);
   };
-  const session::Counters& old = before.stats.traffic;
-  const session::Counters& traffic = now.stats.traffic;
-  const std::string client = most_affected(name);
-  note(EventKind::overflowed, "queue_full", old.dropped_queue_full, traffic.dropped_queue_full,
-       client);
-  note(EventKind::overflowed, "inbox_full", before.stats.dropped_inbox_full,
-       now.stats.dropped_inbox_full, client);
-  note(EventKind::overflowed, "group_full", before.stats.dropped_group_full,
-       now.stats.dropped_group_full, client);
-  note(EventKind::overflowed, "oldest", before.queues.counters.dropped_oldest,
-       now.queues.counters.dropped_oldest);
-  note(EventKind::overflowed, "fan_out", before.stats.dropped_fan_out, now.stats.dropped_fan_out);
-  note(EventKind::qos0_dropped, "slow", old.dropped_qos0_slow, traffic.dropped_qos0_slow);
-  note(EventKind::oversize_packet_dropped, "too_large", old.dropped_too_large,
-       traffic.dropped_too_large);
-  note(EventKind::expired, "expired", old.dropped_expired + before.inboxes.dropped_expired,
-       traffic.dropped_expired + now.inboxes.dropped_expired);
-  note(EventKind::no_sub_permission, "not_authorized", old.dropped_not_authorized,
-       traffic.dropped_not_authorized);
+  using enum EventKind;
+  constexpr std::nullopt_t none = std::nullopt;
+#define SKALD_X(reason, event, names_receiver) \
+  note(mqtt::Drop::reason, #reason, event, names_receiver);
+  SKALD_DROP_REASONS(SKALD_X)
+#undef SKALD_X
 }
 
 void Monitor::note_lost_sessions() {

@@ -596,7 +596,8 @@ class Node {
             },
             [acceptor = state_.acceptor](int fd, auth::IdentityRef identity) {
               caf::anon_send(acceptor, OwnClient{fd, std::move(identity)});
-            }};
+            },
+            &state_.drops};
   }
 
   void tell_of(const NodeServes& serves) {

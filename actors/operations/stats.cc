@@ -40,14 +40,6 @@ admin::QueueDrops drops_of(const queue::Counters& counters) {
           .rejected = counters.dropped_rejected};
 }
 
-std::uint64_t TenantSummary::dropped() const {
-  const session::Counters& traffic = stats.traffic;
-  return traffic.dropped_queue_full + traffic.dropped_qos0_slow + traffic.dropped_too_large +
-         traffic.dropped_expired + traffic.dropped_not_authorized + stats.dropped_inbox_full +
-         stats.dropped_set_aside + stats.dropped_fan_out + inboxes.dropped_expired +
-         stats.dropped_group_full + queues.counters.dropped_oldest + inboxes.dropped_replaced;
-}
-
 TenantSummary whole_of(const NodeSummary& summary) {
   TenantSummary whole = summary.all_tenants;
   add_fields(whole.stats.traffic, summary.unnamed);
@@ -65,6 +57,12 @@ void take_tenants(StoreReport& report, NodeSummary& to, TenantsBefore& before) {
     change_tenant(one.first, to, before, [&](InboxStats& own) { own = one.second; });
   for (const auto& one : std::exchange(report.retained, {}))
     change_tenant(one.first, to, before, [&](TenantSummary& own) { own.retained = one.second; });
+}
+
+void add_drops(const mqtt::DropsByTenant& drops, NodeSummary& to, TenantsBefore& before) {
+  for (const auto& one : drops.tenants)
+    change_tenant(one.first, to, before,
+                  [&](TenantSummary& own) { own.stats.traffic.dropped += one.second; });
 }
 
 void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,

@@ -93,10 +93,10 @@ struct StoreReport {
 
 /// Stats of one tenant on this node, from all reports.
 struct TenantSummary : InboxStats {
-  TenantStats stats;
+  TenantStats stats;  ///< its drops include those of stores, bridges and sinks
   retain::StateMachine::Usage retained;
 
-  std::uint64_t dropped() const;
+  std::uint64_t dropped() const { return stats.traffic.dropped.total(); }
   std::uint64_t subscriptions() const { return stats.subscriptions + inboxes.subscriptions; }
   std::uint64_t shared_subscriptions() const { return stats.shared + inboxes.shared; }
 };
@@ -127,6 +127,7 @@ using TenantsBefore = std::map<std::string_view, std::pair<const TenantSummary*,
 /// Moves the tenants of a report into the summary.
 void take_tenants(LoopReport& report, NodeSummary& to, TenantsBefore& before);
 void take_tenants(StoreReport& report, NodeSummary& to, TenantsBefore& before);
+void add_drops(const mqtt::DropsByTenant& drops, NodeSummary& to, TenantsBefore& before);
 /// Sums all else anew. Requires: one report from each loop and store.
 void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,
             NodeSummary& sum);

@@ -159,6 +159,8 @@ void SinkThread::report() {
                 "{}", notice.text);
   const sink::Stats& stats = core_.stats();
   const sink::Message* const blocking = core_.blocking();
+  host_->drops->add(config::tenant_of({.tenant = options_.tenant}), mqtt::Drop::without_fields,
+                    stats.without_fields - std::exchange(reported_drops_, stats.without_fields));
   host_->status->set(
       {.name = options_.name,
        .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),

@@ -57,6 +57,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   // The time by which the last batch must finish; UINT64_MAX until begin_stop() is called.
   std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};
   std::optional<ActorStats> actor_stats_;  // exists while the sink runs
+  std::uint64_t reported_drops_ = 0;
   std::promise<void> ended_;
   std::thread thread_;
   // Used only by the sink's thread.

@@ -35,6 +35,7 @@
 #include "actors/state/reload_status.h"
 #include "actors/state/shared_budgets.h"
 #include "actors/state/shared_disk_health.h"
+#include "actors/state/shared_drops.h"
 #include "actors/state/shared_in_memory_sessions.h"
 #include "actors/state/shared_receivers.h"
 #include "actors/state/shared_retained.h"
@@ -146,6 +147,7 @@ struct NodeState {
   std::function<host::DiskRoom()> disk_room = [] { return host::DiskRoom{}; };
   BridgeStatus bridges;
   SinkStatus sinks;
+  SharedDrops drops;
   BalancerStatus balancers;
   ReloadStatus reloads;
   Published<admin::BackupInfo> backups;  // by ScheduledBackups; null without a schedule

@@ -195,6 +195,7 @@ void StoreActor::query(PartWanted wanted) {
 
 StoreReport StoreActor::report(ReportWanted wanted) {
   StoreReport report = report_of(service_, wanted, streams_);
+  node_.drops.take_from(service_.drops());
   report.failing = report.failing || setup_->log.failing();
   report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options, node_.usage);
   report.load.copies = backups_.size();

@@ -76,6 +76,7 @@ class Bridge {
   bool is_up() const { return phase_ == Phase::up && announced_; }
   std::uint64_t connects() const { return connects_; }
   const DirectionCounters& passage(Side from) const { return relay_.passage(from); }
+  std::uint64_t own_drops() const { return relay_.own_drops(); }
   /// True if forwarding from side `from` is stuck: the receiving broker has left a request
   /// unanswered for kStuckMs.
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }

@@ -261,6 +261,7 @@ Relay::Outcome Relay::acked(Side from, const client::Event& ack) {
   if (refused) {
     refusal_ = refusal(message_on(topic));
     ++passages_[to].dropped;
+    ++passages_[to].refused;
   }
   // A refusal or a PUBACK ends the handshake with this broker, even for a QoS 2 message. RabbitMQ
   // does not support QoS 2 and answers with PUBACK. In MQTT 3.1.1, it cannot tell us so in advance.

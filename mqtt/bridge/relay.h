@@ -35,6 +35,7 @@ struct DirectionCounters {
   // Messages that were dropped because they made the receiving broker close the connection. They
   // also count in `dropped`.
   std::uint64_t set_aside = 0;
+  std::uint64_t refused = 0;  // by a negative ack of the receiving broker; also in `dropped`
 };
 
 class Relay {
@@ -75,6 +76,12 @@ class Relay {
   Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// The counters for messages from this side.
   const DirectionCounters& passage(Side from) const { return passages_[from]; }
+  /// The dropped messages of both directions, without those for which the local broker got a
+  /// negative ack: it counts those itself.
+  std::uint64_t own_drops() const {
+    return passages_[Side::local].dropped - passages_[Side::local].refused +
+           passages_[Side::remote].dropped;
+  }
   /// Returns and clears the reason why the last message was dropped; empty if there is none. QoS 0
   /// messages that are dropped because of a full output buffer leave no reason.
   std::string take_refusal() { return std::exchange(refusal_, {}); }

@@ -641,6 +641,7 @@ LoopReport Broker::report(bool as_changes) {
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
   note_awaited_receivers();
   report.symptoms = loop_.workspace.symptoms.take();
+  loop_.stats.take_from(loop_.dispatch.drops());
   loop_.stats.report(report, as_changes);
   report.sys_tenants = sys_.take_new_tenants();
   return report;

@@ -257,6 +257,8 @@ class Dispatch {
     std::uint64_t shared_undeliverable = 0;
   };
   const Counters& counters() const { return counters_; }
+  /// The drops that no session has counted. The loop empties it when it reports.
+  mqtt::DropsByTenant& drops() { return drops_; }
 
  private:
   /// Remembers the last matched tenant's part of the match cache, its versions and its fan-out
@@ -365,6 +367,7 @@ class Dispatch {
   /// transient subscribers.
   std::vector<std::uint64_t> presence_out_ = std::vector<std::uint64_t>(mqtt::kPresencePublishers);
   Counters counters_;
+  mqtt::DropsByTenant drops_;
 };
 
 }  // namespace skald::dispatch

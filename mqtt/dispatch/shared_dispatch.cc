@@ -153,6 +153,7 @@ void Dispatch::hand_to_member(const wire::Member& member) {
 
 void Dispatch::no_member_for(const mqtt::PublicationView& publication, std::string_view why) {
   ++counters_.shared_undeliverable;
+  drops_.add(publication.tenant, mqtt::Drop::no_member);
   if (workspace_.tracer == nullptr) return;
   tell_tracer(publication, trace::What::dropped, {}, "QoS 0 for a group: " + std::string(why));
 }

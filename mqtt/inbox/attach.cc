@@ -126,18 +126,16 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
   }
   table_.set_owner(session, std::nullopt);
   table_.set_deadlines(session, 0, 0);
-  if (!is_client && !attach.take_from_others && session.inbox != nullptr) {
-    const std::size_t messages = session.inbox->traffic().messages.size();
-    session.inbox->usage->dropped_replaced += messages;
-    if (lost_.size() < kToldLost)
-      lost_.push_back(
-          {attach.name, session.expiry_s, messages, std::string(session.user()), attach.user});
+  const bool is_replaced = !is_client && !attach.take_from_others && session.inbox != nullptr;
+  if (is_replaced && lost_.size() < kToldLost) {
+    lost_.push_back({attach.name, session.expiry_s, session.inbox->traffic().messages.size(),
+                     std::string(session.user()), attach.user});
   }
   // Assume that all queued messages were sent, because the earlier connection can no longer report
   // which ones were.
   if (resumes) return was_online ? count_as_sent(work, session, session.inbox->last) : void();
   if (was_online && session.inbox != nullptr) session.inbox->sent_up_to = session.inbox->last;
-  end_session(work, session);
+  end_session(work, session, is_replaced ? mqtt::Drop::session_replaced : mqtt::Drop::ended);
 }
 
 void StateMachine::take(Work& work, Session& session, const Attach& attach, bool resumes,

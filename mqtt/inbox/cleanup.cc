@@ -207,6 +207,7 @@ void StateMachine::erase_queued(Work& work, Session& session, const Erase::OfMes
   const Seq oldest = std::min(traffic.messages.begin()->first,
                               traffic.received.empty() ? message.seq : *traffic.received.begin());
   const bool may_have_it = may_be_sent(session, message.seq);
+  drops_.add(session.inbox->usage.tenant(), mqtt::Drop::purged);
   drop_message(work, session, message.seq,
                may_have_it ? Receipt::Outcome::in_doubt : Receipt::Outcome::cancelled);
   if (!message.is_qos2 || !may_have_it || message.seq - oldest >= UINT16_MAX) return;

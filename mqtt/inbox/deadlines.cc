@@ -67,11 +67,11 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
               {name_of(session.key()), session.expiry_s, session.inbox->traffic().messages.size()});
         }
       }
-      cost += end_inbox(work, session);
+      cost += end_inbox(work, session, mqtt::Drop::ended);
     }
   }
   if (session.inbox == nullptr && !session.will) {
-    cost += end_session(work, session);
+    cost += end_session(work, session, mqtt::Drop::ended);
   } else {
     put_session(work, session);
   }
@@ -80,7 +80,7 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
 
 /// Erases the persistent part of a session. The Session itself stays, as it may have a pending
 /// will.
-std::size_t StateMachine::end_inbox(Work& work, Session& session) {
+std::size_t StateMachine::end_inbox(Work& work, Session& session, mqtt::Drop reason) {
   const std::string_view prefix = session.key();
   Inbox& inbox = *session.inbox;
   std::vector<RemoveRoutes::Route> routes;
@@ -114,7 +114,7 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
     add_intent(work, prefix, id,
                RemoveRoutes{id, name_of(prefix), std::move(routes), may_be_added});
   }
-  inbox.usage->dropped_with_end += inbox.traffic().messages.size();
+  drops_.add(inbox.usage.tenant(), reason, inbox.traffic().messages.size());
   uncount_inbox(session);
   table_.set_deadlines(session, session.will_due_us, 0);
   if (inbox.traffic().expiring) table_.set_sweep(session, 0);
@@ -124,9 +124,9 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session) {
 
 /// Erases the session, and returns roughly the number of records erased. Requires: the will has
 /// been published or cancelled.
-std::size_t StateMachine::end_session(Work& work, Session& session) {
+std::size_t StateMachine::end_session(Work& work, Session& session, mqtt::Drop reason) {
   std::size_t cost = 1;
-  if (session.inbox != nullptr) cost += end_inbox(work, session);
+  if (session.inbox != nullptr) cost += end_inbox(work, session, reason);
   if (SKALD_GUARD(presence::Guard::kStateEnds)) clear_state(work, session);
   uncount_session(session);
   work.erase(session_key(session.key()));

@@ -81,7 +81,7 @@ void StateMachine::count_as_sent(Work& work, Session& session, Seq up_to) {
 
 void StateMachine::drop_expired(Work& work, Session& session, Seq seq) {
   const Queued queued = session.inbox->traffic().messages.at(seq);
-  ++session.inbox->usage->dropped_expired;
+  drops_.add(session.inbox->usage.tenant(), mqtt::Drop::expired);
   drop_message(work, session, seq, Receipt::Outcome::expired);
   const bool payload_stays = payloads_.contains({hash_byte(session.hash), queued.payload});
   swept_.bytes += session.key().size() + (payload_stays ? 0 : std::uint64_t{queued.bytes});

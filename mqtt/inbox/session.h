@@ -37,11 +37,8 @@ struct Usage {
   std::uint64_t presence_bytes = 0;  // size of the pending presence events
 
   std::uint64_t inserted = 0;
-  std::uint64_t repeated = 0;          // duplicate Inserts and HandOvers that were ignored
-  std::uint64_t dropped_full = 0;      // new messages dropped for lack of room
-  std::uint64_t dropped_expired = 0;   // messages that expired before being sent
-  std::uint64_t dropped_with_end = 0;  // messages dropped because their session ended
-  std::uint64_t dropped_replaced = 0;  // those of them whose session another user has replaced
+  std::uint64_t repeated = 0;      // duplicate Inserts and HandOvers that were ignored
+  std::uint64_t dropped_full = 0;  // new messages dropped for lack of room
   // Deduplication entries evicted from Traffic::publishers. Their messages may be delivered twice.
   std::uint64_t forgotten_repeats = 0;
   std::uint64_t wills = 0;

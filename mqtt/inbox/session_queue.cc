@@ -91,7 +91,7 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
     return Result::done;
   }
   if (is_expired(info.expiry_ms, work.context)) {
-    ++inbox.usage->dropped_expired;
+    drops_.add(inbox.usage.tenant(), mqtt::Drop::expired);
     return Result::done;
   }
   const mqtt::PublicationRef& shared = work.command.publications[insert.publication];
@@ -146,7 +146,7 @@ void StateMachine::run(Work& work, const HandOver& hand_over) {
     return refuse(work, Result::absent);
   }
   if (is_hidden(*session, inbox.last + 1, publication.info().expiry_ms)) {
-    ++inbox.usage->dropped_expired;
+    drops_.add(inbox.usage.tenant(), mqtt::Drop::expired);
     return remember(work, *session, consumer, hand_over.claim, hand_over.done_below);
   }
   const Subscription& subscription = *present;

@@ -42,6 +42,7 @@
 #include <vector>
 
 #include "kv/range/state_machine.h"
+#include "mqtt/drops.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/receipt_table.h"
 #include "mqtt/inbox/record.h"
@@ -141,6 +142,12 @@ class StateMachine {
   /// Sessions that have expired or were replaced since the last call, kToldLost at most.
   std::vector<LostSession> take_lost() { return std::exchange(lost_, {}); }
   static constexpr std::size_t kToldLost = 1000;
+  /// The messages that sessions and queues have dropped since the last call. Those that found no
+  /// room are left out, because the publisher's loop counts them.
+  mqtt::DropsByTenant take_drops() {
+    drops_.take_from(queues_.drops());
+    return std::exchange(drops_, {});
+  }
   /// The messages that the range has dropped because they had expired.
   struct Swept {
     std::uint64_t bytes = 0;       ///< their approximate size in the store, with queues and Clean
@@ -298,8 +305,8 @@ class StateMachine {
   /// Publishes the will of an offline session and ends the session, each if it is due. Returns
   /// roughly the number of writes.
   std::size_t settle(Work& work, Session& session);
-  std::size_t end_inbox(Work& work, Session& session);
-  std::size_t end_session(Work& work, Session& session);
+  std::size_t end_inbox(Work& work, Session& session, mqtt::Drop reason);
+  std::size_t end_session(Work& work, Session& session, mqtt::Drop reason);
   void detach_ended(Work& work, Session& session, std::uint64_t ended_us);
   /// Handles the session's overdue deadlines, and updates `found`. Requires: has_numbers(work).
   void catch_up(Work& work, Found& found);
@@ -398,6 +405,7 @@ class StateMachine {
   std::set<Quota> quotas_;         // each distinct quota once; inboxes point to the elements
   Session* rebuilt_ = nullptr;     // the persistent session whose records a rebuild is reading
   tenant::Tallies<Usage> usages_;  // inboxes point into it
+  mqtt::DropsByTenant drops_;
   std::vector<LostSession> lost_;  // see take_lost
   Swept swept_;
   std::vector<std::string> forgotten_;  // see take_forgotten

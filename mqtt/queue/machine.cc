@@ -137,6 +137,8 @@ void Machine::unindex(Entry& entry) {
   usage.state_bytes -= entry.counted.state_bytes;
   for (const Counter counter : kCounters)
     usage.counters.*counter += counters.*counter - entry.counted.counters.*counter;
+  for (const auto& [counter, reason] : kDropCounters)
+    drops_.add(entry.tenant, reason, counters.*counter - entry.counted.counters.*counter);
   if (entry.due_ms) due_.erase({*entry.due_ms, entry.queue.prefix()});
   transferring_.erase(entry.queue.prefix());
 }

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/drops.h"
 #include "mqtt/queue/queue.h"
 #include "mqtt/tenant/tallies.h"
 
@@ -41,6 +42,16 @@ using LossesByQueue = std::map<std::pair<std::string, std::string>, Losses>;
 inline constexpr Counter kLossCounters[] = {
     &Counters::dead_letters,     &Counters::dropped_oldest,     &Counters::dropped_passed,
     &Counters::dropped_in_doubt, &Counters::dropped_deliveries, &Counters::dropped_rejected};
+/// The reason of each counter of dropped messages. The publisher's loop counts `dropped_full`.
+inline constexpr std::pair<Counter, mqtt::Drop> kDropCounters[] = {
+    {&Counters::dropped_oldest, mqtt::Drop::oldest},
+    {&Counters::dropped_expired, mqtt::Drop::expired},
+    {&Counters::dropped_passed, mqtt::Drop::unreadable},
+    {&Counters::dropped_in_doubt, mqtt::Drop::in_doubt},
+    {&Counters::dropped_deliveries, mqtt::Drop::max_deliveries},
+    {&Counters::dropped_purged, mqtt::Drop::purged},
+    {&Counters::dropped_with_end, mqtt::Drop::ended},
+    {&Counters::dropped_rejected, mqtt::Drop::rejected}};
 
 class Machine {
  public:
@@ -89,6 +100,8 @@ class Machine {
   tenant::Tallies<Usage>& tallies() { return usages_; }
   /// Those since the last call, of up to 256 queues.
   LossesByQueue take_losses() { return std::exchange(losses_, {}); }
+  /// The growth of kDropCounters since the owner has last emptied it.
+  mqtt::DropsByTenant& drops() { return drops_; }
   const RecentNumbers& recent() const { return recent_; }
 
  private:
@@ -115,6 +128,7 @@ class Machine {
   std::set<std::string_view> transferring_;
   tenant::Tallies<Usage> usages_;
   LossesByQueue losses_;
+  mqtt::DropsByTenant drops_;
   std::vector<Entry*> touched_;
   bool ticked_ = false;
 };

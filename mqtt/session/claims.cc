@@ -13,8 +13,9 @@ namespace skald::session {
 Session::Offer Session::judge_claim(const mqtt::PublicationView& publication,
                                     const Delivery& delivery, mqtt::TimeMs now_ms) {
   if (publication.info.expiry_ms != 0 && publication.info.expiry_ms <= now_ms) {
-    lose(kExpired, publication);  // [MQTT-3.3.2-5]
-    return Offer::expired;
+    if (is_traced())
+      tell_tracer({.what = trace::What::dropped, .message = publication, .reason = kExpired.words});
+    return Offer::expired;  // [MQTT-3.3.2-5]
   }
   const auth::Decision right = right_to(publication.topic);
   if (right == auth::Decision::unknown) return Offer::later;

@@ -342,7 +342,7 @@ void Session::on_ack(PacketType type, std::uint16_t packet_id, ReasonCode reason
 /// A group decides by itself what a negative ack means. For all other sources it is a drop.
 void Session::report_ack(const Claim& claim, ReasonCode reason) {
   const bool is_negative = codec::is_error(reason);
-  if (is_negative && claim.source != Source::groups) ++counters_->dropped_by_client;
+  if (is_negative && claim.source != Source::groups) ++counters_->dropped[mqtt::Drop::by_client];
   if (claim.source != Source::own) workspace_->claim_acks->acknowledged(*this, claim, is_negative);
 }
 

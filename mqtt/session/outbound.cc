@@ -184,7 +184,7 @@ inline void Session::count_delivery(const mqtt::PublicationView& publication,
 
 /// Counts and traces a message that the client will not get.
 void Session::lose(const Loss& why, const trace::Message& message) {
-  ++(counters_->*why.counter);
+  ++counters_->dropped[why.reason];
   if (&why != &kExpired) {
     const bool was_promised = &why != &kQos0Slow && message.qos != QoS::at_most_once;
     const problem::Kind kind = &why == &kNotAuthorized ? problem::Kind::access_denied

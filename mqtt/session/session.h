@@ -274,7 +274,7 @@ class Session {
   enum class Offer : std::uint8_t {
     taken,
     later,     // no room, or the client's rights are unknown for now
-    expired,   // the message has expired, and the session has counted it as dropped
+    expired,   // the message has expired; its queue counts the drop
     unwanted,  // the client may not read the message, or it is too large
   };
   /// Checks a message from a shared group's queue for expiry, permission and size. Does not check

@@ -235,7 +235,7 @@ void Session::on_stored_ack(PacketType type, std::uint16_t packet_id, ReasonCode
     return;
   }
   const bool is_rejected = type == PacketType::puback && codec::is_error(reason);
-  if (is_rejected) ++counters_->dropped_by_client;
+  if (is_rejected) ++counters_->dropped[mqtt::Drop::by_client];
   persistent_->out.release(open->seq);
   finish_stored(open->seq, is_rejected ? inbox::Receipt::Outcome::rejected
                                        : inbox::Receipt::Outcome::acknowledged);
@@ -247,7 +247,7 @@ void Session::on_stored_pubrec(std::uint16_t packet_id, ReasonCode reason) {
   const bool first = open && open->stage == Stage::awaits_pubrec;
   if (codec::is_error(reason)) {  // the client rejects the message [MQTT-4.3.3-4]
     if (!first) return;
-    ++counters_->dropped_by_client;
+    ++counters_->dropped[mqtt::Drop::by_client];
     out.release(open->seq);
     finish_stored(open->seq, inbox::Receipt::Outcome::rejected);
   } else if (first) {

@@ -11,6 +11,7 @@
 #include "mqtt/auth/decision.h"
 #include "mqtt/codec/decoder.h"
 #include "mqtt/codec/packets.h"
+#include "mqtt/drops.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/delivery.h"
 #include "mqtt/session/limits.h"
@@ -36,30 +37,25 @@ struct Counters {
   std::uint64_t publishes_refused = 0;   // publishes that failed Session::judge()
   std::uint64_t deliveries = 0;          // PUBLISH packets written
   std::uint64_t deliveries_queued = 0;   // messages put into a session's in-memory queue
-  std::uint64_t dropped_queue_full = 0;  // over a queue limit in messages or bytes
-  std::uint64_t dropped_qos0_slow = 0;   // QoS 0 to a receiver that is behind
-  std::uint64_t dropped_too_large = 0;   // over the receiver's Maximum Packet Size [MQTT-3.1.2-25]
-  std::uint64_t dropped_expired = 0;     // message expiry passed in the queue
-  std::uint64_t dropped_by_client = 0;   // negative PUBACK or PUBREC
-  std::uint64_t dropped_not_authorized = 0;  // the receiver has no right to the topic
-  std::uint64_t unknown_packet_ids = 0;      // acks that match no publish in flight
+  std::uint64_t unknown_packet_ids = 0;  // acks that match no publish in flight
+  mqtt::Drops dropped;
 };
 
-/// A reason for dropping a message: its counter, and its text for traces.
+/// Why a session drops a message, with the text for traces.
 struct Loss {
-  std::uint64_t Counters::*counter;
+  mqtt::Drop reason;
   const char* words;
 };
-inline constexpr Loss kNotAuthorized{&Counters::dropped_not_authorized,
+inline constexpr Loss kNotAuthorized{mqtt::Drop::not_authorized,
                                      "the client has no right to the topic"};
-inline constexpr Loss kQos0Slow{&Counters::dropped_qos0_slow,
+inline constexpr Loss kQos0Slow{mqtt::Drop::qos0_slow,
                                 "the client takes messages too slowly, and this has QoS 0"};
-inline constexpr Loss kTooLarge{&Counters::dropped_too_large,
+inline constexpr Loss kTooLarge{mqtt::Drop::too_large,
                                 "larger than the client's Maximum Packet Size"};
-inline constexpr Loss kQueueFull{&Counters::dropped_queue_full, "the client's queue is full"};
-inline constexpr Loss kNoShare{&Counters::dropped_queue_full,
+inline constexpr Loss kQueueFull{mqtt::Drop::queue_full, "the client's queue is full"};
+inline constexpr Loss kNoShare{mqtt::Drop::queue_full,
                                "the client's queue has its share of the memory"};
-inline constexpr Loss kExpired{&Counters::dropped_expired, "it has expired"};
+inline constexpr Loss kExpired{mqtt::Drop::expired, "it has expired"};
 
 class Session;
 

@@ -107,6 +107,7 @@ bool InboxPeers::is_far_behind(NodeId node) const {
 
 void InboxPeers::count_shed(const mqtt::Publication& publication) {
   ++shed_;
+  service_.drops().add(publication.tenant(), mqtt::Drop::link_full);
   symptoms_.add(problem::Kind::messages_skipped, publication.tenant(), "clients of another node",
                 "too many bytes wait for the link to their node");
 }

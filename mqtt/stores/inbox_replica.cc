@@ -38,6 +38,11 @@ void InboxReplica::applied() {
     for (inbox::Name& name : swept.sessions) out_.batches[0].swept.push_back(std::move(name));
   }
   usage_.tell_tenants(machine, range().leads_up_to_date());
+  // Only the leader counts drops, so that the cluster counts each once. The first commands that it
+  // applies are those of earlier terms, such as a replayed log, and have been counted before.
+  mqtt::DropsByTenant drops = machine.take_drops();
+  const raft::Term term = range().leads_up_to_date() ? range().raft().term() : 0;
+  if (std::exchange(led_term_, term) == term && term != 0) service_.drops().take_from(drops);
 }
 
 /// If `key` stores message data (a shared payload, a block, or a stream's index), returns the

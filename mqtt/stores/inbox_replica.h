@@ -118,6 +118,7 @@ class InboxReplica final : public host::Replica {
   bool proposing_ = false;
   std::vector<inbox::Operation> found_;  // by those two, for the next proposals
   bool leads_ = false;                   // whether this replica led at the last repeat()
+  raft::Term led_term_ = 0;              // in which it led at the last applied(); 0: it did not
   std::set<NodeId> lost_;                // nodes whose sessions may have missed deliveries
   std::uint64_t evicted_us_ = 0;         // when evictions and transfers were last repeated
   /// Ids of finished intents. Those in `done_` have yet to be reported to the range in an

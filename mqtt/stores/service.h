@@ -16,6 +16,7 @@
 #include "config/base/random.h"
 #include "config/base/store_kind.h"
 #include "kv/host/store.h"
+#include "mqtt/drops.h"
 #include "mqtt/stores/epoch_ends.h"
 #include "mqtt/stores/node.h"
 #include "mqtt/stores/range_levels.h"
@@ -72,6 +73,8 @@ class Service : protected host::Application {
   Node& node() { return node_; }
   /// The tenants whose figures in some replica have changed. Whoever reports them empties it.
   absl::flat_hash_set<std::string>& changed_tenants() { return changed_tenants_; }
+  /// The drops that this node counts for the cluster. The shell empties it when it reports.
+  mqtt::DropsByTenant& drops() { return drops_; }
   /// This node's liveness epoch; its number is 0 until the node serves.
   LivenessEpoch epoch() const { return epoch_; }
 
@@ -94,6 +97,7 @@ class Service : protected host::Application {
   bool has_served_ = false;
   bool is_behind_ = false;  // as told to the budgets
   absl::flat_hash_set<std::string> changed_tenants_;
+  mqtt::DropsByTenant drops_;
   EpochEnds ends_;
   Ready ready_;
   host::Store store_;

@@ -219,13 +219,13 @@ bool TenantLimits::may_hand_out(const mqtt::PublicationView& publication, std::s
                              receivers * bytes, loop_.now_ms)) {
     return true;
   }
-  loop_.stats.of(publication.tenant).dropped_fan_out += receivers;
-  loop_.drop(publication, "fan-out", "the tenant's fan-out limit per second is reached");
+  loop_.drop(mqtt::Drop::fan_out, publication, "fan-out",
+             "the tenant's fan-out limit per second is reached", receivers);
   return false;
 }
 
 void TenantLimits::left_out(std::string_view tenant, std::size_t groups) {
-  loop_.stats.of(tenant).dropped_fan_out += groups;
+  loop_.stats.of(tenant).traffic.dropped[mqtt::Drop::fan_out] += groups;
   loop_.workspace.symptoms.add(
       problem::Kind::messages_dropped, tenant, "fan-out",
       "a message has more receivers than the tenant's limits of fan-out allow");

@@ -62,10 +62,11 @@ class LoopState {
     tracer.tell(
         {.what = what, .message = message, .reason = reason, .tenant = tenant, .client = client});
   }
-  /// Tells the tracer and the list of problems that receivers will not get the message.
-  void drop(const mqtt::PublicationView& publication, std::string_view subject,
-            std::string_view why) {
-    stats.dropped(publication.tenant, subject, publication.info.qos, why);
+  /// Counts that so many receivers will not get the message, and tells the tracer and the list of
+  /// problems.
+  void drop(mqtt::Drop reason, const mqtt::PublicationView& publication, std::string_view subject,
+            std::string_view why, std::uint64_t receivers = 1) {
+    stats.dropped(reason, publication.tenant, subject, publication.info.qos, why, receivers);
     tell_tracer(trace::What::dropped, publication.tenant, publication, {}, why);
   }
 

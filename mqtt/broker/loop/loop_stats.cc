@@ -34,8 +34,14 @@ void LoopStats::refused(EventKind kind, std::string_view tenant, const LoopClien
   client_log_.refused(now_ms_, kind, tenant, client, what);
 }
 
-void LoopStats::dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,
-                        std::string_view why) {
+void LoopStats::take_from(mqtt::DropsByTenant& drops) {
+  for (const auto& [tenant, more] : std::exchange(drops.tenants, {}))
+    of(tenant).traffic.dropped += more;
+}
+
+void LoopStats::dropped(mqtt::Drop reason, std::string_view tenant, std::string_view subject,
+                        codec::QoS qos, std::string_view why, std::uint64_t count) {
+  of(tenant).traffic.dropped[reason] += count;
   symptoms_.add(qos == codec::QoS::at_most_once ? problem::Kind::messages_skipped
                                                 : problem::Kind::messages_dropped,
                 tenant, subject, why);

@@ -49,9 +49,12 @@ class LoopStats {
             std::string_view client_id = {}) {
     client_log_.done(now_ms_, kind, tenant, what, client_id);
   }
-  /// Adds the symptom of a dropped message. `subject` is its receiver, or the limit of several.
-  void dropped(std::string_view tenant, std::string_view subject, codec::QoS qos,
-               std::string_view why);
+  /// Counts `count` drops of a message, and adds the symptom. `subject` is its receiver, or the
+  /// limit of several.
+  void dropped(mqtt::Drop reason, std::string_view tenant, std::string_view subject, codec::QoS qos,
+               std::string_view why, std::uint64_t count = 1);
+  /// Moves the drops into the stats of their tenants.
+  void take_from(mqtt::DropsByTenant& drops);
   /// Copies these counters into the report.
   void report(LoopReport& to, bool as_changes);
 

@@ -38,12 +38,7 @@ struct TenantStats {
   std::uint64_t in_memory_sessions = 0;  // clients whose session has no record in an inbox range
   std::uint64_t subscriptions = 0;       // current subscriptions of transient sessions
   std::uint64_t shared = 0;              // the shared ones among `subscriptions`
-  std::uint64_t dropped_inbox_full = 0;  // messages dropped because a session's queue was full
-  std::uint64_t dropped_group_full = 0;  // messages dropped by a full group or declared queue
-  // Messages that were skipped because the client kept disconnecting without acking them.
-  std::uint64_t dropped_set_aside = 0;
-  std::uint64_t dropped_fan_out = 0;    // deliveries dropped because of a fan-out limit
-  std::uint64_t refused_by_rights = 0;  // publishes and subscriptions that lacked permission
+  std::uint64_t refused_by_rights = 0;   // publishes and subscriptions that lacked permission
   // Requests refused because of a tenant's limit, or because the copies of a message for its queues
   // would take too much memory.
   std::uint64_t refused_by_limits = 0;

@@ -36,8 +36,8 @@ queue::Share share_for(const Grant& grant, const session::Limits& limits) {
 
 void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   if (failure.result != inbox::Result::full) return;
-  ++loop.stats.of(failure.target.name.tenant).dropped_inbox_full;
-  loop.stats.dropped(failure.target.name.tenant, failure.target.name.client_id, failure.target.qos,
+  loop.stats.dropped(mqtt::Drop::inbox_full, failure.target.name.tenant,
+                     failure.target.name.client_id, failure.target.qos,
                      "the queue of its session is full: max_queued_messages, max_queued_bytes, or "
                      "its share of the tenant's room");
   loop.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
@@ -56,9 +56,9 @@ void InboxInserts::send(const Outgoing& outgoing) {
   const std::string_view tenant = publish.publication.tenant;
   const dist::InboxMatches& to = inserts.front().matches();
   if (publish.grant.drops() && publish.publication.info.qos != codec::QoS::at_most_once) {
-    loop_.stats.of(tenant).dropped_inbox_full +=
-        to.is_fleet() ? loop_.node.fleet.above : to.inboxes.size();
-    loop_.drop(publish.publication, "persistent sessions", StorageAccounts::kUsedUp);
+    loop_.drop(mqtt::Drop::inbox_full, publish.publication, "persistent sessions",
+               StorageAccounts::kUsedUp,
+               to.is_fleet() ? loop_.node.fleet.above : to.inboxes.size());
     return inserts.clear();
   }
   const session::Limits& limits = parts_.limits.of(tenant);
@@ -99,9 +99,8 @@ void InboxInserts::pass(const dispatch::InboxDelivery& delivery) {
 }
 
 void InboxInserts::drop_unlogged(const mqtt::Publication& publication) {
-  ++loop_.stats.of(publication.tenant()).traffic.dropped_qos0_slow;
-  loop_.stats.dropped(publication.tenant(), "persistent sessions", codec::QoS::at_most_once,
-                      "too many messages are on their way to them");
+  loop_.stats.dropped(mqtt::Drop::qos0_slow, publication.tenant(), "persistent sessions",
+                      codec::QoS::at_most_once, "too many messages are on their way to them");
   loop_.tell_tracer(What::dropped, publication.tenant(), publication, {},
                     "QoS 0, and the inbox store is overloaded");
 }

@@ -57,6 +57,7 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
       period_.add(pending.items(run).size());
     } else {
       dropped_ += run.count;
+      loop_.stats.of(run.tenant).traffic.dropped[mqtt::Drop::link_full] += run.count;
       loop_.workspace.symptoms.add(
           run.qos0 ? problem::Kind::messages_skipped : problem::Kind::messages_dropped, run.tenant,
           "clients of another node", "too many bytes wait for the link to their node", run.count);

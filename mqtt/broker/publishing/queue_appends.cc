@@ -143,8 +143,8 @@ Verdict QueueAppends::spend_fan_out(const Publish& publish, std::span<Pipeline* 
 }
 
 void QueueAppends::count_drop(const Pipeline& pipeline, codec::QoS qos, std::string_view why) {
-  ++loop_.stats.of(pipeline.tenant).dropped_group_full;
-  loop_.stats.dropped(pipeline.tenant, queue::name_in(pipeline.id), qos, why);
+  loop_.stats.dropped(mqtt::Drop::group_full, pipeline.tenant, queue::name_in(pipeline.id), qos,
+                      why);
 }
 
 void QueueAppends::warn_of_refusals(Pipeline& pipeline) {
@@ -172,8 +172,8 @@ bool QueueAppends::admits_copies(const Outgoing& outgoing,
   if (bytes > share / 8 && outgoing.publisher != nullptr)
     open_.pause_publisher(outgoing.id, *outgoing.publisher, dispatch::PauseReason::many_queues);
   if (bytes <= share || publish.is_refusable()) return true;
-  ++loop_.stats.of(publication.tenant).dropped_fan_out;
-  loop_.drop(publication, "fan-out", "the copies for its groups exceed the fan-out limit in bytes");
+  loop_.drop(mqtt::Drop::fan_out, publication, "fan-out",
+             "the copies for its groups exceed the fan-out limit in bytes");
   return false;
 }
 
@@ -209,8 +209,8 @@ void QueueAppends::send(const Outgoing& outgoing) {
       add(pipeline_of(publication, *queue), outgoing, added++);
       continue;
     }
-    ++loop_.stats.of(publication.tenant).traffic.dropped_qos0_slow;
-    loop_.drop(publication, queue::name_in(queue->queue), "QoS 0, and queues cannot store it now");
+    loop_.drop(mqtt::Drop::qos0_slow, publication, queue::name_in(queue->queue),
+               "QoS 0, and queues cannot store it now");
   }
   queues.clear();
 }

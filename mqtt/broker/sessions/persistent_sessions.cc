@@ -95,9 +95,8 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
   inbox::Deliver::Leader& last = Connection::of(session).persistent->leader;
   if (delivery.leader.is_before(last) && SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
-    ++loop_.stats.of(session.tenant()).traffic.dropped_qos0_slow;
-    loop_.stats.dropped(session.tenant(), session.client_id(), codec::QoS::at_most_once,
-                        session::kQos0Slow.words);
+    loop_.stats.dropped(mqtt::Drop::qos0_slow, session.tenant(), session.client_id(),
+                        codec::QoS::at_most_once, session::kQos0Slow.words);
     return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
                              session.client_id(), "QoS 0, and later messages have overtaken it");
   }
@@ -192,7 +191,7 @@ bool PersistentSessions::set_aside(Connection& connection, const inbox::Message&
   }
   stuck = {};  // report once per connection
   if (!drops) return false;
-  ++loop_.stats.of(session.tenant()).dropped_set_aside;
+  ++loop_.stats.of(session.tenant()).traffic.dropped[mqtt::Drop::set_aside];
   loop_.tell_tracer(trace::What::dropped, session.tenant(), *message.publication,
                     session.client_id(), "the client keeps disconnecting without acknowledging it");
   session.pass_over(message.seq);

@@ -247,11 +247,12 @@ std::uint64_t MatrixWorld::drops() {
   std::uint64_t all = 0;
   for (std::uint16_t loop = 0; loop < 2; ++loop) {
     const LoopReport report = node.broker_of(loop).report();
-    all += report.dispatch.shared_undeliverable;
     for (const auto& [tenant, n] : report.tenants) {
-      all += n.dropped_inbox_full + n.dropped_group_full + n.retained_refused +
-             n.traffic.dropped_queue_full + n.traffic.dropped_qos0_slow +
-             n.traffic.dropped_not_authorized;
+      all += n.retained_refused;
+      using enum mqtt::Drop;
+      for (const mqtt::Drop reason :
+           {no_member, inbox_full, group_full, queue_full, qos0_slow, not_authorized})
+        all += n.traffic.dropped[reason];
     }
   }
   for (const queue::Queue* one : sim::queues_of(node))

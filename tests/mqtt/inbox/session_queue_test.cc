@@ -213,7 +213,8 @@ BOOST_AUTO_TEST_CASE(overflow) {
       BOOST_TEST((range.insert(kName, "4") == one.result));
       BOOST_TEST(range.queue(kName) == one.queue);
       const Usage usage = range.usage();
-      const std::uint64_t dropped = usage.dropped_full + usage.dropped_expired;
+      const std::uint64_t dropped =
+          usage.dropped_full + range.machine.take_drops().tenants["t"][mqtt::Drop::expired];
       BOOST_TEST(dropped == 4U - usage.messages);
     }
   }
@@ -275,7 +276,7 @@ BOOST_AUTO_TEST_CASE(what_is_expired_is_not_queued) {
   const mqtt::PublicationInfo info = expiring(range.stamp_us / 1000 - 1);
   BOOST_TEST((range.insert(kName, publication("x", "t", info)) == Result::done));
   BOOST_TEST(range.queue(kName).empty());
-  BOOST_TEST(range.usage().dropped_expired == 1U);
+  BOOST_TEST(range.machine.take_drops().tenants["t"][mqtt::Drop::expired] == 1U);
 }
 
 mqtt::PublicationRef from(std::uint64_t publisher, std::uint64_t sequence) {

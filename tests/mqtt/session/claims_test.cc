@@ -78,6 +78,7 @@ BOOST_AUTO_TEST_CASE(claims_that_cannot_be_sent_take_no_room) {
   connect.receive_maximum = 1;
   peer.connect(connect);
   BOOST_CHECK(offer(peer, 1, {.expiry_ms = peer.now_ms}) == Offer::expired);
+  BOOST_TEST(workspace.counters.dropped.total() == 0U);  // its queue counts the drop
   BOOST_CHECK(offer(peer, 2, {.size = 93}) == Offer::unwanted);
   BOOST_CHECK(offer(peer, 3, {.size = 92}) == Offer::taken);
   BOOST_CHECK(offer(peer, 4) == Offer::later);

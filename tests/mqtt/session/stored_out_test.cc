@@ -202,15 +202,15 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
     std::size_t size;
     bool may;
     Stored result;
-    std::uint64_t Counters::*counter;
+    std::optional<mqtt::Drop> reason;
   };
   const Case cases[] = {
-      {0, 1, true, Stored::sent, &Counters::deliveries},
-      {1'000'001, 1, true, Stored::sent, &Counters::deliveries},
-      {1'000'000, 1, true, Stored::finished, &Counters::dropped_expired},
-      {1, 1, true, Stored::finished, &Counters::dropped_expired},
-      {0, 500, true, Stored::finished, &Counters::dropped_too_large},
-      {0, 1, false, Stored::finished, &Counters::dropped_not_authorized},
+      {0, 1, true, Stored::sent, std::nullopt},
+      {1'000'001, 1, true, Stored::sent, std::nullopt},
+      {1'000'000, 1, true, Stored::finished, mqtt::Drop::expired},
+      {1, 1, true, Stored::finished, mqtt::Drop::expired},
+      {0, 500, true, Stored::finished, mqtt::Drop::too_large},
+      {0, 1, false, Stored::finished, mqtt::Drop::not_authorized},
   };
   for (const Case& one : cases) {
     for (const QoS qos : {kQoS1, kQoS2}) {
@@ -225,7 +225,8 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
       Session& session = client.peer.session;
       session.set_restricted(true);
       BOOST_TEST((client.deliver(3, {qos, one.expiry_ms, one.size}) == one.result));
-      BOOST_TEST((workspace.counters.*one.counter == 1U));
+      const Counters& counters = workspace.counters;
+      BOOST_TEST((one.reason ? counters.dropped[*one.reason] : counters.deliveries) == 1U);
       const bool sent = one.result == Stored::sent;
       BOOST_TEST(session.take_finished() == (sent ? Seqs{} : Seqs{3}));
       BOOST_TEST(session.sent_up_to() == (sent ? 3U : 0U));
@@ -371,7 +372,7 @@ BOOST_AUTO_TEST_CASE(acks_of_the_client) {
     BOOST_TEST(client.peer.received() == one.answer);
     BOOST_TEST(!session.has_uncommitted());
     const bool refused = codec::is_error(one.reason);
-    BOOST_TEST(workspace.counters.dropped_by_client == (refused ? 1U : 0U));
+    BOOST_TEST(workspace.counters.dropped[mqtt::Drop::by_client] == (refused ? 1U : 0U));
     if (one.finished) {  // a repeated ack must not finish the message a second time
       client.peer.send_ack(one.type, 2, one.reason);
       BOOST_TEST(!session.has_finished());

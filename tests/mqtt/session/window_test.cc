@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(window_and_queue) {
       peer.send_ack(PacketType::puback, 1, ReasonCode::unspecified_error);
       peer.send_ack(PacketType::pubrec, 4, ReasonCode::quota_exceeded);
       BOOST_TEST(peer.received() == (Lines{"PUBLISH q2 #6 t=6", "PUBLISH q1 #7 t=7"}));
-      BOOST_TEST(workspace.counters.dropped_by_client == 2U);
+      BOOST_TEST(workspace.counters.dropped[mqtt::Drop::by_client] == 2U);
     }
   }
 }
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
     BOOST_TEST((outcome == (i == 1 ? Outcome::sent : i <= 5 ? Outcome::queued : Outcome::dropped)));
     BOOST_TEST(peer.session.behind() == (i >= 4));
   }
-  BOOST_TEST(workspace.counters.dropped_queue_full == 2U);
+  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::queue_full] == 2U);
   BOOST_TEST(workspace.counters.deliveries_queued == 4U);
   for (std::uint16_t id = 1; id <= 4; ++id) peer.send_ack(PacketType::puback, id);
   BOOST_TEST(peer.received().back() == "PUBLISH q1 #5 t=5");
@@ -179,7 +179,7 @@ BOOST_AUTO_TEST_CASE(rights_are_asked_when_a_message_comes_and_when_it_leaves_th
   peer.received();
   peer.send_ack(PacketType::puback, 1);
   BOOST_TEST(peer.received() == (Lines{"PUBLISH q1 #2 second=x"}));
-  BOOST_TEST(workspace.counters.dropped_not_authorized == 2U);
+  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::not_authorized] == 2U);
 }
 
 BOOST_AUTO_TEST_CASE(expiry_in_the_queue) {
@@ -198,7 +198,7 @@ BOOST_AUTO_TEST_CASE(expiry_in_the_queue) {
   peer.now_ms += 5000;
   peer.send_ack(PacketType::puback, 1);
   BOOST_TEST(peer.received() == Lines{"PUBLISH q1 #2 t=3 retain expiry=55"});
-  BOOST_TEST(workspace.counters.dropped_expired == 1U);
+  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::expired] == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
@@ -218,7 +218,7 @@ BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
   peer.session.set_slow(false);
   for (int i = 0; i < 10; ++i) peer.deliver(publish, {});
   BOOST_TEST(peer.session.output().size() < 3500U);
-  BOOST_TEST(workspace.counters.dropped_qos0_slow > 3U);
+  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::qos0_slow] > 3U);
   BOOST_TEST(!peer.received().empty());
   BOOST_TEST(!peer.session.behind());
 }
