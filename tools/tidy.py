@@ -55,7 +55,8 @@ BANS = [
     Ban("subrange", r"ranges::(subrange|equal_range|unique|remove(_if)?|rotate|search)\b|views::",
         CODE, [], "clang 14, which builds the fuzzers, cannot compile it; use iterators"),
     Ban("broker-part", r'#include "mqtt/broker/broker\.h"', ["mqtt/broker/*"],
-        ["mqtt/broker/broker.cc"], "a part knows the parts before it, never the broker"),
+        ["mqtt/broker/broker.cc", "mqtt/broker/broker_stats.cc"],
+        "a part knows the parts before it, never the broker"),
     Ban("command-line", r"#include <CLI/", CODE, ["tools/*"], "take options by arguments"),
     Ban("socket", r"#include <(sys/socket|netinet/|sys/epoll|sys/eventfd|poll\.h|event2/)", CORES,
         ["kv/store/*env*"], "bytes come in and go out by arguments; sockets live in actors/"),
@@ -412,7 +413,7 @@ class Tidy:
 
     def broker_order(self):
         for path, code in sorted(self.code.items()):
-            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker.*"]):
+            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker[._]*"]):
                 continue
             folder = path.split("/")[2]
             if folder not in BROKER:

@@ -401,8 +401,11 @@ void LoopActor::execute(const OperatorCommand& command) {
 LoopReport LoopActor::report() {
   log_.events().tell_left_out(node_.clock.now_ms());
   LoopReport report = broker_.report(true);
-  report.load.handshakes = tls_line_.size() + plain_line_.size();
-  report.load.handshakes_abandoned_total = abandoned_;
+  report.stats.push_back({"skald_handshakes_waiting",
+                          "new sockets that wait for their turn to be read",
+                          tls_line_.size() + plain_line_.size()});
+  report.stats.push_back({"skald_handshakes_abandoned_total",
+                          "new sockets whose clients gave up before their turn", abandoned_});
   report.events = log_.events().counts();
   return report;
 }

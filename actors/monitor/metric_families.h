@@ -5,11 +5,13 @@
 #include <prometheus/text_serializer.h>
 
 #include <limits>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "actors/state/log_stats.h"
+#include "config/base/stat.h"
 
 namespace skald::actors {
 
@@ -18,6 +20,15 @@ using Labels = std::vector<Label>;
 
 class Families {
  public:
+  /// Adds a sample of each stat to the family of its name.
+  void add(const Labels& labels, const StatList& stats) {
+    for (const Stat& stat : stats)
+      sample(family_of(stat), labels, static_cast<double>(stat.value) / stat.per_unit);
+  }
+  /// Lists the families of these stats, even if they get no sample.
+  void declare(const StatList& stats) {
+    for (const Stat& stat : stats) family_of(stat);
+  }
   void begin(std::string name, std::string help, bool counter) {
     families_.push_back(
         {.name = std::move(name),
@@ -28,12 +39,7 @@ class Families {
   void value(Labels labels, std::uint64_t value) {
     number(std::move(labels), static_cast<double>(value));
   }
-  void number(Labels labels, double value) {
-    prometheus::ClientMetric metric;
-    metric.label = std::move(labels);
-    metric.counter.value = metric.gauge.value = value;
-    families_.back().metric.push_back(std::move(metric));
-  }
+  void number(Labels labels, double value) { sample(families_.back(), std::move(labels), value); }
   void counter(const char* name, const char* help, std::uint64_t count) {
     begin(name, help, true);
     value({}, count);
@@ -62,6 +68,18 @@ class Families {
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
  private:
+  prometheus::MetricFamily& family_of(const Stat& stat) {
+    const auto [at, is_new] = places_.try_emplace(stat.name, families_.size());
+    if (is_new) begin(stat.name, stat.help, at->first.ends_with("_total"));
+    return families_[at->second];
+  }
+  static void sample(prometheus::MetricFamily& family, Labels labels, double value) {
+    prometheus::ClientMetric& metric = family.metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.counter.value = metric.gauge.value = value;
+  }
+
+  std::map<std::string_view, std::size_t> places_;  // in families_, by name
   std::vector<prometheus::MetricFamily> families_;
 };
 

@@ -207,142 +207,8 @@ void add_tenants(const NodeSummary& summary, Families& out) {
             summary.tenants.size() - listed);
 }
 
-struct LoadMetric {
-  const char* name;
-  const char* help;
-  bool counter;
-  std::uint64_t LoopLoad::*of;
-};
-constexpr LoadMetric kLoads[] = {
-    {"skald_match_cache_bytes", "memory of the match caches", false, &LoopLoad::match_cache_bytes},
-    {"skald_handshakes_waiting", "new sockets that wait for their turn to be read", false,
-     &LoopLoad::handshakes},
-    {"skald_handshakes_abandoned_total", "new sockets whose clients gave up before their turn",
-     true, &LoopLoad::handshakes_abandoned_total},
-    {"skald_clients_attaching", "clients between CONNECT and CONNACK", false, &LoopLoad::attaching},
-    {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change", false,
-     &LoopLoad::acks_waiting},
-    {"skald_inbox_operations_waiting",
-     "operations on persistent sessions that are not answered yet", false,
-     &LoopLoad::inbox_operations},
-    {"skald_inbox_waiting_bytes", "bytes of pending operations on persistent sessions", false,
-     &LoopLoad::inbox_bytes},
-    {"skald_retained_held", "publishes that wait until they are stored as retained messages", false,
-     &LoopLoad::retained_held},
-    {"skald_retained_feeds", "sessions that are still being sent retained messages", false,
-     &LoopLoad::feeds},
-    {"skald_fed_lately",
-     "topics that new subscriptions received live, remembered so that their retained messages are "
-     "not sent again",
-     false, &LoopLoad::fed_lately},
-    {"skald_retained_cache_bytes",
-     "large retained messages that were read from disk lately, or are being read", false,
-     &LoopLoad::retained_cache_bytes},
-    {"skald_handed_out_lately",
-     "QoS 2 publishes and wills remembered so that subscribers get them once if a node fails",
-     false, &LoopLoad::handed_out},
-    {"skald_receivers_behind", "clients that publishers are waiting for", false,
-     &LoopLoad::receivers_behind},
-    {"skald_publishers_held",
-     "publishers that are paused, or have undelivered bytes on other loops", false,
-     &LoopLoad::publishers_held},
-    {"skald_slow_receivers_total",
-     "times that a client was too slow for its publishers to wait any longer", true,
-     &LoopLoad::slow_receivers_total},
-    {"skald_clients_stalled", "clients that have acknowledged nothing for a minute", false,
-     &LoopLoad::stalled},
-    {"skald_sys_values", "$SYS values cached by the event loops", false, &LoopLoad::sys_values},
-    {"skald_traffic_sample_bytes", "memory of the samples behind `skald ctl busiest` and `topics`",
-     false, &LoopLoad::sample_bytes},
-    {"skald_story_bytes", "memory of the ended and refused connections that are remembered", false,
-     &LoopLoad::story_bytes},
-    {"skald_stories_forgotten_total", "clients whose past was dropped for admin.story_bytes", true,
-     &LoopLoad::stories_forgotten_total},
-    {"skald_delivery_channel_bytes",
-     "bytes of publications that other nodes have not acknowledged yet", false,
-     &LoopLoad::delivery_channel_bytes},
-    {"skald_delivery_channel_dropped_total",
-     "publications dropped because too many bytes waited for another node", true,
-     &LoopLoad::delivery_channel_dropped_total},
-    {"skald_lease_held_frames",
-     "messages of other nodes that wait because this node has just lost its serve lease", false,
-     &LoopLoad::frames_held},
-    {"skald_lease_held_clients", "clients whose packets wait for the serve lease or for admission",
-     false, &LoopLoad::clients_held},
-    {"skald_lease_held_wills", "due wills that wait because this node has no serve lease", false,
-     &LoopLoad::wills_held},
-    {"skald_stream_readers", "subscriptions of connected clients to streams", false,
-     &LoopLoad::stream_readers},
-    {"skald_stream_fetches", "open reads of streams; most wait at the end of a partition", false,
-     &LoopLoad::stream_fetches},
-    {"skald_stream_buffer_bytes", "bytes that are read from streams, and not yet sent", false,
-     &LoopLoad::stream_buffer_bytes},
-};
-
-struct StoreMetric {
-  const char* name;
-  const char* help;
-  bool counter;
-  std::uint64_t StoreLoad::*of;
-};
-constexpr StoreMetric kStoreMetrics[] = {
-    {"skald_store_ranges", "ranges with a replica here", false, &StoreLoad::ranges},
-    {"skald_store_operations_total", "operations that the inbox replicas here have applied", true,
-     &StoreLoad::operations_total},
-    {"skald_store_elections_total",
-     "elections that this node has won after a range had lost its leader", true,
-     &StoreLoad::elections_total},
-    {"skald_store_messages_skipped_total",
-     "messages of QoS 0 for persistent sessions that were dropped at a crowded link to another "
-     "node",
-     true, &StoreLoad::shed_total},
-    {"skald_store_follower_lag_entries",
-     "committed log entries that the slowest copy lacks, summed over the ranges that this node "
-     "leads",
-     false, &StoreLoad::follower_lag},
-    {"skald_store_requests_waiting", "requests not answered yet", false, &StoreLoad::asks},
-    {"skald_store_routes", "routes of filters to nodes, groups and inboxes", false,
-     &StoreLoad::routes},
-    {"skald_store_intents",
-     "pending work that inbox ranges have recorded for other ranges, such as wills and route "
-     "removals",
-     false, &StoreLoad::intents},
-    {"skald_store_memory_bytes",
-     "memory of the store's memtables and block cache; without a data directory, of all its data",
-     false, &StoreLoad::memory_bytes},
-    {"skald_store_unflushed_bytes", "bytes of log that the next start would replay", false,
-     &StoreLoad::unflushed_bytes},
-    {"skald_store_behind",
-     "1 while publishers are slowed, because they outrun flushes or compactions", false,
-     &StoreLoad::behind},
-    {"skald_store_disk_bytes", "approximate size of the store's data on disk", false,
-     &StoreLoad::disk_bytes},
-    {"skald_store_batches_total", "batches of writes applied", true, &StoreLoad::batches_total},
-    {"skald_store_writes_total", "keys written or deleted", true, &StoreLoad::writes_total},
-    {"skald_store_flushes_total", "flushes requested", true, &StoreLoad::flushes_total},
-    {"skald_store_garbage_intervals", "intervals of keys that wait to be deleted in the background",
-     false, &StoreLoad::garbage},
-    {"skald_store_copies", "copies of ranges that are open for backups", false, &StoreLoad::copies},
-    {"skald_store_deletions", "bulk deletions and purges of deleted tenants that are under way",
-     false, &StoreLoad::deletions},
-};
-
 void add_stores(const NodeFacts& facts, Families& out) {
-  out.begin("skald_store_failing", "1 while the store cannot write to its disk", false);
-  for (const auto& [store, failing] : facts.stores_failing) {
-    out.value({{"store", store}}, failing ? 1 : 0);
-  }
-  for (const StoreMetric& metric : kStoreMetrics) {
-    out.begin(metric.name, metric.help, metric.counter);
-    for (const auto& [store, load] : facts.stores) out.value({{"store", store}}, load.*metric.of);
-  }
-  out.begin(
-      "skald_store_tick_delay_max_seconds",
-      "longest delay of the store's timer for Raft, leases and liveness since the node started",
-      false);
-  for (const auto& [store, load] : facts.stores) {
-    out.number({{"store", store}}, static_cast<double>(load.tick_delay_us) / 1e6);
-  }
+  for (const auto& [store, stats] : facts.stores) out.add({{"store", store}}, stats);
   if (facts.log == nullptr) return;
   const LogStats& log = *facts.log;
   out.latency("skald_log_sync_seconds", "duration of synced writes to the log", log);
@@ -663,24 +529,6 @@ void add_logins(const NodeFacts& facts, Families& out) {
             facts.logins.http_running);
 }
 
-void add_dispatch(const NodeSummary& summary, Families& out) {
-  out.counter("skald_dispatched_total", "publishes matched with subscriptions",
-              summary.dispatch.publications);
-  out.counter("skald_dispatched_unmatched_total", "publishes without any matching subscription",
-              summary.dispatch.no_subscribers);
-  out.counter("skald_matches_made_total", "matches that were not in the match cache",
-              summary.dispatch.matches_made);
-  out.counter("skald_dispatched_to_loops_total", "publishes handed to other loops of this node",
-              summary.dispatch.to_other_loops);
-  out.counter("skald_dispatched_to_inboxes_total", "publishes for persistent sessions",
-              summary.dispatch.to_inboxes);
-  out.counter("skald_shared_undeliverable_total",
-              "QoS 0 messages for shared groups that found no connected member",
-              summary.dispatch.shared_undeliverable);
-  out.counter("skald_stale_routes_total", "matches that led to sessions that had already ended",
-              summary.stale_routes);
-}
-
 void add_disk(const NodeFacts& facts, Families& out) {
   out.gauge("skald_disk_ballast_bytes",
             "size of the ballast file, with which the node works when its disk has no space left",
@@ -724,10 +572,6 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   out.gauge("skald_filters",
             "filters of transient subscribers of this node, plus filters with routes",
             facts.filters);
-  out.counter("skald_unnamed_received_bytes_total",
-              "bytes received from connections before their CONNACK",
-              summary.unnamed.bytes_received);
-  add_dispatch(summary, out);
   add_disk(facts, out);
   out.gauge("skald_queue_memory_bytes",
             "approximate memory of stored state: sessions, filters, and messages without their "
@@ -736,13 +580,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   out.gauge("skald_queue_memory_limit_bytes",
             "limit of skald_queue_memory_bytes, of which each tenant gets a share",
             facts.queue_memory_max);
-  out.counter("skald_publishes_refused_disk_full_total",
-              "publishes refused for lack of room: on a disk, in memory or in a queue",
-              summary.refused_disk_full);
-  for (const LoadMetric& metric : kLoads) {
-    metric.counter ? out.counter(metric.name, metric.help, summary.load.*metric.of)
-                   : out.gauge(metric.name, metric.help, summary.load.*metric.of);
-  }
+  out.add({}, summary.of_loops);
   add_stores(facts, out);
   add_peers(facts, out);
   add_voters(facts, out);

@@ -73,12 +73,11 @@ struct NodeFacts {
   std::uint64_t level = kOldestLevel;
   std::uint64_t queue_memory = 0;
   std::uint64_t queue_memory_max = 0;
-  std::vector<std::pair<std::string, bool>> stores_failing;
   std::vector<node::Expiry> expiries;
   EventCounts events{};  // events that the monitor itself noted
   AuthStats logins;
   ProcessStats process;
-  std::vector<std::pair<std::string, StoreLoad>> stores;
+  std::vector<std::pair<std::string, StatList>> stores;
   std::vector<tenant::Usage::Limited> limited;
   std::shared_ptr<const std::vector<tenant::BudgetOutlook>> outlook;  // null at first
   bool limits_room = true;

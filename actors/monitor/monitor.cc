@@ -188,11 +188,11 @@ void Monitor::watch() {
 }
 
 void Monitor::note_elections(const StoreReport& before, const StoreReport& now) {
-  if (before.store == 0 || now.load.elections_total <= before.load.elections_total) return;
+  if (before.store == 0 || now.elections <= before.elections) return;
   node_.journal->add({.kind = journal::Kind::election,
                       .text = fmt::format("this node has replaced the lost leader of a range of {}",
                                           store_name(kStoreKinds[now.store - 1])),
-                      .count = now.load.elections_total - before.load.elections_total},
+                      .count = now.elections - before.elections},
                      Clock::wall_ms());
 }
 
@@ -542,8 +542,7 @@ NodeFacts Monitor::facts(bool ready) const {
   facts.ctl_questions = node_.ctl.questions;
   facts.ctl_displaced = node_.ctl.displaced;
   for (std::size_t i = 0; i < failing_.size(); ++i) {
-    facts.stores_failing.emplace_back(store_name(kStoreKinds[i]), failing_[i]);
-    facts.stores.emplace_back(store_name(kStoreKinds[i]), stores_[i].load);
+    facts.stores.emplace_back(store_name(kStoreKinds[i]), stores_[i].stats);
   }
   return facts;
 }

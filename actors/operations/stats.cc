@@ -72,13 +72,16 @@ void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>
   sum.all_tenants = old.all_tenants;
   for (const LoopReport& loop : loops) {
     add_fields(sum.unnamed, loop.unnamed);
-    add_fields(sum.dispatch, loop.dispatch);
-    add_fields(sum.load, loop.load);
+    for (std::size_t i = 0; i < loop.stats.size(); ++i) {
+      if (i < sum.of_loops.size()) {
+        sum.of_loops[i].value += loop.stats[i].value;
+      } else {
+        sum.of_loops.push_back(loop.stats[i]);
+      }
+    }
     for (std::size_t i = 0; i < kEventKinds; ++i) sum.events[i] += loop.events[i];
     sum.connections += loop.connections;
     sum.connections_total += loop.connections_total;
-    sum.refused_disk_full += loop.refused_disk_full;
-    sum.stale_routes += loop.stale_routes;
     sum.connections_by_loop.push_back(loop.connections);
   }
   for (const StoreReport& store : stores) {

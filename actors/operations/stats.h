@@ -15,7 +15,6 @@
 #include "actors/operations/queues.h"
 #include "actors/operations/streams.h"
 #include "mqtt/broker/monitoring/stats.h"
-#include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/queue/machine.h"
 #include "mqtt/retain/state_machine.h"
@@ -23,35 +22,12 @@
 
 namespace skald::actors {
 
-using broker::LoopLoad;
 using broker::LoopReport;
 using broker::TenantStats;
 
 /// Monitor -> loop actor, store: asks for stats.
 struct ReportWanted {
   bool is_first = false;  ///< the monitor knows no tenant yet
-};
-/// The load and the counters of a store.
-struct StoreLoad {
-  std::uint64_t ranges = 0;
-  std::uint64_t asks = 0;  // requests not answered yet
-  std::uint64_t routes = 0;
-  std::uint64_t intents = 0;       // pending work that inbox ranges have recorded for other ranges
-  std::uint64_t memory_bytes = 0;  // size of the memtables, or of all data if in-memory
-  std::uint64_t unflushed_bytes = 0;
-  std::uint64_t behind = 0;
-  std::uint64_t disk_bytes = 0;
-  std::uint64_t batches_total = 0;
-  std::uint64_t writes_total = 0;
-  std::uint64_t flushes_total = 0;
-  std::uint64_t operations_total = 0;
-  std::uint64_t elections_total = 0;
-  std::uint64_t shed_total = 0;
-  std::uint64_t follower_lag = 0;
-  std::uint64_t garbage = 0;        // key intervals that wait to be deleted
-  std::uint64_t copies = 0;         // open copies of ranges, for backups
-  std::uint64_t deletions = 0;      // bulk deletions under way
-  std::uint64_t tick_delay_us = 0;  // the longest delay of a tick
 };
 /// Stats of the declared queues, shared groups and streams in the inbox store.
 struct QueuesReport {
@@ -81,9 +57,10 @@ struct InboxStats {
 };
 /// Store -> monitor: the store's stats, in reply to ReportWanted.
 struct StoreReport {
-  std::uint16_t store = 0;  // the reporting store's StoreKind, as a number
-  bool failing = false;     // the store's disk or the log's disk is failing
-  StoreLoad load;
+  std::uint16_t store = 0;      // the reporting store's StoreKind, as a number
+  bool failing = false;         // the store's disk or the log's disk is failing
+  std::uint64_t elections = 0;  // won after a range had lost its leader
+  StatList stats;
   std::vector<std::pair<std::string, InboxStats>> inboxes;
   std::vector<inbox::LostSession> lost_sessions;  // since the last report
   std::vector<std::pair<std::string, retain::StateMachine::Usage>> retained;
@@ -105,13 +82,10 @@ struct NodeSummary {
   std::map<std::string, TenantSummary, std::less<>> tenants;
   TenantSummary all_tenants;  ///< their sum
   session::Counters unnamed;
-  dispatch::Dispatch::Counters dispatch;
-  LoopLoad load;
+  StatList of_loops;  ///< their sums; empty before the first reports
   EventCounts events{};
   std::uint64_t connections = 0;
   std::uint64_t connections_total = 0;
-  std::uint64_t refused_disk_full = 0;
-  std::uint64_t stale_routes = 0;
   std::vector<std::uint64_t> connections_by_loop;
   QueuesReport queues;
 };

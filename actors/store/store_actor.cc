@@ -198,8 +198,17 @@ StoreReport StoreActor::report(ReportWanted wanted) {
   node_.drops.take_from(service_.drops());
   report.failing = report.failing || setup_->log.failing();
   report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options, node_.usage);
-  report.load.copies = backups_.size();
-  report.load.tick_delay_us = ticker_->longest_delay_us();
+  const StatList own = {
+      {"skald_store_failing", "1 while the store cannot write to its disk", report.failing},
+      {"skald_store_elections_total",
+       "elections that this node has won after a range had lost its leader", report.elections},
+      {"skald_store_copies", "copies of ranges that are open for backups", backups_.size()},
+      {"skald_store_tick_delay_max_seconds",
+       "longest delay of the store's timer for Raft, leases and liveness since the node "
+       "started",
+       ticker_->longest_delay_us(), 1'000'000},
+  };
+  report.stats.insert(report.stats.end(), own.begin(), own.end());
   return report;
 }
 

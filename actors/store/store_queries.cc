@@ -249,18 +249,60 @@ void report_tenants(stores::Service& service, bool wants_all, StoreReport& to) {
   }
 }
 
-void add_stats(StoreKind kind, range::Range& range, StoreReport& to) {
-  if (kind == StoreKind::dist) {
-    to.load.routes += stores::routes_of(range).size();
-  } else if (kind == StoreKind::inbox) {
-    inbox::StateMachine& machine = stores::inbox_of(range);
-    to.load.intents += machine.outbox_size() + machine.evictions().size();
-    std::vector<inbox::LostSession> lost = machine.take_lost();
-    // Only the leader adds to `to.lost_sessions`, so that the cluster counts each
-    // session once.
-    if (!range.leads_up_to_date()) return;
-    std::ranges::move(lost, std::back_inserter(to.lost_sessions));
+/// Requires: the store's data is open.
+StatList stats_of_store(stores::Service& service) {
+  host::Store& store = service.store();
+  std::uint64_t ranges = 0, routes = 0, intents = 0, disk_bytes = 0;
+  for (const auto& [id, replica] : store.replicas()) {
+    ranges += replica->range().initialised() ? 1 : 0;
+    if (!replica->has_machine()) continue;
+    if (service.kind() == StoreKind::dist) routes += stores::routes_of(replica->range()).size();
+    if (service.kind() != StoreKind::inbox) continue;
+    inbox::StateMachine& machine = stores::inbox_of(replica->range());
+    intents += machine.outbox_size() + machine.evictions().size();
   }
+  if (!store.options().in_memory) {
+    for (const store::ReplicaRecord& record : store.data().replicas())
+      disk_bytes += store.data().approximate_bytes(record.extents);
+  }
+  const store::DataCounters data = store.data().counters();
+  const stores::InboxPeers* peers = service.sessions();
+  const stores::Cleanups* cleanups = service.cleanups();
+  return {
+      {"skald_store_ranges", "ranges with a replica here", ranges},
+      {"skald_store_operations_total", "operations that the inbox replicas here have applied",
+       service.operations()},
+      {"skald_store_messages_skipped_total",
+       "messages of QoS 0 for persistent sessions that were dropped at a crowded link to another "
+       "node",
+       peers == nullptr ? 0 : peers->shed()},
+      {"skald_store_follower_lag_entries",
+       "committed log entries that the slowest copy lacks, summed over the ranges that this node "
+       "leads",
+       follower_lag(store)},
+      {"skald_store_requests_waiting", "requests not answered yet", store.requests().size()},
+      {"skald_store_routes", "routes of filters to nodes, groups and inboxes", routes},
+      {"skald_store_intents",
+       "pending work that inbox ranges have recorded for other ranges, such as wills and route "
+       "removals",
+       intents},
+      {"skald_store_memory_bytes",
+       "memory of the store's memtables and block cache; without a data directory, of all its data",
+       store.data().memory_bytes()},
+      {"skald_store_unflushed_bytes", "bytes of log that the next start would replay",
+       store.maintenance().unflushed_bytes()},
+      {"skald_store_behind",
+       "1 while publishers are slowed, because they outrun flushes or compactions",
+       store.maintenance().is_behind()},
+      {"skald_store_disk_bytes", "approximate size of the store's data on disk", disk_bytes},
+      {"skald_store_batches_total", "batches of writes applied", data.batches},
+      {"skald_store_writes_total", "keys written or deleted", data.writes},
+      {"skald_store_flushes_total", "flushes requested", data.flushes},
+      {"skald_store_garbage_intervals",
+       "intervals of keys that wait to be deleted in the background", data.garbage_intervals},
+      {"skald_store_deletions", "bulk deletions and purges of deleted tenants that are under way",
+       cleanups == nullptr ? 0 : cleanups->size()},
+  };
 }
 
 }  // namespace
@@ -292,34 +334,18 @@ StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList&
   StoreReport report;
   report.store = static_cast<std::uint16_t>(service.kind());
   report.failing = store.host() == nullptr;
-  report.load.elections_total = store.elections();
+  report.elections = store.elections();
   if (store.is_reopening()) return report;
-  const store::DataCounters data = store.data().counters();
-  report.load = {.asks = store.requests().size(),
-                 .memory_bytes = store.data().memory_bytes(),
-                 .unflushed_bytes = store.maintenance().unflushed_bytes(),
-                 .behind = store.maintenance().is_behind(),
-                 .batches_total = data.batches,
-                 .writes_total = data.writes,
-                 .flushes_total = data.flushes,
-                 .operations_total = service.operations(),
-                 .elections_total = store.elections(),
-                 .garbage = data.garbage_intervals};
-  if (const stores::InboxPeers* peers = service.sessions()) report.load.shed_total = peers->shed();
-  report.load.follower_lag = follower_lag(store);
-  if (const stores::Cleanups* cleanups = service.cleanups())
-    report.load.deletions = cleanups->size();
-  if (!store.options().in_memory) {
-    for (const store::ReplicaRecord& record : store.data().replicas()) {
-      report.load.disk_bytes += store.data().approximate_bytes(record.extents);
-    }
-  }
-  for (const auto& [id, replica] : store.replicas()) {
-    report.load.ranges += replica->range().initialised() ? 1 : 0;
-    if (replica->has_machine()) add_stats(service.kind(), replica->range(), report);
-  }
+  report.stats = stats_of_store(service);
   report_tenants(service, wanted.is_first, report);
   if (service.kind() != StoreKind::inbox) return report;
+  for (const auto& [id, replica] : store.replicas()) {
+    if (!replica->has_machine()) continue;
+    std::vector<inbox::LostSession> lost = stores::inbox_of(replica->range()).take_lost();
+    // Only the leader reports them, so that the cluster counts each session once.
+    if (replica->range().leads_up_to_date())
+      std::ranges::move(lost, std::back_inserter(report.lost_sessions));
+  }
   report.queues = report_queues(store);
   if (store.now_ms() >= streams.until_ms) {
     std::uint64_t partitions = 0;

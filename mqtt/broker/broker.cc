@@ -632,8 +632,7 @@ LoopReport Broker::report(bool as_changes) {
   LoopReport report;
   report.loop = loop_.index;
   report.unnamed = loop_.workspace.counters;
-  report.dispatch = loop_.dispatch.counters();
-  report.load = load();
+  report.stats = stats();
   report.delivery_memory = loop_.workspace.delivery_memory.use();
   report.transit_memory = loop_.transit_memory.use();
   report.connections = connections_.size();
@@ -657,37 +656,6 @@ void Broker::note_awaited_receivers() {
     symptoms.add(kSlow, one->tenant, one->client_id, "the queue of its session is over half full");
   for (const QueueAppends::Pipeline* one : appends_.behind())
     symptoms.add(kSlow, one->tenant, queue::name_in(one->id), "the queue's workers do not keep up");
-}
-
-LoopLoad Broker::load() {
-  return {.match_cache_bytes = loop_.dispatch.match_cache_bytes(),
-          .attaching = attachments_.size(),
-          .acks_waiting = subscriptions_.size(),
-          .inbox_operations = inbox_.size(),
-          .inbox_bytes = inbox_.waiting_bytes() + inserts_.fleet_bytes(),
-          .retained_held = held_.size(),
-          .feeds = feeds_.size(),
-          .fed_lately = feeds_.order().size(),
-          .retained_cache_bytes = feeds_.cache().bytes(),
-          .handed_out = loop_.dispatch.handed_out(),
-          .receivers_behind = loop_.dispatch.back_pressure().receivers_behind() +
-                              inbox_.throttle().watched() + appends_.behind().size(),
-          .publishers_held = loop_.dispatch.back_pressure().publishers_held(),
-          .slow_receivers_total = loop_.dispatch.back_pressure().slow_receivers_total() +
-                                  inbox_.throttle().slow_total(),
-          .sys_values = sys_.size(),
-          .sample_bytes = traffic_.bytes(),
-          .story_bytes = stories_->bytes(),
-          .stories_forgotten_total = stories_->forgotten(),
-          .stalled = stalled_.size(),
-          .delivery_channel_bytes = nodes_.waiting_bytes(),
-          .delivery_channel_dropped_total = nodes_.dropped(),
-          .frames_held = lease_.frames(),
-          .clients_held = connections_.unleased(),
-          .wills_held = lease_.wills(),
-          .stream_readers = readers_.size(),
-          .stream_fetches = fetches_.size(),
-          .stream_buffer_bytes = fetches_.buffer_bytes()};
 }
 
 void Broker::stop() {

@@ -221,7 +221,7 @@ class Broker final : public ConnectionHost {
   bool is_deleted(std::string_view tenant) const;
   void remember_end(const Connection& connection);
   void note_awaited_receivers();
-  LoopLoad load();
+  StatList stats();  // in broker_stats.cc
   void send_requests();
 
   // These overloads choose the member that handles an inbox's reply, by the type of the request.

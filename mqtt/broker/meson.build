@@ -1,6 +1,7 @@
 broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, sink, dist,
   inbox, retain, dispatch, session, tenant, trace, setup]
-broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
+broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc',
+  'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
   'connections/admission.cc', 'connections/departures.cc', 'monitoring/events.cc',
   'publishing/held_publishes.cc', 'loop/inbox_calls.cc', 'publishing/inbox_inserts.cc',

@@ -59,8 +59,6 @@ void LoopStats::report(LoopReport& to, bool as_changes) {
   }
   if (as_changes) told_ = all_.size();
   to.connections_total = totals_.connections;
-  to.refused_disk_full = totals_.refused_disk_full;
-  to.stale_routes = totals_.stale_routes;
 }
 
 }  // namespace skald::broker

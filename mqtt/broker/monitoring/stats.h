@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/stat.h"
 #include "mqtt/broker/monitoring/events.h"
-#include "mqtt/dispatch/dispatch.h"
 #include "mqtt/session/session.h"
 #include "mqtt/tenant/share.h"
 
@@ -46,41 +46,6 @@ struct TenantStats {
   std::uint64_t overtaken = 0;  // times that a reader of a stream has missed erased messages
 };
 
-/// Gauges of one loop's pending work and memory use. The node's values are the sums over its loops.
-struct LoopLoad {
-  std::uint64_t match_cache_bytes = 0;
-  std::uint64_t handshakes = 0;  // sockets in the HandshakeQueue
-  std::uint64_t handshakes_abandoned_total = 0;
-  std::uint64_t attaching = 0;         // clients between CONNECT and CONNACK
-  std::uint64_t acks_waiting = 0;      // SUBACKs and UNSUBACKs that wait for routes
-  std::uint64_t inbox_operations = 0;  // operations sent to inboxes and not yet answered
-  // Bytes waiting to be stored in inboxes, including those of messages that are sent in slices.
-  std::uint64_t inbox_bytes = 0;
-  // Publishes that wait for the retain store before they go to subscribers.
-  std::uint64_t retained_held = 0;
-  std::uint64_t feeds = 0;  // sessions that still wait for retained messages
-  // The number of topics that RetainedOrder remembers for new subscriptions.
-  std::uint64_t fed_lately = 0;
-  std::uint64_t retained_cache_bytes = 0;
-  std::uint64_t handed_out = 0;  // QoS 2 publishes and wills remembered for deduplication
-  std::uint64_t receivers_behind = 0;
-  std::uint64_t publishers_held = 0;
-  std::uint64_t slow_receivers_total = 0;
-  std::uint64_t sys_values = 0;
-  std::uint64_t sample_bytes = 0;  // see Traffic
-  std::uint64_t story_bytes = 0;
-  std::uint64_t stories_forgotten_total = 0;
-  std::uint64_t stalled = 0;                 // clients whose window has been full for a minute
-  std::uint64_t delivery_channel_bytes = 0;  // bytes for other nodes that are not yet acknowledged
-  std::uint64_t delivery_channel_dropped_total = 0;
-  std::uint64_t frames_held = 0;   // frames from other nodes that wait for the serve lease
-  std::uint64_t clients_held = 0;  // connections whose input waits; see Connections::unleased()
-  std::uint64_t wills_held = 0;    // wills that wait for the serve lease
-  std::uint64_t stream_readers = 0;
-  std::uint64_t stream_fetches = 0;       // unanswered, mostly waiting at the end of a partition
-  std::uint64_t stream_buffer_bytes = 0;  // fetched, and not yet sent
-};
-
 /// Broker -> monitor: all stats of one loop. The loop actor fills in `events`.
 struct LoopReport {
   std::uint16_t loop = 0;
@@ -88,9 +53,8 @@ struct LoopReport {
   std::vector<std::pair<std::string_view, TenantStats>> tenants;
   std::vector<std::string> sys_tenants;  // those that have begun to read $SYS
   session::Counters unnamed;             // traffic of connections before their CONNACK
-  dispatch::Dispatch::Counters dispatch;
-  LoopLoad load;
-  bool shares_connections = false;    // TenantLimits::shares_connections()
+  StatList stats;                        // the same rows from each loop
+  bool shares_connections = false;       // TenantLimits::shares_connections()
   tenant::BudgetUse delivery_memory;  // bytes in the queues and unread output of connected sessions
   tenant::BudgetUse transit_memory;   // bytes of copies on their way to ranges and other nodes
   EventCounts events{};
@@ -99,8 +63,6 @@ struct LoopReport {
   std::vector<problem::Symptom> symptoms;  // since the previous report
   std::uint64_t connections = 0;
   std::uint64_t connections_total = 0;
-  std::uint64_t refused_disk_full = 0;
-  std::uint64_t stale_routes = 0;
 };
 
 }  // namespace skald::broker

@@ -187,7 +187,10 @@ Violation a_channel_to_a_silent_node_keeps_room_for_another_tenant() {
   for (int i = 0; i < 400; ++i)
     greedy.publish(Tenement::padded("t/" + std::to_string(i)), codec::QoS::at_most_once);
   world.pass(1400 * kMillisecond);
-  if (world.node.broker_of(0).report().load.delivery_channel_dropped_total == 0)
+  const auto tenants = world.node.broker_of(0).report().tenants;
+  if (std::ranges::none_of(tenants, [](const auto& one) {
+        return one.second.traffic.dropped[mqtt::Drop::link_full] > 0;
+      }))
     return {"limits", "the channel is not full"};
   world.publish_all(writer, Tenement::padded("t"), 20);
   if (Violation found = world.gets(modest, 20); !found.none()) return found;

@@ -301,23 +301,30 @@ std::string MqttNode::unrest() {
   if (!serves_) return "the node does not serve";
   if (paused_until_ != 0) return "the node stands still";
   for (const auto& loop : loops_) {
-    const broker::LoopLoad load = loop->broker->report().load;
+    const StatList stats = loop->broker->report().stats;
+    const auto of = [&stats](std::string_view name) {
+      const auto found =
+          std::ranges::find_if(stats, [name](const Stat& one) { return one.name == name; });
+      SKALD_ASSERT(found != stats.end());
+      return found->value;
+    };
     tenant::Amount reserved;
     for (const auto& [name, kept] : names_) reserved += loop->broker->accounts().under_way(name);
     const auto busy = [&](std::uint64_t n, const char* what) {
       return n == 0 ? "" : "loop " + std::to_string(loop->index) + ": " + std::to_string(n) + what;
     };
     for (const std::string& one :
-         {busy(load.attaching, " clients wait for CONNACK"),
-          busy(load.acks_waiting, " SUBACKs or UNSUBACKs wait"),
-          busy(load.inbox_operations, " operations on inboxes are unanswered"),
-          busy(load.inbox_bytes, " bytes for inboxes wait"),
-          busy(load.retained_held, " retained publishes are held"),
-          busy(load.frames_held + load.wills_held, " inputs wait for a serve lease"),
-          busy(load.delivery_channel_bytes, " bytes for other nodes are not acknowledged"),
-          busy(load.feeds, " sessions are owed retained messages"),
-          busy(load.receivers_behind, " receivers are behind"),
-          busy(load.publishers_held, " publishers are held"),
+         {busy(of("skald_clients_attaching"), " clients wait for CONNACK"),
+          busy(of("skald_acks_waiting"), " SUBACKs or UNSUBACKs wait"),
+          busy(of("skald_inbox_operations_waiting"), " operations on inboxes are unanswered"),
+          busy(of("skald_inbox_waiting_bytes"), " bytes for inboxes wait"),
+          busy(of("skald_retained_held"), " retained publishes are held"),
+          busy(of("skald_lease_held_frames") + of("skald_lease_held_wills"),
+               " inputs wait for a serve lease"),
+          busy(of("skald_delivery_channel_bytes"), " bytes for other nodes are not acknowledged"),
+          busy(of("skald_retained_feeds"), " sessions are owed retained messages"),
+          busy(of("skald_receivers_behind"), " receivers are behind"),
+          busy(of("skald_publishers_held"), " publishers are held"),
           busy(reserved.disk + reserved.memory, " bytes of room are reserved")}) {
       if (!one.empty()) return one;
     }

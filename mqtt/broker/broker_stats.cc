@@ -1,0 +1,95 @@
+// The counters and gauges of one loop. The metrics of a node are their sums over its loops.
+#include "mqtt/broker/broker.h"
+
+namespace skald::broker {
+
+static StatList dispatch_stats(LoopState& loop) {
+  const auto& dispatch = loop.dispatch.counters();
+  const LoopStats::Totals& totals = loop.stats.totals();
+  return {
+      {"skald_unnamed_received_bytes_total", "bytes received from connections before their CONNACK",
+       loop.workspace.counters.bytes_received},
+      {"skald_dispatched_total", "publishes matched with subscriptions", dispatch.publications},
+      {"skald_dispatched_unmatched_total", "publishes without any matching subscription",
+       dispatch.no_subscribers},
+      {"skald_matches_made_total", "matches that were not in the match cache",
+       dispatch.matches_made},
+      {"skald_dispatched_to_loops_total", "publishes handed to other loops of this node",
+       dispatch.to_other_loops},
+      {"skald_dispatched_to_inboxes_total", "publishes for persistent sessions",
+       dispatch.to_inboxes},
+      {"skald_shared_undeliverable_total",
+       "QoS 0 messages for shared groups that found no connected member",
+       dispatch.shared_undeliverable},
+      {"skald_stale_routes_total", "matches that led to sessions that had already ended",
+       totals.stale_routes},
+      {"skald_publishes_refused_disk_full_total",
+       "publishes refused for lack of room: on a disk, in memory or in a queue",
+       totals.refused_disk_full},
+  };
+}
+
+StatList Broker::stats() {
+  StatList all = {
+      {"skald_match_cache_bytes", "memory of the match caches", loop_.dispatch.match_cache_bytes()},
+      {"skald_clients_attaching", "clients between CONNECT and CONNACK", attachments_.size()},
+      {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change",
+       subscriptions_.size()},
+      {"skald_inbox_operations_waiting",
+       "operations on persistent sessions that are not answered yet", inbox_.size()},
+      {"skald_inbox_waiting_bytes", "bytes of pending operations on persistent sessions",
+       inbox_.waiting_bytes() + inserts_.fleet_bytes()},
+      {"skald_retained_held", "publishes that wait until they are stored as retained messages",
+       held_.size()},
+      {"skald_retained_feeds", "sessions that are still being sent retained messages",
+       feeds_.size()},
+      {"skald_fed_lately",
+       "topics that new subscriptions received live, remembered so that their retained messages "
+       "are not sent again",
+       feeds_.order().size()},
+      {"skald_retained_cache_bytes",
+       "large retained messages that were read from disk lately, or are being read",
+       feeds_.cache().bytes()},
+      {"skald_handed_out_lately",
+       "QoS 2 publishes and wills remembered so that subscribers get them once if a node fails",
+       loop_.dispatch.handed_out()},
+      {"skald_receivers_behind", "clients that publishers are waiting for",
+       loop_.dispatch.back_pressure().receivers_behind() + inbox_.throttle().watched() +
+           appends_.behind().size()},
+      {"skald_publishers_held",
+       "publishers that are paused, or have undelivered bytes on other loops",
+       loop_.dispatch.back_pressure().publishers_held()},
+      {"skald_slow_receivers_total",
+       "times that a client was too slow for its publishers to wait any longer",
+       loop_.dispatch.back_pressure().slow_receivers_total() + inbox_.throttle().slow_total()},
+      {"skald_clients_stalled", "clients that have acknowledged nothing for a minute",
+       stalled_.size()},
+      {"skald_sys_values", "$SYS values cached by the event loops", sys_.size()},
+      {"skald_traffic_sample_bytes",
+       "memory of the samples behind `skald ctl busiest` and `topics`", traffic_.bytes()},
+      {"skald_story_bytes", "memory of the ended and refused connections that are remembered",
+       stories_->bytes()},
+      {"skald_stories_forgotten_total", "clients whose past was dropped for admin.story_bytes",
+       stories_->forgotten()},
+      {"skald_delivery_channel_bytes",
+       "bytes of publications that other nodes have not acknowledged yet", nodes_.waiting_bytes()},
+      {"skald_delivery_channel_dropped_total",
+       "publications dropped because too many bytes waited for another node", nodes_.dropped()},
+      {"skald_lease_held_frames",
+       "messages of other nodes that wait because this node has just lost its serve lease",
+       lease_.frames()},
+      {"skald_lease_held_clients",
+       "clients whose packets wait for the serve lease or for admission", connections_.unleased()},
+      {"skald_lease_held_wills", "due wills that wait because this node has no serve lease",
+       lease_.wills()},
+      {"skald_stream_readers", "subscriptions of connected clients to streams", readers_.size()},
+      {"skald_stream_fetches", "open reads of streams; most wait at the end of a partition",
+       fetches_.size()},
+      {"skald_stream_buffer_bytes", "bytes that are read from streams, and not yet sent",
+       fetches_.buffer_bytes()},
+  };
+  for (const Stat& stat : dispatch_stats(loop_)) all.push_back(stat);
+  return all;
+}
+
+}  // namespace skald::broker
