@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/monitor/tenant_metrics.h"
 #include "actors/operations/backups.h"
 #include "actors/operations/integrations.h"
 #include "actors/operations/stats.h"
@@ -26,8 +27,6 @@
 #include "mqtt/tenant/usage.h"
 
 namespace skald::actors {
-
-constexpr std::size_t kMetricTenants = 1000;
 
 struct AuthStats {
   std::uint64_t failures = 0;

@@ -3,7 +3,7 @@ keep_leaders_off = shared_module('keep_leaders_off', '../../tools/examples/keep_
 bad_balancer = shared_module('bad_balancer', 'bad_balancer.cc',
   include_directories: root, implicit_include_directories: false, name_prefix: '')
 test('actors_caf', executable('actors_caf_test', files('balancer_library_test.cc',
-    'core_actors_test.cc', 'light_actor_test.cc', 'log_writer_test.cc', 'relay.cc',
+    'core_actors_test.cc', 'drops_test.cc', 'light_actor_test.cc', 'log_writer_test.cc', 'relay.cc',
     'rpc_test.cc', 'rpc_tls_test.cc', 'store_cluster_test.cc', 'token_checker_test.cc',
     'vat_network_test.cc', '../../tools/skald/certificates.cc'),
   include_directories: root, implicit_include_directories: false,

@@ -1,0 +1,15 @@
+// The metrics of tenants, and of their queues and streams. Pure.
+//
+// Tenants are sorted by name, and only the first kMetricTenants are listed.
+#pragma once
+
+#include "actors/monitor/metric_families.h"
+#include "actors/operations/stats.h"
+
+namespace skald::actors {
+
+constexpr std::size_t kMetricTenants = 1000;
+
+void add_tenant_metrics(const NodeSummary& summary, Families& out);
+
+}  // namespace skald::actors
