@@ -32,27 +32,88 @@ void add_stores(const NodeFacts& facts, Families& out) {
   out.gauge("skald_log_disk_bytes", "approximate size of the log's tables on disk", log.disk_bytes);
 }
 
-struct ChannelMetric {
-  const char* name;
-  const char* help;
-  bool counter;
-  std::uint64_t ChannelStats::*of;
-};
-constexpr ChannelMetric kChannelMetrics[] = {
-    {"skald_peer_sent_frames_total", "messages sent to the other node", true,
-     &ChannelStats::frames_sent},
-    {"skald_peer_sent_bytes_total", "bytes sent to the other node", true,
-     &ChannelStats::bytes_sent},
-    {"skald_peer_received_frames_total", "messages received from the other node", true,
-     &ChannelStats::frames_received},
-    {"skald_peer_received_bytes_total", "bytes received from the other node", true,
-     &ChannelStats::bytes_received},
-    {"skald_peer_refused_total",
-     "messages refused because too many bytes waited for the other node", true,
-     &ChannelStats::refused},
-    {"skald_peer_waiting_bytes", "bytes that the other node has not acknowledged yet", false,
-     &ChannelStats::waiting_bytes},
-};
+StatList peer_stats(const PeerStats& peer) {
+  return {
+      {"skald_peer_connected", "1 while this node is connected to the other node", peer.connected},
+      {"skald_peer_by_relay",
+       "1 while the link to the other node is broken, and its messages go by way of a third node",
+       peer.by_relay},
+      {"skald_peer_connects_total", "connections made to the other node", peer.connects},
+      {"skald_peer_round_trip_seconds", "duration of a ping; the least of the last three",
+       peer.round_trip_us, 1'000'000},
+      {"skald_peer_delay_seconds",
+       "how long log entries and messages have lately been under way to the other node and back",
+       peer.delay_us, 1'000'000},
+  };
+}
+
+StatList channel_stats(const ChannelStats& channel) {
+  return {
+      {"skald_peer_sent_frames_total", "messages sent to the other node", channel.frames_sent},
+      {"skald_peer_sent_bytes_total", "bytes sent to the other node", channel.bytes_sent},
+      {"skald_peer_received_frames_total", "messages received from the other node",
+       channel.frames_received},
+      {"skald_peer_received_bytes_total", "bytes received from the other node",
+       channel.bytes_received},
+      {"skald_peer_refused_total",
+       "messages refused because too many bytes waited for the other node", channel.refused},
+      {"skald_peer_waiting_bytes", "bytes that the other node has not acknowledged yet",
+       channel.waiting_bytes},
+  };
+}
+
+StatList sink_stats(const admin::SinkInfo& sink) {
+  return {
+      {"skald_sink_up", "1 while the sink runs on this node, and its last try has not failed",
+       sink.state == "running"},
+      {"skald_sink_delivered_total", "messages that the target has confirmed", sink.delivered},
+      {"skald_sink_dead_letters_total",
+       "messages that were rejected, skipped, or failed in `select`", sink.dead_letters},
+      {"skald_sink_failures_total", "failed delivery attempts, which are retried", sink.failures},
+      {"skald_sink_without_rows_total", "messages of which `select` has made no row",
+       sink.without_rows},
+      {"skald_sink_without_fields_total",
+       "messages that were not written to InfluxDB, because they had no field",
+       sink.without_fields},
+      {"skald_sink_resent_total", "confirmed messages that were sent again, for `resend_s`",
+       sink.resent},
+      {"skald_sink_without_birth_total", "Sparkplug messages whose names or types were unknown",
+       sink.without_birth},
+      {"skald_sink_bad_metrics_total",
+       "Sparkplug metrics that were left out: of bad quality, or historical without a time",
+       sink.bad_metrics},
+      {"skald_sink_birth_bytes", "memory of the Sparkplug births that the sink knows",
+       sink.birth_bytes},
+  };
+}
+
+StatList direction_stats(const BridgeStats& bridge, bool is_out) {
+  return {
+      {"skald_bridge_messages_total", "messages that the bridge has passed on",
+       is_out ? bridge.sent : bridge.received},
+      {"skald_bridge_dropped_total",
+       "messages that the bridge dropped: refused, too large, no longer matching its topics, or "
+       "QoS 0 while the receiver was slow",
+       is_out ? bridge.sent_dropped : bridge.received_dropped},
+      {"skald_bridge_set_aside_total",
+       "dropped messages that the receiving broker refused by closing the connection",
+       is_out ? bridge.sent_set_aside : bridge.received_set_aside},
+      {"skald_bridge_stuck", "1 while the oldest message has made no progress for 30 s",
+       is_out ? bridge.sent_stuck : bridge.received_stuck},
+  };
+}
+
+void add_peers(const NodeFacts& facts, Families& out) {
+  constexpr const char* kChannelNames[kChannels] = {"control", "bulk"};
+  out.declare(peer_stats({}));
+  out.declare(channel_stats({}));
+  for (const PeerStats& peer : facts.peers) {
+    out.add({{"peer", peer.name}}, peer_stats(peer));
+    for (std::size_t i = 0; i < kChannels; ++i)
+      out.add({{"peer", peer.name}, {"channel", kChannelNames[i]}},
+              channel_stats(peer.channels[i]));
+  }
+}
 
 void add_voters(const NodeFacts& facts, Families& out) {
   std::uint64_t missing = 0;
@@ -83,43 +144,6 @@ void add_voters(const NodeFacts& facts, Families& out) {
             facts.nodes_with_other_files);
 }
 
-void add_peers(const NodeFacts& facts, Families& out) {
-  constexpr const char* kChannelNames[kChannels] = {"control", "bulk"};
-  out.begin("skald_peer_connected", "1 while this node is connected to the other node", false);
-  for (const PeerStats& peer : facts.peers) {
-    out.value({{"peer", peer.name}}, peer.connected ? 1 : 0);
-  }
-  out.begin("skald_peer_by_relay",
-            "1 while the link to the other node is broken, and its messages go by way of a third "
-            "node",
-            false);
-  for (const PeerStats& peer : facts.peers) {
-    out.value({{"peer", peer.name}}, peer.by_relay ? 1 : 0);
-  }
-  out.begin("skald_peer_connects_total", "connections made to the other node", true);
-  for (const PeerStats& peer : facts.peers) out.value({{"peer", peer.name}}, peer.connects);
-  out.begin("skald_peer_round_trip_seconds", "duration of a ping; the least of the last three",
-            false);
-  for (const PeerStats& peer : facts.peers) {
-    out.number({{"peer", peer.name}}, static_cast<double>(peer.round_trip_us) / 1e6);
-  }
-  out.begin(
-      "skald_peer_delay_seconds",
-      "how long log entries and messages have lately been under way to the other node and back",
-      false);
-  for (const PeerStats& peer : facts.peers)
-    out.number({{"peer", peer.name}}, static_cast<double>(peer.delay_us) / 1e6);
-  for (const ChannelMetric& metric : kChannelMetrics) {
-    out.begin(metric.name, metric.help, metric.counter);
-    for (const PeerStats& peer : facts.peers) {
-      for (std::size_t i = 0; i < kChannels; ++i) {
-        out.value({{"peer", peer.name}, {"channel", kChannelNames[i]}},
-                  peer.channels[i].*metric.of);
-      }
-    }
-  }
-}
-
 void add_process(const NodeFacts& facts, Families& out) {
   out.begin("process_cpu_seconds_total", "processor time used, user and system", true);
   out.number({}, facts.process.cpu_s);
@@ -140,106 +164,54 @@ void add_process(const NodeFacts& facts, Families& out) {
 }
 
 void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out) {
-  using admin::SinkInfo;
-  out.begin("skald_sink_up", "1 while the sink runs on this node, and its last try has not failed",
-            false);
-  for (const SinkInfo& one : facts.sinks)
-    out.value({{"sink", one.name}}, one.state == "running" ? 1 : 0);
-  const auto count = [&](const char* name, const char* help, std::uint64_t SinkInfo::*field) {
-    out.begin(name, help, true);
-    for (const SinkInfo& one : facts.sinks) out.value({{"sink", one.name}}, one.*field);
-  };
-  count("skald_sink_delivered_total", "messages that the target has confirmed",
-        &SinkInfo::delivered);
-  count("skald_sink_dead_letters_total",
-        "messages that were rejected, skipped, or failed in `select`", &SinkInfo::dead_letters);
-  count("skald_sink_failures_total", "failed delivery attempts, which are retried",
-        &SinkInfo::failures);
-  count("skald_sink_without_rows_total", "messages of which `select` has made no row",
-        &SinkInfo::without_rows);
-  count("skald_sink_without_fields_total",
-        "messages that were not written to InfluxDB, because they had no field",
-        &SinkInfo::without_fields);
-  count("skald_sink_resent_total", "confirmed messages that were sent again, for `resend_s`",
-        &SinkInfo::resent);
-  count("skald_sink_without_birth_total", "Sparkplug messages whose names or types were unknown",
-        &SinkInfo::without_birth);
-  count("skald_sink_bad_metrics_total",
-        "Sparkplug metrics that were left out: of bad quality, or historical without a time",
-        &SinkInfo::bad_metrics);
-  out.begin("skald_sink_birth_bytes", "memory of the Sparkplug births that the sink knows", false);
-  for (const SinkInfo& one : facts.sinks) out.value({{"sink", one.name}}, one.birth_bytes);
-  out.begin("skald_sink_blocked", "1 while the message with this id blocks the sink", false);
-  for (const SinkInfo& one : facts.sinks)
-    out.value({{"sink", one.name}, {"message", one.blocked_id}}, one.blocked_id.empty() ? 0 : 1);
-  const auto lag = [&](const char* name, const char* help, bool in_seconds) {
-    out.begin(name, help, false);
-    for (const admin::QueueInfo& one : queues.listed) {
-      if (!one.name.starts_with(config::kSinkQueue)) continue;
-      out.value({{"tenant", one.tenant}, {"sink", one.name.substr(config::kSinkQueue.size())}},
-                in_seconds ? one.oldest_age_s : one.waiting + one.claimed);
-    }
-  };
-  lag("skald_sink_lag_messages", "messages in the sink's queue, on the node that leads it", false);
-  lag("skald_sink_lag_seconds", "age of the oldest message in the sink's queue", true);
+  for (const admin::SinkInfo& sink : facts.sinks) {
+    out.add({{"sink", sink.name}}, sink_stats(sink));
+    out.add({{"sink", sink.name}, {"message", sink.blocked_id}},
+            {{"skald_sink_blocked", "1 while the message with this id blocks the sink",
+              !sink.blocked_id.empty()}});
+  }
+  for (const admin::QueueInfo& queue : queues.listed) {
+    if (!queue.name.starts_with(config::kSinkQueue)) continue;
+    out.add({{"tenant", queue.tenant}, {"sink", queue.name.substr(config::kSinkQueue.size())}},
+            {{"skald_sink_lag_messages", "messages in the sink's queue, on the node that leads it",
+              queue.waiting + queue.claimed},
+             {"skald_sink_lag_seconds", "age of the oldest message in the sink's queue",
+              queue.oldest_age_s}});
+  }
 }
 
 void add_bridges(const NodeFacts& facts, Families& out) {
-  out.begin("skald_bridge_up", "1 while the bridge is connected to the other broker", false);
   for (const auto& [name, bridge] : facts.bridges) {
-    out.value({{"bridge", name}}, bridge.up ? 1 : 0);
+    out.add({{"bridge", name}},
+            {{"skald_bridge_up", "1 while the bridge is connected to the other broker", bridge.up},
+             {"skald_bridge_connects_total", "times that the bridge came up", bridge.connects}});
+    out.add({{"bridge", name}, {"direction", "out"}}, direction_stats(bridge, true));
+    out.add({{"bridge", name}, {"direction", "in"}}, direction_stats(bridge, false));
   }
-  out.begin("skald_bridge_connects_total", "times that the bridge came up", true);
-  for (const auto& [name, bridge] : facts.bridges) out.value({{"bridge", name}}, bridge.connects);
-  const auto both = [&](const char* name, const char* help, auto sent, auto received) {
-    out.begin(name, help, std::string_view(name).ends_with("_total"));
-    for (const auto& [bridge, stats] : facts.bridges) {
-      out.value({{"bridge", bridge}, {"direction", "out"}}, stats.*sent);
-      out.value({{"bridge", bridge}, {"direction", "in"}}, stats.*received);
-    }
-  };
-  both("skald_bridge_messages_total", "messages that the bridge has passed on", &BridgeStats::sent,
-       &BridgeStats::received);
-  both("skald_bridge_dropped_total",
-       "messages that the bridge dropped: refused, too large, no longer matching its topics, or "
-       "QoS 0 while the receiver was slow",
-       &BridgeStats::sent_dropped, &BridgeStats::received_dropped);
-  both("skald_bridge_set_aside_total",
-       "dropped messages that the receiving broker refused by closing the connection",
-       &BridgeStats::sent_set_aside, &BridgeStats::received_set_aside);
-  both("skald_bridge_stuck", "1 while the oldest message has made no progress for 30 s",
-       &BridgeStats::sent_stuck, &BridgeStats::received_stuck);
 }
 
 /// Adds metrics for each tenant-wide limit that is set, such as its value and its current use.
-void add_limited(const NodeSummary& summary, const NodeFacts& facts, Families& out) {
+void add_limited(const NodeFacts& facts, const NodeSummary& summary, Families& out) {
   using Total = config::TenantKey;
-  const auto used = [&summary](const tenant::Usage::Limited& one) {
-    const bool topics = one.total == Total::total_retain_topics;
-    if (!topics && one.total != Total::total_retain_message_space_bytes) return one.used;
-    const auto tenant = summary.tenants.find(one.tenant);
-    if (tenant == summary.tenants.end()) return std::uint64_t{0};
-    return topics ? tenant->second.retained.messages : tenant->second.retained.bytes;
-  };
-  const auto each = [&](const char* name, const char* help, bool counter, const auto& value) {
-    out.begin(name, help, counter);
-    for (const tenant::Usage::Limited& one : facts.limited) {
-      const auto row = static_cast<std::size_t>(one.total);
-      out.value(
-          {{"tenant", one.tenant}, {"resource", std::string(config::tenant_rows()[row].name)}},
-          value(one));
-    }
-  };
-  each("skald_tenant_limit", "configured limits on the totals of tenants", false,
-       [](const auto& one) { return one.limit; });
-  each("skald_tenant_used", "current use of a tenant's limit; 0 for limits per second", false,
-       used);
-  each("skald_tenant_used_in_cluster",
-       "estimated use of a tenant's limit across the cluster; for limits per second, the demand in "
-       "the last second",
-       false, [&](const auto& one) { return std::max(one.used_by_all, used(one)); });
-  each("skald_tenant_refused_total", "requests refused because a tenant's limit was reached", true,
-       [](const auto& one) { return one.refused; });
+  for (const tenant::Usage::Limited& one : facts.limited) {
+    const auto found = summary.tenants.find(one.tenant);
+    const auto retained =
+        found == summary.tenants.end() ? retain::StateMachine::Usage{} : found->second.retained;
+    std::uint64_t used = one.used;
+    if (one.total == Total::total_retain_topics) used = retained.messages;
+    if (one.total == Total::total_retain_message_space_bytes) used = retained.bytes;
+    const std::string resource(config::tenant_rows()[static_cast<std::size_t>(one.total)].name);
+    out.add(
+        {{"tenant", one.tenant}, {"resource", resource}},
+        {{"skald_tenant_limit", "configured limits on the totals of tenants", one.limit},
+         {"skald_tenant_used", "current use of a tenant's limit; 0 for limits per second", used},
+         {"skald_tenant_used_in_cluster",
+          "estimated use of a tenant's limit across the cluster; for limits per second, the demand "
+          "in the last second",
+          std::max(one.used_by_all, used)},
+         {"skald_tenant_refused_total", "requests refused because a tenant's limit was reached",
+          one.refused}});
+  }
 }
 
 void add_budgets(const NodeFacts& facts, Families& out) {
@@ -400,7 +372,7 @@ std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
   add_process(facts, out);
   add_tenant_metrics(summary, out);
   add_sinks(facts, summary.queues, out);
-  add_limited(summary, facts, out);
+  add_limited(facts, summary, out);
   add_budgets(facts, out);
   return out.text();
 }
