@@ -40,14 +40,6 @@ class Families {
     number(std::move(labels), static_cast<double>(value));
   }
   void number(Labels labels, double value) { sample(families_.back(), std::move(labels), value); }
-  void counter(const char* name, const char* help, std::uint64_t count) {
-    begin(name, help, true);
-    value({}, count);
-  }
-  void gauge(const char* name, const char* help, std::uint64_t now) {
-    begin(name, help, false);
-    value({}, now);
-  }
   void latency(std::string name, std::string help, const LogStats& log) {
     families_.push_back({.name = std::move(name),
                          .help = std::move(help),

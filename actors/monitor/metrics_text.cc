@@ -3,33 +3,150 @@
 #include <algorithm>
 #include <cstdio>
 #include <limits>
-#include <utility>
 
-#include "actors/monitor/metric_families.h"
-#include "actors/monitor/operator_metrics.h"
-#include "actors/operations/queues.h"
+#include "actors/monitor/tenant_metrics.h"
+#include "actors/state/node_state.h"
 #include "config/base/release.h"
 #include "config/sinks.h"
+#include "mqtt/journal/buffer.h"
+#include "mqtt/problems/watch.h"
 
 namespace skald::actors {
 
 namespace {
 
-void add_stores(const NodeFacts& facts, Families& out) {
-  for (const auto& [store, stats] : facts.stores) out.add({{"store", store}}, stats);
-  if (facts.log == nullptr) return;
-  const LogStats& log = *facts.log;
-  out.latency("skald_log_sync_seconds", "duration of synced writes to the log", log);
-  out.counter("skald_log_write_failures_total", "writes to the log that failed", log.failures);
-  out.counter("skald_log_entries_total", "entries written to the log", log.entries);
-  out.counter("skald_log_written_bytes_total", "bytes written to the log", log.bytes);
-  out.gauge("skald_log_waiting", "submissions to the log that are not synced yet", log.waiting);
-  out.gauge("skald_log_garbage_entries",
-            "log entries that are no longer needed and not deleted yet", log.garbage);
-  out.gauge("skald_log_memory_bytes",
-            "memory of the log's memtable; without a data directory, of the whole log",
-            log.memory_bytes);
-  out.gauge("skald_log_disk_bytes", "approximate size of the log's tables on disk", log.disk_bytes);
+StatList node_stats(NodeState& node, const NodeSummary& summary) {
+  const tenant::BudgetUse memory = node.budgets.nodes().front().memory;
+  std::uint64_t stored = memory.unlisted;
+  for (const auto& [tenant, held] : memory.held) stored += held;
+  return {
+      {"skald_level", "level of the data formats that the cluster uses", node.level},
+      {"skald_level_supported", "highest level that the release of this node supports",
+       kRelease.level},
+      {"skald_connections_limit", "most client connections that the limit of open files allows",
+       node.connections_max},
+      {"skald_connections_accepted_total", "sockets accepted", summary.connections_total},
+      {"skald_connections_refused_total",
+       "connections refused at the connection limit, or because they did not come from a trusted "
+       "proxy",
+       node.connections_refused},
+      {"skald_filters", "filters of transient subscribers of this node, plus filters with routes",
+       node.receivers.size()},
+      {"skald_queue_memory_bytes",
+       "approximate memory of stored state: sessions, filters, and messages without their payloads "
+       "on disk",
+       stored},
+      {"skald_queue_memory_limit_bytes",
+       "limit of skald_queue_memory_bytes, of which each tenant gets a share", memory.size},
+      {"skald_disk_ballast_bytes",
+       "size of the ballast file, with which the node works when its disk has no space left",
+       node.disk_room().ballast},
+      {"skald_disk_compaction_backlog_bytes",
+       "bytes that due compactions must rewrite; writes wait if the disk has little room for them",
+       node.disk_room().backlog},
+      {"skald_scrub_last_success_timestamp_seconds",
+       "when the last scrub began that found all files of this node sound; 0: none yet",
+       Clock::wall_time().of(node.disk.get().verified_ms) / 1000},
+      {"skald_disk_full", "1 while too little disk space is left to store more",
+       node.state().disk_full},
+      {"skald_limits_room",
+       "1 while the cluster stores only what this node has room for; 0 while it is drained or its "
+       "disk refuses writes",
+       node.state().limits_room()},
+      {"skald_reload_failed",
+       "1 if the last reload failed and the previous configuration is still in use",
+       !node.reloads.outcome().error.empty()},
+      {"skald_nodes_with_other_files",
+       "connected nodes whose settings or users differ from those of this node",
+       node.problems->nodes_with_other_settings()},
+      {"skald_log_lines_dropped_total", "log lines dropped because the queue was full",
+       lines_dropped()},
+  };
+}
+
+StatList operator_stats(NodeState& node) {
+  const auto newest = node.backups.newest();
+  const admin::BackupInfo backups = newest ? *newest : admin::BackupInfo{};
+  return {
+      {"skald_watch_left_out", "problems that other nodes have left out of their reports",
+       node.problems->left_out()},
+      {"skald_watch_messages_dropped_total",
+       "messages about problems that were dropped while the node could not publish",
+       node.problems->messages_dropped()},
+      {"skald_journal_waiting", "entries that this node has yet to write to the journal",
+       node.journal->waiting()},
+      {"skald_journal_dropped_total", "entries that were dropped because too many waited",
+       node.journal->dropped()},
+      {"skald_ctl_questions_total", "requests from `skald ctl` and `skald console`",
+       node.ctl.questions},
+      {"skald_ctl_displaced_total",
+       "connections to the socket of `skald ctl` closed to make room for newer ones, or because "
+       "they took too long",
+       node.ctl.displaced},
+      {"skald_backup_interval_seconds", "time between scheduled backups; 0 without a schedule",
+       backups.interval_s},
+      {"skald_backup_last_success_timestamp_seconds",
+       "start of the newest verified scheduled backup, since 1970; 0 if there is none",
+       backups.last_ms / 1000},
+      {"skald_backup_bytes", "size of that backup", backups.bytes},
+      {"skald_backup_failures_total", "tries of scheduled backups that have failed",
+       backups.failures},
+  };
+}
+
+StatList login_stats(const AuthCounters& logins) {
+  return {
+      {"skald_login_failures_total",
+       "logins refused for a wrong name, password or token, for a user that is disabled or banned, "
+       "or for lack of permission",
+       logins.failures},
+      {"skald_logins_limited_total", "logins refused without a check, after too many failures",
+       logins.limited},
+      {"skald_logins_refused_busy_total",
+       "logins refused because the login queue was full or they waited too long",
+       logins.refused_busy},
+      {"skald_logins_remembered_total", "logins recognised without verifying the password again",
+       logins.remembered},
+      {"skald_logins_waiting", "logins that wait for a password check or for the HTTP service",
+       logins.waiting},
+      {"skald_logins_running", "passwords that are being verified", logins.running},
+      {"skald_logins_by_token_total", "logins with a JSON Web Token", logins.tokens},
+      {"skald_tokens_waiting_bytes", "JSON Web Tokens that wait to be checked", logins.token_bytes},
+      {"skald_token_key_fetches_total", "requests for the keys at auth.token_jwks_url",
+       logins.key_fetches},
+      {"skald_token_key_fetch_failures_total",
+       "failed requests to auth.token_jwks_url; the known keys stay in use",
+       logins.key_fetch_failures},
+      {"skald_auth_http_requests_total", "requests to the HTTP services of [auth]",
+       logins.http.requests},
+      {"skald_auth_http_failures_total",
+       "requests to the HTTP services of [auth] that failed, timed out or got an invalid answer",
+       logins.http.failures},
+      {"skald_auth_http_remembered_total",
+       "checks answered from the cache, without asking the HTTP service", logins.http.remembered},
+      {"skald_auth_http_refused_total",
+       "requests to the HTTP services not sent because their queue was full or they waited too "
+       "long",
+       logins.http.refused},
+      {"skald_auth_http_waiting", "requests to the HTTP services that wait to be sent",
+       logins.http.waiting},
+      {"skald_auth_http_running", "requests to the HTTP services in flight", logins.http.running},
+  };
+}
+
+StatList log_stats(const LogStats& log) {
+  return {
+      {"skald_log_write_failures_total", "writes to the log that failed", log.failures},
+      {"skald_log_entries_total", "entries written to the log", log.entries},
+      {"skald_log_written_bytes_total", "bytes written to the log", log.bytes},
+      {"skald_log_waiting", "submissions to the log that are not synced yet", log.waiting},
+      {"skald_log_garbage_entries", "log entries that are no longer needed and not deleted yet",
+       log.garbage},
+      {"skald_log_memory_bytes",
+       "memory of the log's memtable; without a data directory, of the whole log",
+       log.memory_bytes},
+      {"skald_log_disk_bytes", "approximate size of the log's tables on disk", log.disk_bytes},
+  };
 }
 
 StatList peer_stats(const PeerStats& peer) {
@@ -103,11 +220,12 @@ StatList direction_stats(const BridgeStats& bridge, bool is_out) {
   };
 }
 
-void add_peers(const NodeFacts& facts, Families& out) {
+void add_peers(NodeState& node, Families& out) {
   constexpr const char* kChannelNames[kChannels] = {"control", "bulk"};
   out.declare(peer_stats({}));
   out.declare(channel_stats({}));
-  for (const PeerStats& peer : facts.peers) {
+  if (!node.state().has_loops() || node.network == nullptr) return;
+  for (const PeerStats& peer : node.network->stats()) {
     out.add({{"peer", peer.name}}, peer_stats(peer));
     for (std::size_t i = 0; i < kChannels; ++i)
       out.add({{"peer", peer.name}, {"channel", kChannelNames[i]}},
@@ -115,11 +233,12 @@ void add_peers(const NodeFacts& facts, Families& out) {
   }
 }
 
-void add_voters(const NodeFacts& facts, Families& out) {
+void add_voters(NodeState& node, Families& out) {
+  const auto voters = node.voters.newest();
   std::uint64_t missing = 0;
   out.begin("skald_range_voters", "voting replicas of each range that this node leads", false);
-  if (facts.voters) {
-    for (const cluster::RangeVoters& one : *facts.voters) {
+  if (voters) {
+    for (const cluster::RangeVoters& one : *voters) {
       char range[20];
       std::snprintf(range, sizeof range, "%016llx",
                     static_cast<unsigned long long>(one.range.value));
@@ -135,36 +254,11 @@ void add_voters(const NodeFacts& facts, Families& out) {
             "how many more nodes may fail before a range loses its quorum; negative if a range has "
             "lost it",
             false);
-  if (facts.voters) out.number({}, static_cast<double>(facts.margin));
-  out.gauge("skald_reload_failed",
-            "1 if the last reload failed and the previous configuration is still in use",
-            facts.reload_failed ? 1 : 0);
-  out.gauge("skald_nodes_with_other_files",
-            "connected nodes whose settings or users differ from those of this node",
-            facts.nodes_with_other_files);
+  if (voters) out.number({}, static_cast<double>(node.margin));
 }
 
-void add_process(const NodeFacts& facts, Families& out) {
-  out.begin("process_cpu_seconds_total", "processor time used, user and system", true);
-  out.number({}, facts.process.cpu_s);
-  out.begin("process_start_time_seconds", "start of the process, in seconds since 1970", false);
-  out.number({}, facts.process.start_time_s);
-  out.gauge("process_resident_memory_bytes", "resident memory", facts.process.resident_bytes);
-  out.gauge("process_threads", "threads", facts.process.threads);
-  out.gauge("process_open_fds", "open file descriptors", facts.process.open_fds);
-  out.gauge("process_max_fds", "limit of open file descriptors", facts.process.max_fds);
-  out.counter("skald_log_lines_dropped_total", "log lines dropped because the queue was full",
-              facts.lines_dropped);
-  add_operator_metrics(facts, out);
-  out.begin("skald_records", "users, bans and other records that operators have stored", false);
-  for (std::size_t kind = 1; facts.records && kind < records::kKinds.size(); ++kind) {
-    out.value({{"kind", records::kKinds[kind].name}},
-              facts.records->count(static_cast<records::Kind>(kind)));
-  }
-}
-
-void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out) {
-  for (const admin::SinkInfo& sink : facts.sinks) {
+void add_sinks(NodeState& node, const QueuesReport& queues, Families& out) {
+  for (const admin::SinkInfo& sink : node.sinks.all()) {
     out.add({{"sink", sink.name}}, sink_stats(sink));
     out.add({{"sink", sink.name}, {"message", sink.blocked_id}},
             {{"skald_sink_blocked", "1 while the message with this id blocks the sink",
@@ -180,8 +274,8 @@ void add_sinks(const NodeFacts& facts, const QueuesReport& queues, Families& out
   }
 }
 
-void add_bridges(const NodeFacts& facts, Families& out) {
-  for (const auto& [name, bridge] : facts.bridges) {
+void add_bridges(NodeState& node, Families& out) {
+  for (const auto& [name, bridge] : node.bridges.all()) {
     out.add({{"bridge", name}},
             {{"skald_bridge_up", "1 while the bridge is connected to the other broker", bridge.up},
              {"skald_bridge_connects_total", "times that the bridge came up", bridge.connects}});
@@ -191,9 +285,9 @@ void add_bridges(const NodeFacts& facts, Families& out) {
 }
 
 /// Adds metrics for each tenant-wide limit that is set, such as its value and its current use.
-void add_limited(const NodeFacts& facts, const NodeSummary& summary, Families& out) {
+void add_limited(NodeState& node, const NodeSummary& summary, Families& out) {
   using Total = config::TenantKey;
-  for (const tenant::Usage::Limited& one : facts.limited) {
+  for (const tenant::Usage::Limited& one : node.usage.limited(kMetricTenants)) {
     const auto found = summary.tenants.find(one.tenant);
     const auto retained =
         found == summary.tenants.end() ? retain::StateMachine::Usage{} : found->second.retained;
@@ -214,44 +308,38 @@ void add_limited(const NodeFacts& facts, const NodeSummary& summary, Families& o
   }
 }
 
-void add_budgets(const NodeFacts& facts, Families& out) {
+void add_budgets(const std::vector<tenant::BudgetOutlook>& budgets, Families& out) {
   constexpr std::size_t kLargestTenants = 20;
-  out.gauge("skald_limits_room",
-            "1 while the cluster stores only what this node has room for; 0 while it is drained or "
-            "its disk refuses writes",
-            facts.limits_room ? 1 : 0);
-  if (!facts.outlook) return;
-  out.begin("skald_budget_size", "size of a budget, in bytes, connections or requests", false);
-  for (const auto& one : *facts.outlook) out.value({{"budget", one.name}}, one.size);
-  out.begin("skald_budget_free", "free part of a budget", false);
-  for (const auto& one : *facts.outlook) out.value({{"budget", one.name}}, one.free);
   out.begin("skald_budget_full_in_seconds",
             "time until the first tenant has used up its share, at the present rate; +Inf if that "
             "is not in sight",
             false);
-  for (const auto& one : *facts.outlook) {
+  for (const auto& one : budgets) {
     out.number({{"budget", one.name}}, one.full_in_s ? static_cast<double>(*one.full_in_s)
                                                      : std::numeric_limits<double>::infinity());
   }
-  const auto each = [&](const char* name, const char* help, auto of) {
-    out.begin(name, help, false);
-    for (const auto& one : *facts.outlook) {
-      for (std::size_t i = 0; i < std::min(one.tenants.size(), kLargestTenants); ++i)
-        out.value({{"budget", one.name}, {"tenant", one.tenants[i].tenant}}, of(one.tenants[i]));
+  for (const auto& budget : budgets) {
+    out.add(
+        {{"budget", budget.name}},
+        {{"skald_budget_size", "size of a budget, in bytes, connections or requests", budget.size},
+         {"skald_budget_free", "free part of a budget", budget.free}});
+    for (std::size_t i = 0; i < std::min(budget.tenants.size(), kLargestTenants); ++i) {
+      const auto& one = budget.tenants[i];
+      out.add({{"budget", budget.name}, {"tenant", one.tenant}},
+              {{"skald_budget_held",
+                "part of a budget that a tenant holds; for the 20 largest tenants", one.held},
+               {"skald_budget_share", "amount at which a tenant stops, if no other tenant grows",
+                one.share},
+               {"skald_budget_full", "1 while a tenant has used up its share of a budget",
+                one.full_in_s == 0U}});
     }
-  };
-  each("skald_budget_held", "part of a budget that a tenant holds; for the 20 largest tenants",
-       [](const auto& one) { return one.held; });
-  each("skald_budget_share", "amount at which a tenant stops, if no other tenant grows",
-       [](const auto& one) { return one.share; });
-  each("skald_budget_full", "1 while a tenant has used up its share of a budget",
-       [](const auto& one) { return one.full_in_s == 0U ? 1U : 0U; });
+  }
 }
 
-void add_expiries(const NodeFacts& facts, Families& out) {
+void add_expiries(const std::vector<node::Expiry>& expiries, Families& out) {
   const auto add_earliest = [&](auto time_of) {
     std::map<std::string, std::int64_t> earliest;
-    for (const node::Expiry& one : facts.expiries) {
+    for (const node::Expiry& one : expiries) {
       std::int64_t& time = earliest.try_emplace(one.file, time_of(one)).first->second;
       time = std::min(time, time_of(one));
     }
@@ -267,113 +355,57 @@ void add_expiries(const NodeFacts& facts, Families& out) {
   add_earliest([](const node::Expiry& one) { return one.warns_s(); });
 }
 
-void add_logins(const NodeFacts& facts, Families& out) {
-  out.counter("skald_login_failures_total",
-              "logins refused for a wrong name, password or token, for a user that is disabled or "
-              "banned, or for lack of permission",
-              facts.logins.failures);
-  out.counter("skald_logins_limited_total",
-              "logins refused without a check, after too many failures", facts.logins.limited);
-  out.counter("skald_logins_refused_busy_total",
-              "logins refused because the login queue was full or they waited too long",
-              facts.logins.refused_busy);
-  out.counter("skald_logins_remembered_total",
-              "logins recognised without verifying the password again", facts.logins.remembered);
-  out.gauge("skald_logins_waiting", "logins that wait for a password check or for the HTTP service",
-            facts.logins.waiting);
-  out.gauge("skald_logins_running", "passwords that are being verified", facts.logins.running);
-  out.counter("skald_logins_by_token_total", "logins with a JSON Web Token", facts.logins.tokens);
-  out.gauge("skald_tokens_waiting_bytes", "JSON Web Tokens that wait to be checked",
-            facts.logins.token_bytes);
-  out.counter("skald_token_key_fetches_total", "requests for the keys at auth.token_jwks_url",
-              facts.logins.key_fetches);
-  out.counter("skald_token_key_fetch_failures_total",
-              "failed requests to auth.token_jwks_url; the known keys stay in use",
-              facts.logins.key_fetch_failures);
-  out.counter("skald_auth_http_requests_total", "requests to the HTTP services of [auth]",
-              facts.logins.http_requests);
-  out.counter(
-      "skald_auth_http_failures_total",
-      "requests to the HTTP services of [auth] that failed, timed out or got an invalid answer",
-      facts.logins.http_failures);
-  out.counter("skald_auth_http_remembered_total",
-              "checks answered from the cache, without asking the HTTP service",
-              facts.logins.http_remembered);
-  out.counter(
-      "skald_auth_http_refused_total",
-      "requests to the HTTP services not sent because their queue was full or they waited too long",
-      facts.logins.http_refused);
-  out.gauge("skald_auth_http_waiting", "requests to the HTTP services that wait to be sent",
-            facts.logins.http_waiting);
-  out.gauge("skald_auth_http_running", "requests to the HTTP services in flight",
-            facts.logins.http_running);
-}
-
-void add_disk(const NodeFacts& facts, Families& out) {
-  out.gauge("skald_disk_ballast_bytes",
-            "size of the ballast file, with which the node works when its disk has no space left",
-            facts.ballast_bytes);
-  out.gauge(
-      "skald_disk_compaction_backlog_bytes",
-      "bytes that due compactions must rewrite; writes wait if the disk has little room for them",
-      facts.backlog_bytes);
-  out.gauge("skald_scrub_last_success_timestamp_seconds",
-            "when the last scrub began that found all files of this node sound; 0: none yet",
-            facts.scrubbed_s);
-  out.gauge("skald_disk_full", "1 while too little disk space is left to store more",
-            facts.disk_full ? 1 : 0);
+void add_problems(const problem::Watch& watch, Families& out) {
+  std::map<problem::Kind, std::uint64_t> counts;
+  for (const problem::Problem& one : watch.problems())
+    counts[one.key.kind] += one.muted_until_ms == 0 ? 1 : 0;
+  out.begin("skald_problem", "problems of this kind in the whole cluster, without muted ones",
+            false);
+  for (const problem::KindInfo& one : problem::kinds())
+    out.value({{"kind", std::string(one.name)}, {"severity", name_of(one.severity)}},
+              counts[one.kind]);
 }
 
 }  // namespace
 
-std::string metrics_text(const NodeSummary& summary, const NodeFacts& facts) {
+std::string metrics_text(NodeState& node, const NodeSummary& summary,
+                         const std::vector<StoreReport>& stores, const EventCounts& events,
+                         const StatList& own) {
   Families out;
-  out.begin("skald_build_info", "version and name of the node, as labels", false);
-  out.value({{"version", kRelease.version}, {"node", facts.node}}, 1);
-  out.gauge("skald_level", "level of the data formats that the cluster uses", facts.level);
-  out.gauge("skald_level_supported", "highest level that the release of this node supports",
-            kRelease.level);
-  out.gauge("skald_uptime_seconds", "seconds since the node started", facts.uptime_s);
-  out.gauge("skald_ready", "1 while /readyz answers 200", facts.ready ? 1 : 0);
-  out.begin("skald_connections", "open client connections", false);
+  out.add({{"version", kRelease.version}, {"node", node.options.node.name}},
+          {{"skald_build_info", "version and name of the node, as labels", 1}});
+  out.add({}, own);
+  out.add({}, node_stats(node, summary));
   for (std::size_t loop = 0; loop < summary.connections_by_loop.size(); ++loop) {
-    out.value({{"loop", std::to_string(loop)}}, summary.connections_by_loop[loop]);
+    out.add({{"loop", std::to_string(loop)}},
+            {{"skald_connections", "open client connections", summary.connections_by_loop[loop]}});
   }
-  out.gauge("skald_connections_limit",
-            "most client connections that the limit of open files allows", facts.connections_max);
-  out.counter("skald_connections_accepted_total", "sockets accepted", summary.connections_total);
-  out.counter("skald_connections_refused_total",
-              "connections refused at the connection limit, or because they did not come from a "
-              "trusted proxy",
-              facts.connections_refused);
-  add_expiries(facts, out);
-  add_logins(facts, out);
-  add_bridges(facts, out);
-  out.gauge("skald_filters",
-            "filters of transient subscribers of this node, plus filters with routes",
-            facts.filters);
-  add_disk(facts, out);
-  out.gauge("skald_queue_memory_bytes",
-            "approximate memory of stored state: sessions, filters, and messages without their "
-            "payloads on disk",
-            facts.queue_memory);
-  out.gauge("skald_queue_memory_limit_bytes",
-            "limit of skald_queue_memory_bytes, of which each tenant gets a share",
-            facts.queue_memory_max);
+  add_expiries(node.expiries.all(), out);
+  out.add({}, login_stats(node.auth_counters));
+  add_bridges(node, out);
   out.add({}, summary.of_loops);
-  add_stores(facts, out);
-  add_peers(facts, out);
-  add_voters(facts, out);
-  out.begin("skald_events_total", "events by kind", true);
+  for (std::size_t i = 0; i < stores.size(); ++i)
+    out.add({{"store", store_name(kStoreKinds[i])}}, stores[i].stats);
+  out.latency("skald_log_sync_seconds", "duration of synced writes to the log", node.log_stats);
+  out.add({}, log_stats(node.log_stats));
+  add_peers(node, out);
+  add_voters(node, out);
   for (std::size_t kind = 0; kind < kEventKinds; ++kind) {
-    out.value({{"kind", std::string(event_name(static_cast<EventKind>(kind)))}},
-              summary.events[kind] + facts.events[kind]);
+    out.add({{"kind", std::string(event_name(static_cast<EventKind>(kind)))}},
+            {{"skald_events_total", "events by kind", summary.events[kind] + events[kind]}});
   }
-  add_process(facts, out);
+  add_problems(*node.problems, out);
+  out.add({}, operator_stats(node));
+  const records::TableRef table = node.records.newest();
+  for (std::size_t kind = 1; table && kind < records::kKinds.size(); ++kind) {
+    out.add({{"kind", records::kKinds[kind].name}},
+            {{"skald_records", "users, bans and other records that operators have stored",
+              table->count(static_cast<records::Kind>(kind))}});
+  }
   add_tenant_metrics(summary, out);
-  add_sinks(facts, summary.queues, out);
-  add_limited(facts, summary, out);
-  add_budgets(facts, out);
+  add_sinks(node, summary.queues, out);
+  add_limited(node, summary, out);
+  if (const auto budgets = node.outlook.newest()) add_budgets(*budgets, out);
   return out.text();
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/broker/connection_log.h"
+#include "actors/monitor/metrics_text.h"
 #include "actors/process/clock.h"
 #include "actors/state/health.h"
 #include "actors/state/known_tenants.h"
@@ -22,16 +23,23 @@ namespace {
 
 constexpr std::uint64_t kUsPerSecond = 1'000'000;
 
+struct ProcessStats {
+  std::uint64_t cpu_us = 0;
+  std::uint64_t resident_bytes = 0;
+  std::uint64_t resident_bytes_max = 0;
+  std::uint64_t threads = 0;
+  std::uint64_t open_fds = 0;
+  std::uint64_t max_fds = 0;
+};
+
 /// Returns the process's CPU time, memory use and thread count. Reading /proc/self never waits for
 /// a disk, so this is safe on a loop.
 ProcessStats process_stats() {
   ProcessStats stats;
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) == 0) {
-    const auto seconds = [](const timeval& time) {
-      return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-    };
-    stats.cpu_s = seconds(usage.ru_utime) + seconds(usage.ru_stime);
+    for (const timeval& time : {usage.ru_utime, usage.ru_stime})
+      stats.cpu_us += time.tv_sec * kUsPerSecond + time.tv_usec;
   }
   std::ifstream status("/proc/self/status");
   for (std::string word; status >> word;) {
@@ -269,7 +277,7 @@ void Monitor::publish_stats() {
   stats->dropped = whole.dropped();
   stats->received_bytes = traffic.bytes_received;
   stats->sent_bytes = traffic.bytes_sent;
-  stats->cpu_ms = static_cast<std::uint64_t>(process.cpu_s * 1e3);
+  stats->cpu_ms = process.cpu_us / 1000;
   stats->memory_bytes = process.resident_bytes;
   stats->failed_logins = node_.auth_counters.failures;
   stats->denied_publishes =
@@ -477,74 +485,42 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
   // Cache the metrics text until the next round of stats or a change in readiness, so that frequent
   // scrapes stay cheap.
   if (!metrics_ || metrics_round_ != round_ || why.empty() != metrics_ready_) {
-    metrics_ = std::make_shared<const std::string>(metrics_text(summary_, facts(why.empty())));
+    metrics_ = std::make_shared<const std::string>(
+        metrics_text(node_, summary_, stores_, events_.counts(), own_stats(why.empty())));
     metrics_round_ = round_;
     metrics_ready_ = why.empty();
   }
   return {.text = metrics_};
 }
 
-NodeFacts Monitor::facts(bool ready) const {
-  const AuthCounters& logins = node_.auth_counters;
-  NodeFacts facts;
-  facts.node = node_.options.node.name;
-  facts.uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
-  facts.connections_refused = node_.connections_refused;
-  facts.level = node_.level;
-  facts.connections_max = node_.connections_max;
-  facts.expiries = node_.expiries.all();
-  facts.ready = ready;
-  facts.reload_failed = !node_.reloads.outcome().error.empty();
-  facts.nodes_with_other_files = node_.problems->nodes_with_other_settings();
-  facts.problems = node_.problems.get();
-  facts.journal = node_.journal.get();
-  facts.ballast_bytes = node_.disk_room().ballast;
-  facts.backlog_bytes = node_.disk_room().backlog;
-  facts.scrubbed_s = Clock::wall_time().of(node_.disk.get().verified_ms) / 1000;
-  facts.disk_full = node_.state().disk_full;
-  const tenant::BudgetUse memory = node_.budgets.nodes().front().memory;
-  facts.queue_memory = memory.unlisted;
-  for (const auto& [tenant, held] : memory.held) facts.queue_memory += held;
-  facts.queue_memory_max = memory.size;
-  facts.outlook = node_.outlook.newest();
-  facts.limits_room = node_.state().limits_room();
-  facts.events = events_.counts();
-  facts.logins = {logins.failures,        logins.limited,
-                  logins.refused_busy,    logins.remembered,
-                  logins.waiting,         logins.running,
-                  logins.tokens,          logins.token_bytes,
-                  logins.http.requests,   logins.http.failures,
-                  logins.http.remembered, logins.http.refused,
-                  logins.http.waiting,    logins.http.running,
-                  logins.key_fetches,     logins.key_fetch_failures};
-  if (node_.state().has_loops() && node_.network != nullptr) facts.peers = node_.network->stats();
-  facts.bridges = node_.bridges.all();
-  facts.sinks = node_.sinks.all();
-  std::uint64_t any = 0;
-  facts.margin = node_.margin;
-  facts.voters = node_.voters.newer(any);
-  facts.process = process_stats();
-  count_descriptors(facts.process);
-  facts.process.start_time_s = static_cast<double>(Clock::boot_ms() + started_ms_) / 1e3;
-  facts.limited = node_.usage.limited(kMetricTenants);
-  facts.log = &node_.log_stats;
-  facts.filters = node_.receivers.size();
-  facts.lines_dropped = lines_dropped();
-  facts.http_connections = http_->connections();
-  facts.http_requests = http_->counters().requests;
-  facts.http_refused = http_->counters().refused;
-  facts.http_timeouts = http_->counters().timeouts;
-  facts.api_waiting = waiting_questions();
-  facts.api_busy = busy_;
-  if (const auto backups = node_.backups.newest()) facts.backups = *backups;
-  facts.http_displaced = http_->counters().displaced;
-  facts.records = node_.records.newest();
-  facts.ctl_questions = node_.ctl.questions;
-  facts.ctl_displaced = node_.ctl.displaced;
-  for (std::size_t i = 0; i < failing_.size(); ++i) {
-    facts.stores.emplace_back(store_name(kStoreKinds[i]), stores_[i].stats);
-  }
-  return facts;
+StatList Monitor::own_stats(bool is_ready) const {
+  ProcessStats process = process_stats();
+  count_descriptors(process);
+  const http::Server::Counters& http = http_->counters();
+  return {
+      {"skald_uptime_seconds", "seconds since the node started",
+       (Clock::monotonic_us() - started_us_) / kUsPerSecond},
+      {"skald_ready", "1 while /readyz answers 200", is_ready},
+      {"process_resident_memory_bytes", "resident memory", process.resident_bytes},
+      {"process_threads", "threads", process.threads},
+      {"process_open_fds", "open file descriptors", process.open_fds},
+      {"process_max_fds", "limit of open file descriptors", process.max_fds},
+      {"process_cpu_seconds_total", "processor time used, user and system", process.cpu_us,
+       1'000'000},
+      {"process_start_time_seconds", "start of the process, in seconds since 1970",
+       Clock::boot_ms() + started_ms_, 1000},
+      {"skald_http_connections", "open connections to this HTTP endpoint", http_->connections()},
+      {"skald_http_requests_total", "HTTP requests answered", http.requests},
+      {"skald_http_refused_total", "invalid HTTP requests", http.refused},
+      {"skald_http_timeouts_total", "HTTP connections closed because they took too long",
+       http.timeouts},
+      {"skald_http_displaced_total", "HTTP connections closed to make room for newer ones",
+       http.displaced},
+      {"skald_api_requests_waiting", "requests to the HTTP API that wait for their turn",
+       waiting_questions()},
+      {"skald_api_requests_busy_total",
+       "requests to the HTTP API refused after waiting 10 s for their turn", busy_},
+  };
 }
 
 }  // namespace skald::actors

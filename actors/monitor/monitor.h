@@ -23,7 +23,6 @@
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/monitor/live_messages.h"
-#include "actors/monitor/metrics_text.h"
 #include "actors/monitor/node_readings.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
@@ -34,6 +33,8 @@
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/auth/token_uses.h"
+#include "mqtt/journal/buffer.h"
+#include "mqtt/tenant/outlook.h"
 
 namespace skald::actors {
 
@@ -103,7 +104,7 @@ class Monitor final : public Pinned {
   void tick_tokens();
   void take_keys(const KeysFetched& fetched);
   http::Response metrics_or_health(std::string_view path);
-  NodeFacts facts(bool ready) const;
+  StatList own_stats(bool is_ready) const;
   /// Reasons why the node is not ready, one per line; empty when it is ready.
   std::string not_ready() const;
 
