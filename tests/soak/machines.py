@@ -26,9 +26,11 @@ TENANTS = ("greedy", "modest", "plant")
 SMALL_TENANTS = [f"small-{number}" for number in range(1000)]
 NODES, WAREHOUSE, CLOUD, FIELDS = range(3), 3, 4, range(5, 9)  # the hosts
 TLS_PORT = 8883
+# Drops that follow from the soak's own expiries, kills and commands.
+ORDERED_DROPS = "expired|no_member|link_full|in_doubt|max_deliveries|rejected|purged|ended"
 REFUSALS_COUNTED = re.compile(
     r"^(skald_(?:refused_by_limits|retained_refused|messages_dropped)_total"
-    r'\{tenant="(?!greedy)[^"]*"(?!,reason="expired").*) (\S+)$', re.M)
+    rf'\{{tenant="(?!greedy)[^"]*"(?!,reason="(?:{ORDERED_DROPS})").*) (\S+)$', re.M)
 
 
 class MemoryGroup:

@@ -3,6 +3,7 @@ with fewer rights. Each case runs on one node and on three."""
 import json
 import signal
 import sys
+import re
 import urllib.request
 
 from tests.wire.admin.ctl_test import ctl
@@ -112,15 +113,15 @@ def test_a_clean_start_does_not_end_the_session_of_another_user(count):
 @on_one_and_three
 def test_replace_counts_and_logs_the_messages_that_it_drops(count):
     with Site(count, {"auth.foreign_session": "replace"}) as site:
-        def metrics():
-            url = f"http://127.0.0.1:{site.configs[0].admin_port}/metrics"
+        def counted(config):
+            url = f"http://127.0.0.1:{config.admin_port}/metrics"
             with urllib.request.urlopen(url, timeout=5) as got:
-                return got.read().decode()
+                return sum(map(int, re.findall(rb'reason="session_replaced"} (\d+)', got.read())))
         for clean, messages, total in ((True, 20, 20), (False, 3, 23)):
             leave(site.worker("devices/#"))
             site.publish(messages, "other")
             leave(site.login(1, "device", "worker", clean=clean))
-            until(lambda: f'reason="session_replaced"}} {total}\n' in metrics(), "the count")
+            until(lambda: sum(map(counted, site.configs)) == total, "the count")
             line = rf"client worker \(u'worker'\) replaced by u'device': {messages} messages"
             until(lambda: any(node.logged(line) for node in site.nodes), "the log line")
 

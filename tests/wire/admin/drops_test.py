@@ -1,0 +1,145 @@
+"""Each dropped message is in the sums that operators see, once (docs/reference/metrics.md)."""
+import collections
+import os
+import re
+
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.ctl_test import ask
+from tests.wire.harness import brokers, main, slow
+from tests.wire.tenants.helpers import leave, publish_many
+from tools.testbed import ROOT, check, equal, until
+from tools.testbed.packets import prop, puback, publish
+
+OWN = brokers(None)
+MESSAGE_EXPIRY, UNSPECIFIED_ERROR = 0x02, 0x80
+JOBS = "[[queue]]\nname = 'jobs'\nfilter = 'jobs'\nmax_age_s = 1\n"
+SMALL = "[[queue]]\nname = 'small'\nfilter = 'small/#'\nmax_bytes = 2000\n"
+SYS = "sys_interval_s = 1\n"
+
+
+def by_reason(site):
+    """skald_messages_dropped_total, summed over all nodes."""
+    sums = collections.Counter()
+    for api in site.apis:
+        for reason, count in re.findall(r'\nskald_messages_dropped_total{.*reason="(\w+)"} (\S+)',
+                                        api.raw("GET", "/metrics")[2].decode()):
+            sums[reason] += int(count)
+    return sums
+
+
+def in_stats(site):
+    """The sum of `ctl stats`, which the page shows, too."""
+    return sum(node["dropped"] for node in ask(site.data(0), "stats")["nodes"])
+
+
+def in_sys(site):
+    total = 0
+    for node in site.nodes:
+        reader = node.subscriber("$SYS/broker/publish/messages/dropped")
+        total += int(reader.next().payload)
+        reader.close()
+    return total
+
+
+def until_counted(site, **reasons):
+    total = sum(reasons.values())
+
+    def sums():
+        return {"stats": in_stats(site), "$SYS": in_sys(site), "metrics": dict(+by_reason(site))}
+    wanted = {"stats": total, "$SYS": total, "metrics": reasons}
+    try:
+        until(lambda: sums() == wanted, "the sums")
+    finally:
+        equal(sums(), wanted)
+
+
+def away(site, topic):
+    client = site.node.client("away", 4, clean=False)
+    client.subscribe((topic, 1))
+    leave(client)
+
+
+def expire_ten_in_a_queue_and_three_in_a_session(site):
+    away(site, "state")
+    writer = site.node.client()
+    equal(publish_many(writer, "jobs", [b"job"] * 10), [0] * 10)
+    for number in (1, 2, 3):
+        writer.send(publish("state", "old", 1, number, properties=prop(MESSAGE_EXPIRY, 1)))
+        equal(writer.next().packet_id, number)
+    until(lambda: ask(site.data(0), "queues")["queues"][0]["dropped"]["expired"] == 10, "expiry")
+    until_counted(site, expired=13)
+
+
+@OWN
+def test_messages_that_expire_in_a_queue_are_in_all_sums():
+    with Site(1, SYS + JOBS) as site:
+        expire_ten_in_a_queue_and_three_in_a_session(site)
+        equal(re.findall(r'kind="EXPIRED"} (\S+)', site.api.raw("GET", "/metrics")[2].decode()),
+              ["13"], "events")
+
+
+@slow
+@OWN
+def test_three_replicas_count_a_drop_once():
+    with Site(3, SYS + JOBS) as site:
+        expire_ten_in_a_queue_and_three_in_a_session(site)
+
+
+@slow
+@OWN
+def test_a_replayed_log_counts_no_drop_again():
+    with Site(1, SYS + SMALL) as site:
+        equal(publish_many(site.node.client(), "small/a", [b"x"] * 5), [0] * 5)
+        site.ctl("--yes", "purge", "small")
+        until_counted(site, purged=5)
+        site.node.kill()
+        site.start(0)
+        until(lambda: site.api.raw("GET", "/readyz")[0] == 200, "ready")
+        equal(publish_many(site.nodes[0].client(), "small/a", [b"x"]), [0])
+        site.ctl("--yes", "purge", "small")
+        until_counted(site, purged=1)
+
+
+@slow
+@OWN
+def test_drops_of_sessions_groups_and_delayed_messages():
+    with Site(1, SYS + SMALL) as site:
+        writer = site.node.client()
+        away(site, "state")
+        equal(publish_many(writer, "state", [b"x"] * 2), [0] * 2)
+        site.node.client("away", 4).close()  # a clean start ends the session
+        away(site, "$share/group/nobody")
+        writer.send(publish("nobody", "x") * 3)
+        refuser = site.node.subscriber(("refused", 1))
+        equal(publish_many(writer, "refused", [b"x"]), [0])
+        refuser.send(puback(refuser.next().packet_id, UNSPECIFIED_ERROR))
+        equal(publish_many(writer, "$delayed/1/small/a", [bytes(3000)] * 4), [0] * 4)
+        until_counted(site, ended=2, no_member=3, by_client=1, rejected=4)
+
+
+@slow
+@OWN
+def test_each_drop_of_a_bridge_is_counted_once():
+    with Site(1, SMALL) as far, Site(1, SYS + SMALL + f"""[[bridge]]
+name = "far"
+addresses = ["127.0.0.1:{far.node.port}"]
+topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
+""") as near:
+        for sender, prefix in ((near, "up"), (far, "down")):
+            writer = sender.node.client()
+            until(lambda: publish_many(writer, f"{prefix}/large", [bytes(3000)]) == [0], "a route")
+        until_counted(near, by_client=1, by_bridge=1)
+
+
+@OWN
+def test_every_reason_is_documented():
+    with open(os.path.join(ROOT, "docs/reference/metrics.md"), encoding="utf-8") as file:
+        section = file.read().partition("## Dropped messages")[2].partition("\n## ")[0]
+    with Site(1) as site:
+        site.node.client().close()
+        reasons = until(lambda: list(by_reason(site)), "the metrics of the tenant")
+    equal(sorted(re.findall(r"^\| `(\w+)` \|", section, re.M)), sorted(reasons))
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
