@@ -510,7 +510,8 @@ void pin_ranges() {
                               boundary,
                               {202, 203},
                               {{StoreId{204}, ReplicaId{205}, up_to(Replica::Role::kDemoting)},
-                               {StoreId{206}, ReplicaId{207}}}};
+                               {StoreId{206}, ReplicaId{207}}},
+                              1};
   pin("range.descriptor", descriptor, any, decode_descriptor);
   pin("range.tombstone", Tombstone{ReplicaId{208}, descriptor}, any, decode_tombstone);
   pin("range.tombstone_key", tombstone_key(RangeId{201}));
