@@ -11,7 +11,6 @@
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/connections/refused_clients.h"
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/publishing/sparkplug.h"
@@ -32,23 +31,6 @@ static_assert(IdleMode::kTickMs < kStandstillMs);
 
 /// With this many SUBACKs and retained publishes pending, fewer new clients are admitted.
 constexpr std::size_t kBusyAcks = 256;
-
-void trace_end(Connection& client, const auth::Directory& users) {
-  Session& session = client.session();
-  const codec::Connect* refused = session.refused();
-  std::string why(event_name(event_of(session.end(), refused == nullptr)));
-  if (*session.end_message() != '\0') {
-    why += std::string(": ") + session.end_message();
-  } else if (session.end() == End::bad_credentials) {
-    why += ": bad user name or password";
-  }
-  if (refused == nullptr) return session.tell_tracer({.what = trace::What::closed, .reason = why});
-  session.workspace().tracer->tell({.what = trace::What::refused,
-                                    .packet = codec::PacketType::connect,
-                                    .reason = why,
-                                    .tenant = tenant_of_refused(client, users),
-                                    .client = refused->client_id});
-}
 
 }  // namespace
 
@@ -78,7 +60,6 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
                              .queues = queues_,
                              .consumers = consumers_,
                              .readers = readers_}),
-      drain_(node.loops),
       last_tick_ms_(loop_.now_ms) {
   set_users(node.users);
   take_options(node.options);
@@ -132,9 +113,7 @@ void Broker::tick(std::uint64_t now_us) {
   traffic_.tick();
   nodes_.tick(now_us);
   remote_holds_.tick(now_us);
-  send_away(drain_.due(loop_.now_ms), drain_.why());
-  if (lease_.sends_clients_away())
-    send_away(SIZE_MAX, "this node reaches no majority of its cluster");
+  evacuation_.tick();
   idle_mode_.tick(needs_ticks());
 }
 
@@ -155,38 +134,6 @@ void Broker::tick_lease() {
   lease_.tick();
 }
 
-static bool may_be_sent_away(const Connection& client) {
-  const bool is_connected = client.session().state() == Session::State::connected;
-  return is_connected && !client.peer().own && !client.has_left();
-}
-
-/// The disconnected clients can resume their persistent sessions on other nodes. Their wills are
-/// delayed, just as in a shutdown of the node.
-void Broker::send_away(std::size_t count, const char* why) {
-  const ReasonCode reason = lease_.sends_clients_away() ? ReasonCode::server_shutting_down
-                                                        : ReasonCode::use_another_server;
-  for (std::size_t left = connections_.size(); left > 0 && count > 0;) {
-    Connection& client = connections_.at(--left);
-    if (!may_be_sent_away(client)) continue;
-    client.close(reason, End::shutting_down, why);
-    --count;
-  }
-}
-
-Broker::Moved Broker::move_clients(std::size_t count, std::string_view server) {
-  std::vector<std::pair<std::uint64_t, Connection*>> by_age;
-  for (Connection* client : connections_.all()) {
-    if (may_be_sent_away(*client)) by_age.emplace_back(client->session_id, client);
-  }
-  count = std::min(count, by_age.size());
-  std::ranges::partial_sort(by_age, by_age.begin() + static_cast<std::ptrdiff_t>(count));
-  for (std::size_t i = 0; i < count; ++i) {
-    by_age[i].second->close(ReasonCode::use_another_server, End::shutting_down,
-                            "an operator rebalances the cluster", server);
-  }
-  return {count, by_age.size() - count};
-}
-
 // -- connections
 
 void Broker::add(Connection& connection) {
@@ -195,7 +142,8 @@ void Broker::add(Connection& connection) {
   if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
   connections_.wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
-  if (stopping_) connection.close(ReasonCode::server_shutting_down, End::shutting_down);
+  if (evacuation_.stopped_ms())
+    connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }
 
 ReasonCode Broker::enter_tenant(Connection& connection) {
@@ -244,13 +192,11 @@ void Broker::take_records() {
   set_users(before.with(table));
   declared_.follow_sinks();
   // A later tenant of the same name must not see them.
-  const auto is_gone = [this](std::string_view tenant) { return is_deleted(tenant); };
+  const auto is_gone = [this](std::string_view tenant) {
+    return loop_.authority.is_deleted(tenant);
+  };
   stories_->forget(is_gone);
   traffic_.forget(is_gone);
-}
-
-bool Broker::is_deleted(std::string_view tenant) const {
-  return auth::is_deleted_tenant(loop_.authority.directory().tenant_state(tenant));
 }
 
 /// Closes the clients that have lost their access, and updates the rights of the others.
@@ -366,39 +312,9 @@ bool Broker::delays_goodbye(const Connection& connection) const {
          !lease_.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 
-void Broker::remember_end(const Connection& connection) {
-  const Session& session = connection.session();
-  const codec::Connect* const refused = session.refused();
-  const std::string& id = refused != nullptr ? refused->client_id : session.client_id();
-  if (!stories_->is_on() || id.empty() || connection.peer().own) return;
-  Episode episode{.began_ms = refused != nullptr ? loop_.now_ms : connection.connected_ms(),
-                  .ended_ms = loop_.now_ms,
-                  .address = connection.peer().address,
-                  .user = connection.identity() ? connection.identity()->user : "",
-                  .detail = session.end_message(),
-                  .port = connection.peer().port,
-                  .end = session.end()};
-  if (refused == nullptr) {
-    if (is_deleted(session.tenant())) return;
-    episode.counts = connections_.counts(connection.position);
-    return stories_->add(session.tenant(), id, std::move(episode));
-  }
-  const std::string tenant = known_tenant_of_refused(connection, loop_);
-  if (tenant.empty()) return;
-  episode.refusals = 1;
-  if (!connection.identity()) episode.user = refused->user_name.value_or("");
-  if (episode.detail.empty()) episode.detail = connection.why_kept_out();
-  stories_->add(tenant, id, std::move(episode));
-}
-
 void Broker::session_over(Connection& connection) {
   Session& session = connection.session();
-  loop_.node.client_log.ended(loop_.now_ms, connection);
-  remember_end(connection);
-  // A node that sends all clients elsewhere has a problem of its own.
-  if (!drain_.is_on() && lease_.may_act())
-    session.tenant().empty() ? note_refusal(connection, loop_) : note_end(connection, loop_);
-  if (session.is_traced()) trace_end(connection, loop_.authority.directory());
+  end_reports_.report(connection);
   tenant_limits_.leave(connection);
   connections_.set_placed(connection, false);
   if (loop_.dispatch.find(connection.session_id) == &session) {
@@ -658,19 +574,6 @@ void Broker::note_awaited_receivers() {
     symptoms.add(kSlow, one->tenant, queue::name_in(one->id), "the queue's workers do not keep up");
 }
 
-void Broker::stop() {
-  stopping_ = true;
-  loop_.accounts.stop();
-  stopped_ms_ = loop_.now_ms;
-  for (Connection* session : connections_.all()) {
-    if (session->has_left()) {  // the client has left by itself, so its will is due
-      session->lost();
-      continue;
-    }
-    session->close(ReasonCode::server_shutting_down, End::shutting_down);
-  }
-}
-
 bool Broker::is_idle() const {
   // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
   // and keep resending it. Stopping now could therefore lose an acked message
@@ -681,9 +584,10 @@ bool Broker::is_idle() const {
   // Give up if nothing can be committed, or if messages with very many persistent subscribers
   // (fleets) delay the stop too long. This is as safe as a crash, because those messages have not
   // been acknowledged.
+  const std::optional<mqtt::TimeMs> stopped_ms = evacuation_.stopped_ms();
   const bool gives_up =
-      loop_.cannot_commit || (stopping_ && inserts_.fleet_bytes() > 0 &&
-                              loop_.now_ms >= stopped_ms_ + ReceiverKind::kTimeoutMs);
+      loop_.cannot_commit || (stopped_ms && inserts_.fleet_bytes() > 0 &&
+                              loop_.now_ms >= *stopped_ms + ReceiverKind::kTimeoutMs);
   return connections_.size() == 0 && (!waits || gives_up);
 }
 

@@ -19,6 +19,8 @@
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/connections/drain.h"
+#include "mqtt/broker/connections/end_reports.h"
+#include "mqtt/broker/connections/evacuation.h"
 #include "mqtt/broker/connections/message_sources.h"
 #include "mqtt/broker/connections/overdue_answers.h"
 #include "mqtt/broker/connections/stalled_clients.h"
@@ -83,15 +85,13 @@ class Broker final : public ConnectionHost {
   }
   /// Disconnects up to `count` clients, so that they move to other nodes. `why` must be a string
   /// literal.
-  void send_away(std::size_t count, const char* why);
-  struct Moved {
-    std::size_t closed = 0;
-    std::size_t left = 0;
-  };
+  void send_away(std::size_t count, const char* why) { evacuation_.send_away(count, why); }
   /// Like send_away(), but for rebalancing. The oldest connections are closed first, so that a
   /// client that has just reconnected goes last. Unless `server` is empty, it is sent as the Server
   /// Reference.
-  Moved move_clients(std::size_t count, std::string_view server);
+  MovedClients move_clients(std::size_t count, std::string_view server) {
+    return evacuation_.move_clients(count, server);
+  }
   /// Tells whether such a client could connect and use the topic or filter, which must be valid.
   auth::Explanation explain(const auth::IdentityRef& identity, auth::Action action,
                             const std::string& client_id, std::string topic);
@@ -163,7 +163,7 @@ class Broker final : public ConnectionHost {
   }
 
   /// Closes every connection, including any that arrive later.
-  void stop();
+  void stop() { evacuation_.stop(); }
   /// True if the loop may stop: it has no connections, and no pending work that is worth waiting
   /// for.
   bool is_idle() const;
@@ -218,8 +218,6 @@ class Broker final : public ConnectionHost {
   void take_options(const config::Options& options);
   void set_users(const auth::DirectoryRef& users);
   void review_clients();
-  bool is_deleted(std::string_view tenant) const;
-  void remember_end(const Connection& connection);
   void note_awaited_receivers();
   StatList stats();  // in broker_stats.cc
   void send_requests();
@@ -240,12 +238,15 @@ class Broker final : public ConnectionHost {
   LoopState loop_;
   LeaseBarrier lease_{loop_.node.shared, loop_.node.options.cluster.time_scale};
   Connections connections_;
+  Drain drain_{loop_.node.loops};
+  Evacuation evacuation_{loop_, connections_, lease_, drain_};
   StalledClients stalled_;
   OverdueAnswers overdue_{loop_, connections_};
   const std::shared_ptr<Stories> stories_ =
       loop_.node.stories
           ? loop_.node.stories
           : std::make_shared<Stories>(loop_.node.options.admin.story_bytes / loop_.node.loops);
+  EndReports end_reports_{loop_, connections_, lease_, drain_, *stories_};
   Traffic traffic_{loop_.node.seed + loop_.index, loop_.now_ms};
   TenantLimits tenant_limits_;
   StoredLimits stored_limits_;
@@ -287,14 +288,11 @@ class Broker final : public ConnectionHost {
   PresenceEvents presence_{loop_, lease_, ingress_};
   Subscriptions subscriptions_;
 
-  Drain drain_;
   IdleMode idle_mode_;
   mqtt::TimeMs last_tick_ms_ = 0;
   std::uint64_t records_version_ = 0;
   bool review_due_ = false;
   bool stood_still_ = false;  // the last tick followed a pause of the process
-  bool stopping_ = false;
-  mqtt::TimeMs stopped_ms_ = 0;  // when stop() was called
 };
 
 }  // namespace skald::broker

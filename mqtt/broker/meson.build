@@ -8,7 +8,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc'
   'loop/lease_barrier.cc', 'loop/loop_authority.cc', 'loop/loop_stats.cc',
   'monitoring/denials.cc', 'monitoring/sampler.cc', 'monitoring/traffic.cc',
   'monitoring/last_values.cc',
-  'monitoring/stories.cc', 'connections/refused_clients.cc', 'streams/journal_calls.cc',
+  'monitoring/stories.cc', 'connections/end_reports.cc', 'streams/journal_calls.cc',
   'connections/message_sources.cc', 'queues/inherited_jobs.cc', 'queues/sink_calls.cc',
   'loop/loop_rights.cc', 'loop/loop_state.cc', 'publishing/node_deliveries.cc',
   'publishing/remote_holds.cc', 'publishing/open_publishes.cc', 'publishing/publishes.cc',
@@ -29,6 +29,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc'
   'publishing/append_lines.cc', 'definitions/declared_states.cc', 'definitions/file_edits.cc',
   'room/refusal.cc', 'room/storage_accounts.cc', 'publishing/publish_admission.cc',
   'sessions/presence_messages.cc', 'publishing/presence_events.cc',
+  'connections/evacuation.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)

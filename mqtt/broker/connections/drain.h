@@ -1,6 +1,6 @@
 // The pace at which a loop asks its clients to leave while the node is drained, or stops.
 //
-// Pure. A part of the loop's broker, which chooses the clients and closes their connections.
+// Pure. A part of the loop's broker. Evacuation chooses the clients and closes their connections.
 #pragma once
 
 #include <algorithm>
@@ -11,6 +11,12 @@
 #include "mqtt/publication.h"
 
 namespace skald::broker {
+
+/// The result of a rebalancing on one loop.
+struct MovedClients {
+  std::size_t closed = 0;
+  std::size_t left = 0;  ///< those that could still be moved
+};
 
 class Drain {
  public:

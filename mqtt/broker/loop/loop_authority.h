@@ -50,6 +50,9 @@ class LoopAuthority final : public auth::Authority {
 
   void set_directory(auth::DirectoryRef directory) { directory_ = std::move(directory); }
   const auth::Directory& directory() const { return *directory_; }
+  bool is_deleted(std::string_view tenant) const {
+    return auth::is_deleted_tenant(directory_->tenant_state(tenant));
+  }
 
  private:
   std::uint64_t id_of(std::uint64_t token) const { return question_id(loop_.index, token); }

@@ -1,4 +1,4 @@
-#include "mqtt/broker/connections/refused_clients.h"
+#include "mqtt/broker/connections/end_reports.h"
 
 #include "config/problems/kinds.h"
 #include "mqtt/auth/bans.h"
@@ -7,11 +7,12 @@
 namespace skald::broker {
 
 using session::End;
+using session::Session;
 
 namespace {
 
 std::string_view why_refused(const Connection& client) {
-  const session::Session& session = client.session();
+  const Session& session = client.session();
   if (*session.end_message() != '\0') return session.end_message();
   if (*client.why_kept_out() != '\0') return client.why_kept_out();
   if (session.end() == End::bad_credentials) return "wrong user name or password";
@@ -34,8 +35,8 @@ std::string describe_refused(const Connection& client, const auth::Directory& us
   return text;
 }
 
-}  // namespace
-
+/// The tenant of a refused client. If its login has failed, the tenant is derived from its user
+/// name. Requires: Session::refused() is not null.
 std::string tenant_of_refused(const Connection& client, const auth::Directory& users) {
   if (client.identity()) return client.identity()->tenant;
   const std::string login = client.session().refused()->user_name.value_or("");
@@ -44,14 +45,16 @@ std::string tenant_of_refused(const Connection& client, const auth::Directory& u
   return name.substr(0, name.find('/'));
 }
 
+/// The same, but empty unless that tenant exists, because a stranger can name any tenant.
 std::string known_tenant_of_refused(const Connection& client, const LoopState& loop) {
   const auth::Directory& users = loop.authority.directory();
   const std::string tenant = tenant_of_refused(client, users);
   const bool is_known = client.identity() || tenant == auth::kDefaultTenant ||
                         loop.stats.knows(tenant) || users.has_tenant(tenant);
-  return is_known && !auth::is_deleted_tenant(users.tenant_state(tenant)) ? tenant : "";
+  return is_known && !loop.authority.is_deleted(tenant) ? tenant : "";
 }
 
+/// Counts a refusal as a symptom, unless the connection was a probe or has just left.
 void note_refusal(const Connection& client, LoopState& loop) {
   const std::string_view why = why_refused(client);
   const End end = client.session().end();
@@ -77,6 +80,7 @@ void note_refusal(const Connection& client, LoopState& loop) {
                known_tenant_of_refused(client, loop), why, detail);
 }
 
+/// The same for a client that was let in. Only ends that no sound client meets count.
 void note_end(const Connection& client, LoopState& loop) {
   constexpr std::pair<End, const char*> kEnds[] = {{End::malformed, "malformed"},
                                                    {End::protocol_error, "protocol_error"},
@@ -86,7 +90,7 @@ void note_end(const Connection& client, LoopState& loop) {
                                                    {End::quota, "quota"},
                                                    {End::server_busy, "server_busy"},
                                                    {End::internal, "internal"}};
-  const session::Session& session = client.session();
+  const Session& session = client.session();
   for (const auto& [end, name] : kEnds) {
     if (session.end() != end) continue;
     loop.workspace.symptoms.add(problem::Kind::clients_closed, session.tenant(), name, [&] {
@@ -94,6 +98,60 @@ void note_end(const Connection& client, LoopState& loop) {
              (*session.end_message() == '\0' ? "" : ": ") + session.end_message();
     });
   }
+}
+
+void trace_end(Connection& client, const auth::Directory& users) {
+  Session& session = client.session();
+  const codec::Connect* refused = session.refused();
+  std::string why(event_name(event_of(session.end(), refused == nullptr)));
+  if (*session.end_message() != '\0') {
+    why += std::string(": ") + session.end_message();
+  } else if (session.end() == End::bad_credentials) {
+    why += ": bad user name or password";
+  }
+  if (refused == nullptr) return session.tell_tracer({.what = trace::What::closed, .reason = why});
+  session.workspace().tracer->tell({.what = trace::What::refused,
+                                    .packet = codec::PacketType::connect,
+                                    .reason = why,
+                                    .tenant = tenant_of_refused(client, users),
+                                    .client = refused->client_id});
+}
+
+}  // namespace
+
+void EndReports::report(Connection& connection) {
+  const Session& session = connection.session();
+  loop_.node.client_log.ended(loop_.now_ms, connection);
+  remember(connection);
+  // A node that sends all clients elsewhere has a problem of its own.
+  if (!drain_.is_on() && lease_.may_act())
+    session.tenant().empty() ? note_refusal(connection, loop_) : note_end(connection, loop_);
+  if (session.is_traced()) trace_end(connection, loop_.authority.directory());
+}
+
+void EndReports::remember(const Connection& connection) {
+  const Session& session = connection.session();
+  const codec::Connect* const refused = session.refused();
+  const std::string& id = refused != nullptr ? refused->client_id : session.client_id();
+  if (!stories_.is_on() || id.empty() || connection.peer().own) return;
+  Episode episode{.began_ms = refused != nullptr ? loop_.now_ms : connection.connected_ms(),
+                  .ended_ms = loop_.now_ms,
+                  .address = connection.peer().address,
+                  .user = connection.identity() ? connection.identity()->user : "",
+                  .detail = session.end_message(),
+                  .port = connection.peer().port,
+                  .end = session.end()};
+  if (refused == nullptr) {
+    if (loop_.authority.is_deleted(session.tenant())) return;
+    episode.counts = connections_.counts(connection.position);
+    return stories_.add(session.tenant(), id, std::move(episode));
+  }
+  const std::string tenant = known_tenant_of_refused(connection, loop_);
+  if (tenant.empty()) return;
+  episode.refusals = 1;
+  if (!connection.identity()) episode.user = refused->user_name.value_or("");
+  if (episode.detail.empty()) episode.detail = connection.why_kept_out();
+  stories_.add(tenant, id, std::move(episode));
 }
 
 }  // namespace skald::broker
