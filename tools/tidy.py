@@ -25,7 +25,8 @@ WIDER = {"balancers/cluster/*": {"gossip"}}  # folders that know more than their
 FOR_ALL_LAYERS = {"kv/timing.h"}  # but config/; it includes nothing of ours
 # The folders of a loop's broker, from the bottom (ARCHITECTURE.md). None includes a later one.
 BROKER = ["monitoring", "interface", "room", "loop", "connections", "retained", "queues", "direct",
-          "streams", "definitions", "sessions", "publishing", "subscriptions", "restore"]
+          "streams", "definitions", "sessions", "publishing", "subscriptions", "restore",
+          "assembly"]
 CORES = ["config/*", "kv/*", "gossip/*", "balancers/*", "mqtt/*"]
 CODE = [*CORES, "actors/*", "tools/*", "tests/*"]
 WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]

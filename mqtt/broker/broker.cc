@@ -35,46 +35,23 @@ constexpr std::size_t kBusyAcks = 256;
 }  // namespace
 
 Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
-    : ConnectionHost({loop_, connections_, lease_, drain_}),
-      loop_(node, loop, now_ms, Connection::kCalls),
-      connections_(loop_),
-      stalled_(loop_, connections_),
-      tenant_limits_(loop_),
-      stored_limits_(loop_),
-      sys_(loop_),
-      inbox_(loop_),
-      feeds_(loop_, inbox_),
-      departures_(loop_, inbox_),
-      attachments_(loop_, inbox_, departures_),
-      sessions_(loop_, inbox_, feeds_, direct_, consumers_),
-      held_(loop_, {.stored_limits = stored_limits_,
-                    .inbox = inbox_,
-                    .open = open_,
-                    .appends = appends_,
-                    .publishes = publishes_}),
-      subscriptions_(loop_, {.limits = tenant_limits_,
-                             .inbox = inbox_,
-                             .departures = departures_,
-                             .feeds = feeds_,
-                             .sys = sys_,
-                             .queues = queues_,
-                             .consumers = consumers_,
-                             .readers = readers_}),
+    : ConnectionHost({parts_.loop, parts_.connections, parts_.lease, parts_.drain}),
+      parts_(node, loop, now_ms),
       last_tick_ms_(loop_.now_ms) {
   set_users(node.users);
   take_options(node.options);
-  lease_.set_lacks_routes(lacks_routes());
+  parts_.lease.set_lacks_routes(lacks_routes());
 }
 
 void Broker::take_options(const config::Options& options) {
-  tenant_limits_.set(options);
-  stored_limits_.set(options);
+  parts_.tenant_limits.set(options);
+  parts_.stored_limits.set(options);
   loop_.accounts.set(options);
-  appends_.set(options);
-  declared_.set(options);
-  edits_.set(loop_.node.shared.file());
+  parts_.appends.set(options);
+  parts_.declared.set(options);
+  parts_.edits.set(loop_.node.shared.file());
   loop_.rights.set_bridges(options.bridges);
-  attachments_.set_foreign_session(options.auth.foreign_session);
+  parts_.attachments.set_foreign_session(options.auth.foreign_session);
 }
 
 void Broker::tick(std::uint64_t now_us) {
@@ -86,87 +63,87 @@ void Broker::tick(std::uint64_t now_us) {
   if (stood_still_) return;
   loop_.dispatch.tick(loop_.now_ms);
   tick_lease();
-  connections_.advance_wheel();
-  if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
+  parts_.connections.advance_wheel();
+  if (parts_.tenant_limits.shares_connections()) parts_.connections.limit_unplaced();
   loop_.dispatch.back_pressure().tick(loop_.now_ms);
   loop_.tick_traces();
   loop_.tick_route_requests();
   loop_.authority.tick();
   loop_.rights.tick();
-  subscriptions_.tick();
-  inbox_.tick(now_us);
-  held_.tick(now_us);
-  sessions_.tick();
-  connections_.wake_rested();
-  inserts_.tick();
-  ingress_.tick();
-  due_.tick();
-  appends_.tick();
-  receipts_.tick();
-  fleet_commands_.tick();
-  histories_.tick();
-  sources_.tick();
-  sink_calls_.tick();
-  attachments_.tick();
-  stalled_.tick();
-  overdue_.tick();
-  traffic_.tick();
-  nodes_.tick(now_us);
-  remote_holds_.tick(now_us);
-  evacuation_.tick();
-  idle_mode_.tick(needs_ticks());
+  parts_.subscriptions.tick();
+  parts_.inbox.tick(now_us);
+  parts_.held.tick(now_us);
+  parts_.sessions.tick();
+  parts_.connections.wake_rested();
+  parts_.inserts.tick();
+  parts_.ingress.tick();
+  parts_.due.tick();
+  parts_.appends.tick();
+  parts_.receipts.tick();
+  parts_.fleet_commands.tick();
+  parts_.histories.tick();
+  parts_.sources.tick();
+  parts_.sink_calls.tick();
+  parts_.attachments.tick();
+  parts_.stalled.tick();
+  parts_.overdue.tick();
+  parts_.traffic.tick();
+  parts_.nodes.tick(now_us);
+  parts_.remote_holds.tick(now_us);
+  parts_.evacuation.tick();
+  parts_.idle_mode.tick(needs_ticks());
 }
 
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Broker::needs_ticks() const {
-  return !is_idle() || !lease_.may_act() || held_.size() > 0 || !due_.empty() ||
-         inbox_.size() > 0 || !histories_.empty() || !receipts_.empty() ||
-         !fleet_commands_.empty() || loop_.is_traced();
+  return !is_idle() || !parts_.lease.may_act() || parts_.held.size() > 0 || !parts_.due.empty() ||
+         parts_.inbox.size() > 0 || !parts_.histories.empty() || !parts_.receipts.empty() ||
+         !parts_.fleet_commands.empty() || loop_.is_traced();
 }
 
 void Broker::tick_lease() {
-  declared_.follow_sinks();
-  edits_.tick();
-  lease_.set_lacks_routes(lacks_routes());
-  for (const wire::LoopFrame& frame : lease_.take_frames()) hear(frame);
-  for (const auto& [key, will] : lease_.take_wills()) wills_.publish(key.second, will);
-  presence_.tick();
-  lease_.tick();
+  parts_.declared.follow_sinks();
+  parts_.edits.tick();
+  parts_.lease.set_lacks_routes(lacks_routes());
+  for (const wire::LoopFrame& frame : parts_.lease.take_frames()) hear(frame);
+  for (const auto& [key, will] : parts_.lease.take_wills()) parts_.wills.publish(key.second, will);
+  parts_.presence.tick();
+  parts_.lease.tick();
 }
 
 // -- connections
 
 void Broker::add(Connection& connection) {
-  idle_mode_.end();
-  connections_.add(connection);
-  if (tenant_limits_.shares_connections()) connections_.limit_unplaced();
-  connections_.wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
+  parts_.idle_mode.end();
+  parts_.connections.add(connection);
+  if (parts_.tenant_limits.shares_connections()) parts_.connections.limit_unplaced();
+  parts_.connections.wheel().add(connection, loop_.now_ms + options().mqtt.connect_timeout_ms);
   ++loop_.stats.totals().connections;
-  if (evacuation_.stopped_ms())
+  if (parts_.evacuation.stopped_ms())
     connection.close(ReasonCode::server_shutting_down, End::shutting_down);
 }
 
 ReasonCode Broker::enter_tenant(Connection& connection) {
-  const ReasonCode reason = tenant_limits_.enter(connection);
-  if (connection.counted) connections_.set_placed(connection, true);
+  const ReasonCode reason = parts_.tenant_limits.enter(connection);
+  if (connection.counted) parts_.connections.set_placed(connection, true);
   return reason;
 }
 
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
-  idle_mode_.end();
+  parts_.idle_mode.end();
   set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
-  for (Connection* connection : connections_.all()) {
+  for (Connection* connection : parts_.connections.all()) {
     if (connection->close_if_revoked() || !connection->identity() || connection->closed) continue;
     loop_.rights.take(*connection);
     Session& session = connection->session();
     if (session.state() != Session::State::connected) continue;
     const session::Limits& before = session.limits();
-    tenant_limits_.renew(session);
-    attachments_.limits_changed(*connection, before);
+    parts_.tenant_limits.renew(session);
+    parts_.attachments.limits_changed(*connection, before);
   }
   review_clients();
-  for (Connection* connection : connections_.all()) {
+  for (Connection* connection : parts_.connections.all()) {
     if (connection->identity() && !connection->closed) connection->rights_known();
   }
 }
@@ -174,7 +151,7 @@ void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& op
 void Broker::set_users(const auth::DirectoryRef& users) {
   loop_.authority.set_directory(users);
   loop_.rights.set_rules(users);
-  tenant_limits_.count_tenants();
+  parts_.tenant_limits.count_tenants();
   loop_.dispatch.authorize_inboxes(users->restricts() ? &loop_.rights : nullptr);
 }
 
@@ -190,19 +167,19 @@ void Broker::take_records() {
                   records::version_of(*table) != records::version_of(*before.records())) ||
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
-  declared_.follow_sinks();
+  parts_.declared.follow_sinks();
   // A later tenant of the same name must not see them.
   const auto is_gone = [this](std::string_view tenant) {
     return loop_.authority.is_deleted(tenant);
   };
-  stories_->forget(is_gone);
-  traffic_.forget(is_gone);
+  parts_.stories->forget(is_gone);
+  parts_.traffic.forget(is_gone);
 }
 
 /// Closes the clients that have lost their access, and updates the rights of the others.
 void Broker::review_clients() {
   review_due_ = false;
-  for (Connection* connection : connections_.all()) {
+  for (Connection* connection : parts_.connections.all()) {
     if (!connection->identity() || connection->closed || connection->close_if_barred()) continue;
     const bool welcome = connection->identity()->user.empty() &&
                          connection->peer().anonymous != config::Anonymous::standard;
@@ -213,7 +190,7 @@ void Broker::review_clients() {
     }
     connection->review_expiry();
     connection->session().set_restricted(loop_.rights.restricts(*connection));
-    sources_.review(*connection);
+    parts_.sources.review(*connection);
   }
 }
 
@@ -229,7 +206,7 @@ auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Actio
                              loop_.now_ms))
     return denied("it is banned");
   if (action == auth::Action::publish && topic.starts_with(kCertificates) &&
-      tenant_limits_.of(identity->tenant).sparkplug)
+      parts_.tenant_limits.of(identity->tenant).sparkplug)
     return denied("the topic is reserved");
   if (action == auth::Action::subscribe && topic::is_shared(topic)) {
     auth::Access access{identity, nullptr};
@@ -239,7 +216,7 @@ auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Actio
     topic = with_present_filter(loop_.dispatch, identity->tenant, topic);
   }
   if (action == auth::Action::subscribe && topic::is_stream(topic)) {
-    if (std::string why = readers_.fault_of(identity->tenant, topic, {}); !why.empty())
+    if (std::string why = parts_.readers.fault_of(identity->tenant, topic, {}); !why.empty())
       return {auth::Decision::denied, std::move(why)};
   }
   return loop_.rights.explain(*identity, action, client_id, topic);
@@ -265,7 +242,7 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   }
   loop_.stats.count_in(session, tenant);
   if (connection.peer().own) ++loop_.stats.of(tenant).own_clients;
-  connections_.set_placed(connection, true);  // a takeover may have got its place only now
+  parts_.connections.set_placed(connection, true);  // a takeover may have got its place only now
   if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;
   if (state == nullptr) {
     session.accept(identity, loop_.now_ms);
@@ -291,16 +268,16 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
   // Apply the current limits. The configuration may have been reloaded while this client was
   // connecting, and a reload updates only connected clients.
   const session::Limits& attached_with = session.limits();
-  tenant_limits_.renew(session);
-  attachments_.limits_changed(connection, attached_with);
+  parts_.tenant_limits.renew(session);
+  parts_.attachments.limits_changed(connection, attached_with);
   session.set_restricted(loop_.rights.restricts(connection));
   loop_.dispatch.add(session, connection.session_id);
-  if (!connection.peer().own) traffic_.connected(tenant, session.client_id());
+  if (!connection.peer().own) parts_.traffic.connected(tenant, session.client_id());
   loop_.node.client_log.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
-  sys_.resume(connection);
-  sources_.resume(connection);
-  sessions_.collect(connection);
+  parts_.sys.resume(connection);
+  parts_.sources.resume(connection);
+  parts_.sessions.collect(connection);
 }
 
 /// A client is told to use another node only after the inbox has committed the Detach of this
@@ -309,70 +286,70 @@ void Broker::accept_session(Connection& connection, const inbox::SessionState* s
 bool Broker::delays_goodbye(const Connection& connection) const {
   return connection.session().end() == End::shutting_down && connection.attached &&
          connection.will_topic && !loop_.node.is_alone() && !loop_.cannot_commit &&
-         !lease_.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
+         !parts_.lease.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 
 void Broker::session_over(Connection& connection) {
   Session& session = connection.session();
-  end_reports_.report(connection);
-  tenant_limits_.leave(connection);
-  connections_.set_placed(connection, false);
+  parts_.end_reports.report(connection);
+  parts_.tenant_limits.leave(connection);
+  parts_.connections.set_placed(connection, false);
   if (loop_.dispatch.find(connection.session_id) == &session) {
     TenantStats& stats = loop_.stats.of(session.tenant());
     --stats.clients;
     if (connection.peer().own) --stats.own_clients;
     if (connection.visits) --stats.in_memory_sessions;
-    sys_.leave(connection);
-    sources_.drop(connection);
-    subscriptions_.drop_all(session);
+    parts_.sys.leave(connection);
+    parts_.sources.drop(connection);
+    parts_.subscriptions.drop_all(session);
     loop_.dispatch.remove(session);
-    feeds_.forget(connection.session_id);
-    held_.drop(connection.session_id);
+    parts_.feeds.forget(connection.session_id);
+    parts_.held.drop(connection.session_id);
     session.drop_queued();
-    publishes_.send_rest();
+    parts_.publishes.send_rest();
   }
   if (connection.attached && session.persistent()) {  // update the inbox before detaching
-    sessions_.leave(connection);
+    parts_.sessions.leave(connection);
   }
   const bool sent_away = session.end() == End::shutting_down;
-  attachments_.detach(connection, sent_away);
-  sessions_.drop(connection);
-  stalled_.drop(connection);
+  parts_.attachments.detach(connection, sent_away);
+  parts_.sessions.drop(connection);
+  parts_.stalled.drop(connection);
 }
 
 // -- publications
 
 void Broker::publish(Connection& from, mqtt::PublicationView& publication) {
   if (from.identity()->kind == auth::ClientKind::sink) [[unlikely]]
-    return sink_calls_.receive(from, publication);
-  client_publishes_.receive(from, publication);
+    return parts_.sink_calls.receive(from, publication);
+  parts_.client_publishes.receive(from, publication);
 }
 
 void Broker::announce(std::string_view tenant, std::string_view topic, std::string_view payload) {
   const mqtt::PublicationRef message = mqtt::Publication::make(
       {.publisher = {}, .stamp_ms = loop_.now_ms, .qos = codec::QoS::at_least_once}, tenant, topic,
       {}, payload);
-  ingress_.submit({.publication = mqtt::PublicationView::of(message),
-                   .origin = Origin::presence,
-                   .completion = [](const PublishOutcome&) {}},
-                  nullptr);
+  parts_.ingress.submit({.publication = mqtt::PublicationView::of(message),
+                         .origin = Origin::presence,
+                         .completion = [](const PublishOutcome&) {}},
+                        nullptr);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
 }
 
 /// Packets of a client take effect in the order in which it sent them: a subscription does not
 /// overtake publishes that have to be stored first.
 void Broker::subscribe(Connection& from) {
-  appends_.send_rest();
-  const bool waits = SKALD_GUARD(Guard::kSubscribeBehindHeld) && held_.put_behind(from);
-  if (!waits) subscriptions_.change(from);
+  parts_.appends.send_rest();
+  const bool waits = SKALD_GUARD(Guard::kSubscribeBehindHeld) && parts_.held.put_behind(from);
+  if (!waits) parts_.subscriptions.change(from);
 }
 
 void Broker::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  publishes_.burst_done();
-  if (!loop_.node.is_alone()) nodes_.burst_done(from);
-  if (session.persistent()) sessions_.collect(from);
+  parts_.publishes.burst_done();
+  if (!loop_.node.is_alone()) parts_.nodes.burst_done(from);
+  if (session.persistent()) parts_.sessions.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);
 }
@@ -381,65 +358,67 @@ void Broker::progressed(Connection& session) {
   if (loop_.dispatch.back_pressure().receivers_behind() > 0 || session.session().slow()) {
     loop_.dispatch.back_pressure().progressed(session.session());
   }
-  sources_.send(session);
-  if (session.session().persistent()) sessions_.collect(session);
+  parts_.sources.send(session);
+  if (session.session().persistent()) parts_.sessions.collect(session);
 }
 
 // -- the stores
 
 void Broker::on_inbox_replies(const Replies& replies) {
-  inbox_.on_replies(replies);
+  parts_.inbox.on_replies(replies);
   send_requests();
-  nodes_.settle();
+  parts_.nodes.settle();
 }
 
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
-  idle_mode_.end();
-  for (const range::Descriptor& range : inbox_batch.ranges) inbox_.learn(range);
+  parts_.idle_mode.end();
+  for (const range::Descriptor& range : inbox_batch.ranges) parts_.inbox.learn(range);
   // Without a lease, sessions may have moved to other nodes while these deliveries were under way.
   // So each connection must fetch its messages, which the inbox refuses to a former owner's node.
   const bool may_be_late = !loop_.node.shared.leases().may_act();
   for (const inbox::Deliver& one : inbox_batch.deliveries) {
     if (may_be_late && one.seq != 0) {
-      sessions_.heard_of({one.owner, one.incarnation, one.seq});
+      parts_.sessions.heard_of({one.owner, one.incarnation, one.seq});
     } else {
-      sessions_.deliver(one);
+      parts_.sessions.deliver(one);
     }
   }
-  for (const inbox::Waiting& one : inbox_batch.waiting) sessions_.heard_of(one);
-  for (const inbox::Evict& one : inbox_batch.evictions) attachments_.evict(one);
-  for (const inbox::Settled& one : inbox_batch.settled) attachments_.settled(one.owner.session);
-  for (const queue::Claims& claims : inbox_batch.claims) consumers_.hear(claims);
-  for (const queue::Transfer& one : inbox_batch.transfers) intents_.transfer(one);
-  for (const auto& [range, one] : inbox_batch.reroutes) intents_.reroute(range, one);
-  for (const auto& [range, one] : inbox_batch.resignations) intents_.resign(range, one);
-  for (const auto& [range, one] : inbox_batch.streams) streams_.spread(range, one);
-  for (const inbox::StreamAnswer& one : inbox_batch.fetched) fetches_.hear(one);
+  for (const inbox::Waiting& one : inbox_batch.waiting) parts_.sessions.heard_of(one);
+  for (const inbox::Evict& one : inbox_batch.evictions) parts_.attachments.evict(one);
+  for (const inbox::Settled& one : inbox_batch.settled)
+    parts_.attachments.settled(one.owner.session);
+  for (const queue::Claims& claims : inbox_batch.claims) parts_.consumers.hear(claims);
+  for (const queue::Transfer& one : inbox_batch.transfers) parts_.intents.transfer(one);
+  for (const auto& [range, one] : inbox_batch.reroutes) parts_.intents.reroute(range, one);
+  for (const auto& [range, one] : inbox_batch.resignations) parts_.intents.resign(range, one);
+  for (const auto& [range, one] : inbox_batch.streams) parts_.streams.spread(range, one);
+  for (const inbox::StreamAnswer& one : inbox_batch.fetched) parts_.fetches.hear(one);
   for (const inbox::Name& name : inbox_batch.swept)
     loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
                       "queued messages have expired");
   for (const auto& [range, will] : inbox_batch.wills) {
-    if (!lease_.hold(range, will)) wills_.publish(range, will);
+    if (!parts_.lease.hold(range, will)) parts_.wills.publish(range, will);
   }
-  for (const auto& [range, event] : inbox_batch.events) presence_.add(range, event);
+  for (const auto& [range, event] : inbox_batch.events) parts_.presence.add(range, event);
 }
 
 void Broker::on_credit(const dispatch::Credit& credit) {
-  credit.publisher == NodeDeliveries::kChannels ? nodes_.on_credit(credit) : loop_.hear(credit);
+  credit.publisher == NodeDeliveries::kChannels ? parts_.nodes.on_credit(credit)
+                                                : loop_.hear(credit);
 }
 
 void Broker::on_frame(const wire::LoopFrame& frame) {
-  idle_mode_.end();
-  if (!lease_.hold(frame)) hear(frame);
+  parts_.idle_mode.end();
+  if (!parts_.lease.hold(frame)) hear(frame);
 }
 
 void Broker::hear(const wire::LoopFrame& frame) {
   if (const auto* batch = std::get_if<wire::DeliveryBatch>(&frame)) {
-    nodes_.on_batch(*batch);
+    parts_.nodes.on_batch(*batch);
   } else if (const auto* ack = std::get_if<wire::DeliveryAck>(&frame)) {
-    nodes_.on_ack(*ack);
+    parts_.nodes.on_ack(*ack);
   } else {
-    remote_holds_.on_list(std::get<wire::HeldList>(frame));
+    parts_.remote_holds.on_list(std::get<wire::HeldList>(frame));
   }
 }
 
@@ -454,21 +433,22 @@ void Broker::on_fetched(const MessagesFetched& fetched) {
   Session* session = loop_.dispatch.find(fetched.session);
   if (session == nullptr || !session->persistent()) return;
   Connection& connection = Connection::of(*session);
-  if (connection.persistent->asks_why_stalled) return stalled_.on_fetched(connection, fetched);
-  sessions_.on_fetched(connection, fetched);
+  if (connection.persistent->asks_why_stalled)
+    return parts_.stalled.on_fetched(connection, fetched);
+  parts_.sessions.on_fetched(connection, fetched);
 }
 
 /// Sends the pending inbox requests, and passes each completed one to the part that made it.
 /// Repeats until no completions are left, because they may lead to new requests.
 void Broker::send_requests() {
   for (;;) {
-    appends_.send_rest();
-    nodes_.flush();
+    parts_.appends.send_rest();
+    parts_.nodes.flush();
     if (!loop_.commits.holds()) loop_.send_route_requests();
-    const std::vector<inbox::Completion> answered = inbox_.send();
+    const std::vector<inbox::Completion> answered = parts_.inbox.send();
     if (answered.empty()) return;
     for (const inbox::Completion& completion : answered) {
-      const InboxCalls::Wait wait = inbox_.take(completion.token);
+      const InboxCalls::Wait wait = parts_.inbox.take(completion.token);
       std::visit([&](const auto& one) { requester(one).completed(one, completion); }, wait);
     }
   }
@@ -477,41 +457,41 @@ void Broker::send_requests() {
 // -- rounds
 
 std::uint64_t Broker::end_round(std::uint64_t now_us, std::uint64_t node_us) {
-  if (idle_mode_.take_owed_tick()) tick(now_us);
+  if (parts_.idle_mode.take_owed_tick()) tick(now_us);
   if (review_due_) review_clients();
-  if (edits_.go_on()) idle_mode_.end();
-  inserts_.send_slices();
-  for (auto& [id, change] : held_.take_due()) {
+  if (parts_.edits.go_on()) parts_.idle_mode.end();
+  parts_.inserts.send_slices();
+  for (auto& [id, change] : parts_.held.take_due()) {
     Session* session = loop_.dispatch.find(id);
     if (session == nullptr) continue;
     loop_.workspace.control = std::move(change.packet);
-    subscriptions_.change(Connection::of(*session));
+    parts_.subscriptions.change(Connection::of(*session));
     change.pause.reset();
   }
   do {
     flush_dirty();
     release_publishers();
-    connections_.end_closed();
-  } while (connections_.has_closed() || !loop_.dispatch.dirty().empty());
+    parts_.connections.end_closed();
+  } while (parts_.connections.has_closed() || !loop_.dispatch.dirty().empty());
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);  // messages left by ended sessions
-  consumers_.end_round();
-  publishes_.send_rest();
-  attachments_.admit(subscriptions_.size() + held_.size() > kBusyAcks);
+  parts_.consumers.end_round();
+  parts_.publishes.send_rest();
+  parts_.attachments.admit(parts_.subscriptions.size() + parts_.held.size() > kBusyAcks);
   const bool has_commands = loop_.commits.holds();
   const std::uint64_t commit_us = loop_.commits.release(node_us);
   // A command may trigger a client's will, which must not overtake that client's publishes.
-  const std::uint64_t delivery_us = nodes_.release(node_us, has_commands && commit_us == 0);
-  held_.round();
+  const std::uint64_t delivery_us = parts_.nodes.release(node_us, has_commands && commit_us == 0);
+  parts_.held.round();
   send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
-  remote_holds_.flush();
+  parts_.remote_holds.flush();
   // Answers may have led to new work since the release.
   const auto due_us = [](bool holds, std::uint64_t us) {
     return holds ? std::max<std::uint64_t>(us, 1) : UINT64_MAX;
   };
   const std::uint64_t us =
-      std::min(due_us(loop_.commits.holds(), commit_us), due_us(nodes_.holds(), delivery_us));
+      std::min(due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us));
   return us == UINT64_MAX ? 0 : us;
 }
 
@@ -532,7 +512,7 @@ void Broker::release_publishers() {
   if (!pressure.has_released() || !SKALD_GUARD(Guard::kPublishersGoOn)) return;
   for (Session* session : pressure.take_released()) {
     if (session->shell == nullptr) {
-      due_.go_on();
+      parts_.due.go_on();
       continue;
     }
     // If its buffered input pauses the client again at once, operators see that as one wait.
@@ -551,14 +531,14 @@ LoopReport Broker::report(bool as_changes) {
   report.stats = stats();
   report.delivery_memory = loop_.workspace.delivery_memory.use();
   report.transit_memory = loop_.transit_memory.use();
-  report.connections = connections_.size();
-  report.shares_connections = tenant_limits_.shares_connections();
+  report.connections = parts_.connections.size();
+  report.shares_connections = parts_.tenant_limits.shares_connections();
   report.most_affected = std::exchange(loop_.workspace.most_affected, {});
   note_awaited_receivers();
   report.symptoms = loop_.workspace.symptoms.take();
   loop_.stats.take_from(loop_.dispatch.drops());
   loop_.stats.report(report, as_changes);
-  report.sys_tenants = sys_.take_new_tenants();
+  report.sys_tenants = parts_.sys.take_new_tenants();
   return report;
 }
 
@@ -568,9 +548,9 @@ void Broker::note_awaited_receivers() {
   for (const Session* one : loop_.dispatch.back_pressure().awaited())
     symptoms.add(kSlow, one->tenant(), one->client_id(),
                  "the client takes its messages too slowly");
-  for (const inbox::Name* one : inbox_.throttle().awaited())
+  for (const inbox::Name* one : parts_.inbox.throttle().awaited())
     symptoms.add(kSlow, one->tenant, one->client_id, "the queue of its session is over half full");
-  for (const QueueAppends::Pipeline* one : appends_.behind())
+  for (const QueueAppends::Pipeline* one : parts_.appends.behind())
     symptoms.add(kSlow, one->tenant, queue::name_in(one->id), "the queue's workers do not keep up");
 }
 
@@ -578,17 +558,17 @@ bool Broker::is_idle() const {
   // Also wait for messages in flight to other nodes. If a node is unresponsive, we ack the publish
   // and keep resending it. Stopping now could therefore lose an acked message
   // (docs/internals/design.md, P1).
-  const bool waits = journal_.are_others_waiting() || !departures_.empty() ||
+  const bool waits = parts_.journal.are_others_waiting() || !parts_.departures.empty() ||
                      loop_.has_route_requests() ||
-                     (nodes_.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
+                     (parts_.nodes.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
   // Give up if nothing can be committed, or if messages with very many persistent subscribers
   // (fleets) delay the stop too long. This is as safe as a crash, because those messages have not
   // been acknowledged.
-  const std::optional<mqtt::TimeMs> stopped_ms = evacuation_.stopped_ms();
+  const std::optional<mqtt::TimeMs> stopped_ms = parts_.evacuation.stopped_ms();
   const bool gives_up =
-      loop_.cannot_commit || (stopped_ms && inserts_.fleet_bytes() > 0 &&
+      loop_.cannot_commit || (stopped_ms && parts_.inserts.fleet_bytes() > 0 &&
                               loop_.now_ms >= *stopped_ms + ReceiverKind::kTimeoutMs);
-  return connections_.size() == 0 && (!waits || gives_up);
+  return parts_.connections.size() == 0 && (!waits || gives_up);
 }
 
 }  // namespace skald::broker
