@@ -7,14 +7,9 @@
 
 #include "config/problems/kinds.h"
 #include "kv/timing.h"
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/stored_user.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/broker/publishing/sparkplug.h"
-#include "mqtt/records/state.h"
 
 namespace skald::broker {
 
@@ -38,20 +33,7 @@ Broker::Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms)
     : ConnectionHost({parts_.loop, parts_.connections, parts_.lease, parts_.drain}),
       parts_(node, loop, now_ms),
       last_tick_ms_(loop_.now_ms) {
-  set_users(node.users);
-  take_options(node.options);
   parts_.lease.set_lacks_routes(lacks_routes());
-}
-
-void Broker::take_options(const config::Options& options) {
-  parts_.tenant_limits.set(options);
-  parts_.stored_limits.set(options);
-  loop_.accounts.set(options);
-  parts_.appends.set(options);
-  parts_.declared.set(options);
-  parts_.edits.set(loop_.node.shared.file());
-  loop_.rights.set_bridges(options.bridges);
-  parts_.attachments.set_foreign_session(options.auth.foreign_session);
 }
 
 void Broker::tick(std::uint64_t now_us) {
@@ -105,8 +87,7 @@ void Broker::tick_lease() {
   parts_.declared.follow_sinks();
   parts_.edits.tick();
   parts_.lease.set_lacks_routes(lacks_routes());
-  for (const wire::LoopFrame& frame : parts_.lease.take_frames()) hear(frame);
-  for (const auto& [key, will] : parts_.lease.take_wills()) parts_.wills.publish(key.second, will);
+  inputs_.release_held();
   parts_.presence.tick();
   parts_.lease.tick();
 }
@@ -127,99 +108,6 @@ ReasonCode Broker::enter_tenant(Connection& connection) {
   const ReasonCode reason = parts_.tenant_limits.enter(connection);
   if (connection.counted) parts_.connections.set_placed(connection, true);
   return reason;
-}
-
-void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
-  parts_.idle_mode.end();
-  set_users(users->with(loop_.authority.directory().records()));
-  take_options(options);
-  for (Connection* connection : parts_.connections.all()) {
-    if (connection->close_if_revoked() || !connection->identity() || connection->closed) continue;
-    loop_.rights.take(*connection);
-    Session& session = connection->session();
-    if (session.state() != Session::State::connected) continue;
-    const session::Limits& before = session.limits();
-    parts_.tenant_limits.renew(session);
-    parts_.attachments.limits_changed(*connection, before);
-  }
-  review_clients();
-  for (Connection* connection : parts_.connections.all()) {
-    if (connection->identity() && !connection->closed) connection->rights_known();
-  }
-}
-
-void Broker::set_users(const auth::DirectoryRef& users) {
-  loop_.authority.set_directory(users);
-  loop_.rights.set_rules(users);
-  parts_.tenant_limits.count_tenants();
-  loop_.dispatch.authorize_inboxes(users->restricts() ? &loop_.rights : nullptr);
-}
-
-void Broker::take_records() {
-  const records::TableRef table = loop_.node.shared.newer_records(records_version_);
-  if (!table) [[likely]]
-    return;
-  const auth::Directory& before = loop_.authority.directory();
-  // Recheck the connected clients after any change other than adding users. If clients can log in
-  // without being listed (by certificate, token or HTTP service), always recheck: a client may
-  // already be connected under the name of a new user.
-  review_due_ |= (before.admits_unlisted() &&
-                  records::version_of(*table) != records::version_of(*before.records())) ||
-                 records::revision_of(*table) != records::revision_of(*before.records());
-  set_users(before.with(table));
-  parts_.declared.follow_sinks();
-  // A later tenant of the same name must not see them.
-  const auto is_gone = [this](std::string_view tenant) {
-    return loop_.authority.is_deleted(tenant);
-  };
-  parts_.stories->forget(is_gone);
-  parts_.traffic.forget(is_gone);
-}
-
-/// Closes the clients that have lost their access, and updates the rights of the others.
-void Broker::review_clients() {
-  review_due_ = false;
-  for (Connection* connection : parts_.connections.all()) {
-    if (!connection->identity() || connection->closed || connection->close_if_barred()) continue;
-    const bool welcome = connection->identity()->user.empty() &&
-                         connection->peer().anonymous != config::Anonymous::standard;
-    if (!welcome && loop_.authority.directory().is_stale(*connection->identity(),
-                                                         connection->peer().loopback)) {
-      connection->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
-      continue;
-    }
-    connection->review_expiry();
-    connection->session().set_restricted(loop_.rights.restricts(*connection));
-    parts_.sources.review(*connection);
-  }
-}
-
-auth::Explanation Broker::explain(const auth::IdentityRef& identity, auth::Action action,
-                                  const std::string& client_id, std::string topic) {
-  const auto denied = [](const char* why) {
-    return auth::Explanation{auth::Decision::denied, why};
-  };
-  const auth::Directory& users = loop_.authority.directory();
-  if (const char* why = users.why_barred(*identity, client_id)) return denied(why);
-  if (!users.knows(identity->tenant, identity->user)) return denied("it cannot log in");
-  if (auth::is_client_banned(*users.records(), identity->tenant, identity->user, client_id,
-                             loop_.now_ms))
-    return denied("it is banned");
-  if (action == auth::Action::publish && topic.starts_with(kCertificates) &&
-      parts_.tenant_limits.of(identity->tenant).sparkplug)
-    return denied("the topic is reserved");
-  if (action == auth::Action::subscribe && topic::is_shared(topic)) {
-    auth::Access access{identity, nullptr};
-    if (users.has_rights_service()) access.service = std::make_shared<auth::ServiceRights>(nullptr);
-    if (const char* why = loop_.rights.check_queue(access, client_id, topic).why)
-      return denied(why);
-    topic = with_present_filter(loop_.dispatch, identity->tenant, topic);
-  }
-  if (action == auth::Action::subscribe && topic::is_stream(topic)) {
-    if (std::string why = parts_.readers.fault_of(identity->tenant, topic, {}); !why.empty())
-      return {auth::Decision::denied, std::move(why)};
-  }
-  return loop_.rights.explain(*identity, action, client_id, topic);
 }
 
 void Broker::accept_session(Connection& connection, const inbox::SessionState* state) {
@@ -362,103 +250,16 @@ void Broker::progressed(Connection& session) {
   if (session.session().persistent()) parts_.sessions.collect(session);
 }
 
-// -- the stores
-
-void Broker::on_inbox_replies(const Replies& replies) {
-  parts_.inbox.on_replies(replies);
-  send_requests();
-  parts_.nodes.settle();
-}
-
-void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
-  parts_.idle_mode.end();
-  for (const range::Descriptor& range : inbox_batch.ranges) parts_.inbox.learn(range);
-  // Without a lease, sessions may have moved to other nodes while these deliveries were under way.
-  // So each connection must fetch its messages, which the inbox refuses to a former owner's node.
-  const bool may_be_late = !loop_.node.shared.leases().may_act();
-  for (const inbox::Deliver& one : inbox_batch.deliveries) {
-    if (may_be_late && one.seq != 0) {
-      parts_.sessions.heard_of({one.owner, one.incarnation, one.seq});
-    } else {
-      parts_.sessions.deliver(one);
-    }
-  }
-  for (const inbox::Waiting& one : inbox_batch.waiting) parts_.sessions.heard_of(one);
-  for (const inbox::Evict& one : inbox_batch.evictions) parts_.attachments.evict(one);
-  for (const inbox::Settled& one : inbox_batch.settled)
-    parts_.attachments.settled(one.owner.session);
-  for (const queue::Claims& claims : inbox_batch.claims) parts_.consumers.hear(claims);
-  for (const queue::Transfer& one : inbox_batch.transfers) parts_.intents.transfer(one);
-  for (const auto& [range, one] : inbox_batch.reroutes) parts_.intents.reroute(range, one);
-  for (const auto& [range, one] : inbox_batch.resignations) parts_.intents.resign(range, one);
-  for (const auto& [range, one] : inbox_batch.streams) parts_.streams.spread(range, one);
-  for (const inbox::StreamAnswer& one : inbox_batch.fetched) parts_.fetches.hear(one);
-  for (const inbox::Name& name : inbox_batch.swept)
-    loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
-                      "queued messages have expired");
-  for (const auto& [range, will] : inbox_batch.wills) {
-    if (!parts_.lease.hold(range, will)) parts_.wills.publish(range, will);
-  }
-  for (const auto& [range, event] : inbox_batch.events) parts_.presence.add(range, event);
-}
-
 void Broker::on_credit(const dispatch::Credit& credit) {
   credit.publisher == NodeDeliveries::kChannels ? parts_.nodes.on_credit(credit)
                                                 : loop_.hear(credit);
-}
-
-void Broker::on_frame(const wire::LoopFrame& frame) {
-  parts_.idle_mode.end();
-  if (!parts_.lease.hold(frame)) hear(frame);
-}
-
-void Broker::hear(const wire::LoopFrame& frame) {
-  if (const auto* batch = std::get_if<wire::DeliveryBatch>(&frame)) {
-    parts_.nodes.on_batch(*batch);
-  } else if (const auto* ack = std::get_if<wire::DeliveryAck>(&frame)) {
-    parts_.nodes.on_ack(*ack);
-  } else {
-    parts_.remote_holds.on_list(std::get<wire::HeldList>(frame));
-  }
-}
-
-/// Discards the fetched messages if the cluster may have declared this node dead (ended its
-/// liveness epoch). The inbox assumes that a dead node sends nothing more. It would send the same
-/// messages to the client's next connection without DUP [MQTT-3.3.1-1].
-void Broker::on_fetched(const MessagesFetched& fetched) {
-  if (!fetched.failed && !loop_.node.shared.leases().is_alive() &&
-      SKALD_GUARD(Guard::kEndedReadsNothing)) {
-    return on_fetched({.session = fetched.session, .messages = {}, .failed = true});
-  }
-  Session* session = loop_.dispatch.find(fetched.session);
-  if (session == nullptr || !session->persistent()) return;
-  Connection& connection = Connection::of(*session);
-  if (connection.persistent->asks_why_stalled)
-    return parts_.stalled.on_fetched(connection, fetched);
-  parts_.sessions.on_fetched(connection, fetched);
-}
-
-/// Sends the pending inbox requests, and passes each completed one to the part that made it.
-/// Repeats until no completions are left, because they may lead to new requests.
-void Broker::send_requests() {
-  for (;;) {
-    parts_.appends.send_rest();
-    parts_.nodes.flush();
-    if (!loop_.commits.holds()) loop_.send_route_requests();
-    const std::vector<inbox::Completion> answered = parts_.inbox.send();
-    if (answered.empty()) return;
-    for (const inbox::Completion& completion : answered) {
-      const InboxCalls::Wait wait = parts_.inbox.take(completion.token);
-      std::visit([&](const auto& one) { requester(one).completed(one, completion); }, wait);
-    }
-  }
 }
 
 // -- rounds
 
 std::uint64_t Broker::end_round(std::uint64_t now_us, std::uint64_t node_us) {
   if (parts_.idle_mode.take_owed_tick()) tick(now_us);
-  if (review_due_) review_clients();
+  rules_.review_if_due();
   if (parts_.edits.go_on()) parts_.idle_mode.end();
   parts_.inserts.send_slices();
   for (auto& [id, change] : parts_.held.take_due()) {
@@ -482,7 +283,7 @@ std::uint64_t Broker::end_round(std::uint64_t now_us, std::uint64_t node_us) {
   // A command may trigger a client's will, which must not overtake that client's publishes.
   const std::uint64_t delivery_us = parts_.nodes.release(node_us, has_commands && commit_us == 0);
   parts_.held.round();
-  send_requests();
+  inputs_.send_requests();
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);
   if (loop_.dispatch.back_pressure().has_credits()) loop_.send_credits();
   parts_.remote_holds.flush();

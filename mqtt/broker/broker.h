@@ -16,6 +16,8 @@
 #include <string_view>
 
 #include "mqtt/broker/assembly/broker_parts.h"
+#include "mqtt/broker/assembly/input_router.h"
+#include "mqtt/broker/assembly/loop_rules.h"
 #include "mqtt/broker/connections/connection_host.h"
 
 namespace skald::broker {
@@ -31,11 +33,8 @@ class Broker final : public ConnectionHost {
   void set_time(mqtt::TimeMs now_ms) { loop_.now_ms = loop_.workspace.now_ms = now_ms; }
   void new_burst() override {
     loop_.dispatch.new_burst();
-    take_records();
+    rules_.take_records();
   }
-  /// Loads the newest users, roles and bans that operators have stored. Clients that have lost
-  /// their access are closed at the end of the round.
-  void take_records();
   /// Passes on node::State::cannot_commit.
   void set_cannot_commit(bool cannot_commit) { loop_.cannot_commit = cannot_commit; }
 
@@ -55,7 +54,9 @@ class Broker final : public ConnectionHost {
   }
   /// Tells whether such a client could connect and use the topic or filter, which must be valid.
   auth::Explanation explain(const auth::IdentityRef& identity, auth::Action action,
-                            const std::string& client_id, std::string topic);
+                            const std::string& client_id, std::string topic) {
+    return rules_.explain(identity, action, client_id, std::move(topic));
+  }
 
   mqtt::TimeMs now_ms() const { return loop_.now_ms; }
   dispatch::Dispatch& dispatch() { return loop_.dispatch; }
@@ -69,10 +70,10 @@ class Broker final : public ConnectionHost {
 
   // -- from others --------------------------------------------------------------------------------
 
-  void on_inbox_replies(const Replies& replies);
+  void on_inbox_replies(const Replies& replies) { inputs_.on_inbox_replies(replies); }
   void on_retain_replies(const Replies& replies) { parts_.held.on_replies(replies); }
   void on_retained_read(const RetainedRead& read) { parts_.feeds.on_read(read); }
-  void on_inbox_batch(const InboxBatch& inbox_batch);
+  void on_inbox_batch(const InboxBatch& inbox_batch) { inputs_.on_inbox_batch(inbox_batch); }
   /// Reports that the old connection in a session takeover has closed.
   void on_gone(const Evicted& evicted) { parts_.attachments.previous_gone(evicted); }
   /// Reports the nodes, identified by liveness epoch, that currently serve no clients. If a
@@ -81,14 +82,14 @@ class Broker final : public ConnectionHost {
     parts_.attachments.lapsed(std::move(epochs));
   }
   void on_state(const SessionStateFound& found) { parts_.attachments.on_state(found); }
-  void on_fetched(const MessagesFetched& fetched);
+  void on_fetched(const MessagesFetched& fetched) { inputs_.on_fetched(fetched); }
   void on_routes(const RouteAnswers& answers) {
     parts_.subscriptions.on_answers(answers);
     parts_.queues.on_answers(answers);
   }
   void on_batch(const dispatch::LoopBatch& batch) { loop_.receive(batch); }
   /// Handles a frame from a loop of another node.
-  void on_frame(const wire::LoopFrame& frame);
+  void on_frame(const wire::LoopFrame& frame) { inputs_.on_frame(frame); }
   /// Reports that the connection to `node` has been established again.
   void on_connected(NodeId node) { parts_.nodes.connected(node); }
   void on_credit(const dispatch::Credit& credit);
@@ -98,7 +99,9 @@ class Broker final : public ConnectionHost {
   void on_sys(const SysUpdate& update) { parts_.sys.update(update); }
   /// After a reload, closes clients that are no longer known, and applies the new rules to the
   /// others at once.
-  void on_rules(const auth::DirectoryRef& users, const config::Options& options);
+  void on_rules(const auth::DirectoryRef& users, const config::Options& options) {
+    rules_.reload(users, options);
+  }
   FileEdits& file_edits() { return parts_.edits; }
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
@@ -172,36 +175,19 @@ class Broker final : public ConnectionHost {
   }
   void session_over(Connection& connection) override;
 
-  void hear(const wire::LoopFrame& frame);
   void tick_lease();
   bool needs_ticks() const;
   bool lacks_routes() { return parts_.edits.holds_clients(); }
   void flush_dirty();
   void release_publishers();
-  void take_options(const config::Options& options);
-  void set_users(const auth::DirectoryRef& users);
-  void review_clients();
   void note_awaited_receivers();
   StatList stats();  // in broker_stats.cc
-  void send_requests();
-
-  // These overloads choose the member that handles an inbox's reply, by the type of the request.
-  Attachments& requester(const AttachWait&) { return parts_.attachments; }
-  Departures& requester(const DetachWait&) { return parts_.departures; }
-  Subscriptions& requester(const SubscribeWait&) { return parts_.subscriptions; }
-  Subscriptions& requester(const UnsubscribeWait&) { return parts_.subscriptions; }
-  HeldPublishes& requester(const AcceptWait&) { return parts_.held; }
-  InboxInserts& requester(const InsertWait&) { return parts_.inserts; }
-  QueueCalls& requester(const QueueWait&) { return parts_.queues; }
-  PersistentSessions& requester(const ReceivedWait&) { return parts_.sessions; }
-  PersistentSessions& requester(const ReleaseWait&) { return parts_.sessions; }
-  RetainedFeeds& requester(const FeedWait&) { return parts_.feeds; }
 
   BrokerParts parts_;
   LoopState& loop_ = parts_.loop;
+  LoopRules rules_{parts_};
+  InputRouter inputs_{parts_};
   mqtt::TimeMs last_tick_ms_ = 0;
-  std::uint64_t records_version_ = 0;
-  bool review_due_ = false;
   bool stood_still_ = false;  // the last tick followed a pause of the process
 };
 

@@ -30,6 +30,8 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc'
   'room/refusal.cc', 'room/storage_accounts.cc', 'publishing/publish_admission.cc',
   'sessions/presence_messages.cc', 'publishing/presence_events.cc',
   'connections/evacuation.cc',
+  'assembly/loop_rules.cc',
+  'assembly/input_router.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)
