@@ -35,7 +35,7 @@ ConnectionActor::ConnectionActor(caf::actor_config& config, LoopActor& loop_acto
       listener_(*accepted.listener),
       transport_(listener_.open(accepted.fd)),
       from_proxy_(accepted.from_proxy),
-      connection_(loop_actor.broker(), *this, std::move(accepted.from)) {}
+      connection_(loop_actor.broker().host(), *this, std::move(accepted.from)) {}
 
 void ConnectionActor::on_exit_message(const caf::exit_msg&) {
   enter();

@@ -18,23 +18,21 @@
 #include "mqtt/broker/assembly/broker_parts.h"
 #include "mqtt/broker/assembly/input_router.h"
 #include "mqtt/broker/assembly/loop_rules.h"
-#include "mqtt/broker/connections/connection_host.h"
+#include "mqtt/broker/assembly/session_host.h"
 
 namespace skald::broker {
 
 class Connection;
 
-class Broker final : public ConnectionHost {
+class Broker {
  public:
   Broker(const Node& node, std::uint16_t loop, mqtt::TimeMs now_ms);
 
   // -- before any input ---------------------------------------------------------------------------
 
   void set_time(mqtt::TimeMs now_ms) { loop_.now_ms = loop_.workspace.now_ms = now_ms; }
-  void new_burst() override {
-    loop_.dispatch.new_burst();
-    rules_.take_records();
-  }
+  /// See ConnectionHost::new_burst().
+  void new_burst() { host_.new_burst(); }
   /// Passes on node::State::cannot_commit.
   void set_cannot_commit(bool cannot_commit) { loop_.cannot_commit = cannot_commit; }
 
@@ -64,6 +62,8 @@ class Broker final : public ConnectionHost {
   LoopRights& rights() { return loop_.rights; }
   const config::Options& options() const { return loop_.node.options; }
 
+  /// The argument for the constructor of a Connection.
+  ConnectionHost& host() { return host_; }
   /// Adds a new connection, and starts the timeout for its CONNECT. The object must live until its
   /// end() is called (see Connections::mark_closed()).
   void add(Connection& connection);
@@ -159,22 +159,6 @@ class Broker final : public ConnectionHost {
   LoopReport report(bool as_changes = false);
 
  private:
-  // ConnectionHost
-  bool takes_connect() const override { return !parts_.attachments.admission().is_full(); }
-  codec::ReasonCode enter_tenant(Connection& connection) override;
-  void attach_session(Connection& connection) override { parts_.attachments.attach(connection); }
-  void accept_session(Connection& connection, const inbox::SessionState* state) override;
-  void publish(Connection& from, mqtt::PublicationView& publication) override;
-  void subscribe(Connection& from) override;
-  void burst_done(Connection& from) override;
-  void progressed(Connection& connection) override;
-  bool delays_goodbye(const Connection& connection) const override;
-  void await_detach(Connection& connection) override { parts_.departures.await_detach(connection); }
-  void forget_detach(const Connection& connection) override {
-    parts_.departures.forget(connection.session_id);
-  }
-  void session_over(Connection& connection) override;
-
   void tick_lease();
   bool needs_ticks() const;
   bool lacks_routes() { return parts_.edits.holds_clients(); }
@@ -186,6 +170,7 @@ class Broker final : public ConnectionHost {
   BrokerParts parts_;
   LoopState& loop_ = parts_.loop;
   LoopRules rules_{parts_};
+  SessionHost host_{parts_, rules_};
   InputRouter inputs_{parts_};
   mqtt::TimeMs last_tick_ms_ = 0;
   bool stood_still_ = false;  // the last tick followed a pause of the process

@@ -32,6 +32,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc'
   'connections/evacuation.cc',
   'assembly/loop_rules.cc',
   'assembly/input_router.cc',
+  'assembly/session_host.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)

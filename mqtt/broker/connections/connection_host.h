@@ -1,6 +1,6 @@
 // The interface through which a Connection uses the broker of its loop.
 //
-// The broker implements it, and outlives its connections.
+// The broker's SessionHost implements it, and outlives its connections.
 #pragma once
 
 #include "mqtt/codec/types.h"

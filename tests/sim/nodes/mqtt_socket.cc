@@ -10,7 +10,7 @@ MqttSocket::MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& cli
     : around_(std::move(around)),
       client_(&client),
       random_(random),
-      connection_(broker, *this,
+      connection_(broker.host(), *this,
                   {.address = "127.0.0.1",
                    .port = 1,
                    .local_port = 1883,
