@@ -17,7 +17,9 @@
 
 #include "mqtt/broker/assembly/broker_parts.h"
 #include "mqtt/broker/assembly/input_router.h"
+#include "mqtt/broker/assembly/loop_report.h"
 #include "mqtt/broker/assembly/loop_rules.h"
+#include "mqtt/broker/assembly/rounds.h"
 #include "mqtt/broker/assembly/session_host.h"
 
 namespace skald::broker {
@@ -105,7 +107,7 @@ class Broker {
   FileEdits& file_edits() { return parts_.edits; }
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
-  void tick(std::uint64_t now_us);
+  void tick(std::uint64_t now_us) { rounds_.tick(now_us); }
   /// See IdleMode. It may change with each round.
   std::uint64_t tick_period_ms() const { return parts_.idle_mode.tick_period_ms(); }
   /// Call tick_throttle() when Ready::watch_throttle is set, and feed() when Ready::feed is set.
@@ -118,7 +120,9 @@ class Broker {
   /// Ends a round of inputs: flushes the sessions that have output, and ends those that are over.
   /// `now_us` is as in tick(), and `node_us` is node time. Unless the result is 0, call this again
   /// after that many microseconds (kv/route/commit_interval.h).
-  std::uint64_t end_round(std::uint64_t now_us, std::uint64_t node_us);
+  std::uint64_t end_round(std::uint64_t now_us, std::uint64_t node_us) {
+    return rounds_.end(now_us, node_us);
+  }
   bool has_closed() const { return parts_.connections.has_closed(); }
 
   /// True if there is output for other actors, which take_ready() returns.
@@ -132,7 +136,7 @@ class Broker {
   void stop() { parts_.evacuation.stop(); }
   /// True if the loop may stop: it has no connections, and no pending work that is worth waiting
   /// for.
-  bool is_idle() const;
+  bool is_idle() const { return rounds_.is_idle(); }
 
   /// Accessors for the queries of operators.
   Connections& connections() { return parts_.connections; }
@@ -156,24 +160,15 @@ class Broker {
 
   /// Returns this loop's statistics. The caller fills in `events`. `as_changes`: tenants have their
   /// differences since the last such call, and are left out if they have none.
-  LoopReport report(bool as_changes = false);
+  LoopReport report(bool as_changes = false) { return report_of(parts_, as_changes); }
 
  private:
-  void tick_lease();
-  bool needs_ticks() const;
-  bool lacks_routes() { return parts_.edits.holds_clients(); }
-  void flush_dirty();
-  void release_publishers();
-  void note_awaited_receivers();
-  StatList stats();  // in broker_stats.cc
-
   BrokerParts parts_;
   LoopState& loop_ = parts_.loop;
   LoopRules rules_{parts_};
   SessionHost host_{parts_, rules_};
   InputRouter inputs_{parts_};
-  mqtt::TimeMs last_tick_ms_ = 0;
-  bool stood_still_ = false;  // the last tick followed a pause of the process
+  Rounds rounds_{parts_, rules_, inputs_};
 };
 
 }  // namespace skald::broker

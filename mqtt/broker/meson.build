@@ -1,7 +1,6 @@
 broker_dependencies = [config, store, range, route, landscape, liveness, auth, bridge, sink, dist,
   inbox, retain, dispatch, session, tenant, trace, setup]
-broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc',
-  'connections/connection.cc',
+broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/connection.cc',
   'connections/connection_login.cc', 'connections/connections.cc', 'connections/stalled_clients.cc',
   'connections/admission.cc', 'connections/departures.cc', 'monitoring/events.cc',
   'publishing/held_publishes.cc', 'loop/inbox_calls.cc', 'publishing/inbox_inserts.cc',
@@ -33,6 +32,8 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'broker_stats.cc'
   'assembly/loop_rules.cc',
   'assembly/input_router.cc',
   'assembly/session_host.cc',
+  'assembly/rounds.cc',
+  'assembly/loop_report.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
   include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)

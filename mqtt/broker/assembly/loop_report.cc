@@ -1,7 +1,12 @@
-// The counters and gauges of one loop. The metrics of a node are their sums over its loops.
-#include "mqtt/broker/broker.h"
+#include "mqtt/broker/assembly/loop_report.h"
+
+#include <utility>
+
+#include "config/problems/kinds.h"
 
 namespace skald::broker {
+
+using session::Session;
 
 static StatList dispatch_stats(LoopState& loop) {
   const auto& dispatch = loop.dispatch.counters();
@@ -29,72 +34,103 @@ static StatList dispatch_stats(LoopState& loop) {
   };
 }
 
-StatList Broker::stats() {
+static StatList stats_of(BrokerParts& parts) {
   StatList all = {
-      {"skald_match_cache_bytes", "memory of the match caches", loop_.dispatch.match_cache_bytes()},
-      {"skald_clients_attaching", "clients between CONNECT and CONNACK", parts_.attachments.size()},
+      {"skald_match_cache_bytes", "memory of the match caches",
+       parts.loop.dispatch.match_cache_bytes()},
+      {"skald_clients_attaching", "clients between CONNECT and CONNACK", parts.attachments.size()},
       {"skald_acks_waiting", "SUBACKs and UNSUBACKs that wait for routes to change",
-       parts_.subscriptions.size()},
+       parts.subscriptions.size()},
       {"skald_inbox_operations_waiting",
-       "operations on persistent sessions that are not answered yet", parts_.inbox.size()},
+       "operations on persistent sessions that are not answered yet", parts.inbox.size()},
       {"skald_inbox_waiting_bytes", "bytes of pending operations on persistent sessions",
-       parts_.inbox.waiting_bytes() + parts_.inserts.fleet_bytes()},
+       parts.inbox.waiting_bytes() + parts.inserts.fleet_bytes()},
       {"skald_retained_held", "publishes that wait until they are stored as retained messages",
-       parts_.held.size()},
+       parts.held.size()},
       {"skald_retained_feeds", "sessions that are still being sent retained messages",
-       parts_.feeds.size()},
+       parts.feeds.size()},
       {"skald_fed_lately",
        "topics that new subscriptions received live, remembered so that their retained messages "
        "are not sent again",
-       parts_.feeds.order().size()},
+       parts.feeds.order().size()},
       {"skald_retained_cache_bytes",
        "large retained messages that were read from disk lately, or are being read",
-       parts_.feeds.cache().bytes()},
+       parts.feeds.cache().bytes()},
       {"skald_handed_out_lately",
        "QoS 2 publishes and wills remembered so that subscribers get them once if a node fails",
-       loop_.dispatch.handed_out()},
+       parts.loop.dispatch.handed_out()},
       {"skald_receivers_behind", "clients that publishers are waiting for",
-       loop_.dispatch.back_pressure().receivers_behind() + parts_.inbox.throttle().watched() +
-           parts_.appends.behind().size()},
+       parts.loop.dispatch.back_pressure().receivers_behind() + parts.inbox.throttle().watched() +
+           parts.appends.behind().size()},
       {"skald_publishers_held",
        "publishers that are paused, or have undelivered bytes on other loops",
-       loop_.dispatch.back_pressure().publishers_held()},
+       parts.loop.dispatch.back_pressure().publishers_held()},
       {"skald_slow_receivers_total",
        "times that a client was too slow for its publishers to wait any longer",
-       loop_.dispatch.back_pressure().slow_receivers_total() +
-           parts_.inbox.throttle().slow_total()},
+       parts.loop.dispatch.back_pressure().slow_receivers_total() +
+           parts.inbox.throttle().slow_total()},
       {"skald_clients_stalled", "clients that have acknowledged nothing for a minute",
-       parts_.stalled.size()},
-      {"skald_sys_values", "$SYS values cached by the event loops", parts_.sys.size()},
+       parts.stalled.size()},
+      {"skald_sys_values", "$SYS values cached by the event loops", parts.sys.size()},
       {"skald_traffic_sample_bytes",
-       "memory of the samples behind `skald ctl busiest` and `topics`", parts_.traffic.bytes()},
+       "memory of the samples behind `skald ctl busiest` and `topics`", parts.traffic.bytes()},
       {"skald_story_bytes", "memory of the ended and refused connections that are remembered",
-       parts_.stories->bytes()},
+       parts.stories->bytes()},
       {"skald_stories_forgotten_total", "clients whose past was dropped for admin.story_bytes",
-       parts_.stories->forgotten()},
+       parts.stories->forgotten()},
       {"skald_delivery_channel_bytes",
        "bytes of publications that other nodes have not acknowledged yet",
-       parts_.nodes.waiting_bytes()},
+       parts.nodes.waiting_bytes()},
       {"skald_delivery_channel_dropped_total",
        "publications dropped because too many bytes waited for another node",
-       parts_.nodes.dropped()},
+       parts.nodes.dropped()},
       {"skald_lease_held_frames",
        "messages of other nodes that wait because this node has just lost its serve lease",
-       parts_.lease.frames()},
+       parts.lease.frames()},
       {"skald_lease_held_clients",
        "clients whose packets wait for the serve lease or for admission",
-       parts_.connections.unleased()},
+       parts.connections.unleased()},
       {"skald_lease_held_wills", "due wills that wait because this node has no serve lease",
-       parts_.lease.wills()},
+       parts.lease.wills()},
       {"skald_stream_readers", "subscriptions of connected clients to streams",
-       parts_.readers.size()},
+       parts.readers.size()},
       {"skald_stream_fetches", "open reads of streams; most wait at the end of a partition",
-       parts_.fetches.size()},
+       parts.fetches.size()},
       {"skald_stream_buffer_bytes", "bytes that are read from streams, and not yet sent",
-       parts_.fetches.buffer_bytes()},
+       parts.fetches.buffer_bytes()},
   };
-  for (const Stat& stat : dispatch_stats(loop_)) all.push_back(stat);
+  for (const Stat& stat : dispatch_stats(parts.loop)) all.push_back(stat);
   return all;
+}
+
+static void note_awaited_receivers(BrokerParts& parts) {
+  constexpr problem::Kind kSlow = problem::Kind::receiver_slow;
+  problem::Symptoms& symptoms = parts.loop.workspace.symptoms;
+  for (const Session* one : parts.loop.dispatch.back_pressure().awaited())
+    symptoms.add(kSlow, one->tenant(), one->client_id(),
+                 "the client takes its messages too slowly");
+  for (const inbox::Name* one : parts.inbox.throttle().awaited())
+    symptoms.add(kSlow, one->tenant, one->client_id, "the queue of its session is over half full");
+  for (const QueueAppends::Pipeline* one : parts.appends.behind())
+    symptoms.add(kSlow, one->tenant, queue::name_in(one->id), "the queue's workers do not keep up");
+}
+
+LoopReport report_of(BrokerParts& parts, bool as_changes) {
+  LoopReport report;
+  report.loop = parts.loop.index;
+  report.unnamed = parts.loop.workspace.counters;
+  report.stats = stats_of(parts);
+  report.delivery_memory = parts.loop.workspace.delivery_memory.use();
+  report.transit_memory = parts.loop.transit_memory.use();
+  report.connections = parts.connections.size();
+  report.shares_connections = parts.tenant_limits.shares_connections();
+  report.most_affected = std::exchange(parts.loop.workspace.most_affected, {});
+  note_awaited_receivers(parts);
+  report.symptoms = parts.loop.workspace.symptoms.take();
+  parts.loop.stats.take_from(parts.loop.dispatch.drops());
+  parts.loop.stats.report(report, as_changes);
+  report.sys_tenants = parts.sys.take_new_tenants();
+  return report;
 }
 
 }  // namespace skald::broker
