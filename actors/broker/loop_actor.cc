@@ -17,6 +17,8 @@
 #include "actors/operations/question.h"
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
+#include "mqtt/broker/definitions/file_edits.h"
+#include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/stores/ready.h"
 #include "mqtt/wire/loop_codec.h"
 

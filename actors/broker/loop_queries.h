@@ -17,6 +17,7 @@
 #include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/broker.h"
+#include "mqtt/broker/subscriptions/subscriptions.h"
 
 namespace skald::actors {
 

@@ -5,6 +5,7 @@
 #include <list>
 #include <string>
 
+#include "mqtt/broker/room/origin.h"
 #include "tests/mqtt/broker/plain_client.h"
 
 namespace skald::broker::matrix {

@@ -2,6 +2,7 @@
 // message.
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/broker/direct/receipt_calls.h"
 #include "tests/mqtt/broker/plain_client.h"
 #include "tests/sim/nodes/shop.h"
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "mqtt/auth/stored_user.h"
+#include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_service.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "mqtt/broker/queues/queue_calls.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/shop.h"
 

@@ -1,5 +1,6 @@
 // Scripted cases of direct messages (mqtt/inbox/guards.h). The world "receipts"
 // (tests/sim/nodes/receipts_world.h) mixes them at random.
+#include "mqtt/broker/direct/receipt_calls.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/shop.h"
 

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "mqtt/broker/queues/queue_calls.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/greedy_tenant.h"

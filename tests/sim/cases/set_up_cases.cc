@@ -2,6 +2,8 @@
 // runs.
 #include <cstdlib>
 
+#include "mqtt/broker/queues/declared_queues.h"
+#include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/setup/plan.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "tests/sim/cases/cases.h"

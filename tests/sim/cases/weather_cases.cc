@@ -5,6 +5,7 @@
 
 #include "balancers/cluster/cluster.h"
 #include "kv/host/store_id.h"
+#include "mqtt/broker/connections/admission.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/site.h"
 

@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "mqtt/broker/queues/queue_calls.h"
+
 namespace skald::sim {
 namespace {
 

@@ -4,6 +4,9 @@
 #include <deque>
 #include <map>
 
+#include "mqtt/broker/direct/receipt_calls.h"
+#include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "tests/sim/nodes/rule_shell.h"
 

@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/broker/definitions/file_edits.h"
+#include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/room/storage_accounts.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/record_writer.h"
 #include "mqtt/wire/earlier_epoch.h"

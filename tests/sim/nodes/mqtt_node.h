@@ -35,6 +35,7 @@
 #include "mqtt/node/clock_difference.h"
 #include "mqtt/node/state.h"
 #include "mqtt/records/command.h"
+#include "mqtt/setup/file.h"
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/engine/disk.h"

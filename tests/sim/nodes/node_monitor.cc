@@ -1,5 +1,6 @@
 #include "tests/sim/nodes/node_monitor.h"
 
+#include "mqtt/broker/streams/journal_calls.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 
 namespace skald::sim {

@@ -1,5 +1,6 @@
 #include "tests/sim/nodes/problems_world.h"
 
+#include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/problems/problem.h"
 #include "tests/sim/nodes/operator.h"
 

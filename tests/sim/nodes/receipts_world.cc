@@ -2,6 +2,8 @@
 
 #include <deque>
 
+#include "mqtt/broker/direct/receipt_calls.h"
+
 namespace skald::sim {
 namespace {
 

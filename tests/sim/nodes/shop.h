@@ -5,6 +5,8 @@
 #include <string>
 
 #include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/queue/names.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/engine/outcome.h"
