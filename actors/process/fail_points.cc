@@ -39,7 +39,8 @@ bool parse_point(const std::string& name, std::istream& in, Settings& to) {
   if (name == "drop" || name == "delay") {
     if (!(in >> second) || first >= kPorts || second < 0) return false;
     if (name == "drop" && second > 100) return false;
-    (name == "drop" ? to.dropped : to.delayed)[first] = second;
+    if (name == "drop") to.dropped[first] = second;
+    if (name == "delay") to.delayed[first] = second;
     return true;
   }
   for (std::size_t i = 0; i < std::size(kFailPointNames); ++i) {

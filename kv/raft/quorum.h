@@ -51,7 +51,8 @@ VoteResult quorum_vote(const Config& config, const Vote& vote) {
     std::size_t no = 0;
     for (ReplicaId id : voters) {
       const std::optional<bool> answer = vote(id);
-      if (answer.has_value()) (*answer ? yes : no) += 1;
+      if (answer == true) ++yes;
+      if (answer == false) ++no;
     }
     return majority_vote(voters.size(), yes, no);
   };

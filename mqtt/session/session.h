@@ -226,7 +226,13 @@ class Session {
   bool is_output_held() const { return is_output_held_; }
   /// Nobody waits for a slow session. While it is behind, it drops QoS 0. Unless it is slow only
   /// for `qos0`, it also drops the other messages that its queue has no room for.
-  void set_slow(bool slow, bool qos0 = false) { (qos0 ? slow_for_qos0_ : slow_) = slow; }
+  void set_slow(bool slow, bool qos0 = false) {
+    if (qos0) {
+      slow_for_qos0_ = slow;
+    } else {
+      slow_ = slow;
+    }
+  }
   bool slow(bool qos0 = true) const { return slow_ || (qos0 && slow_for_qos0_); }
   /// Call when the socket has accepted data. Sends messages that were queued because the output was
   /// full, since no ack would trigger that. True if there is new output to flush.

@@ -74,8 +74,9 @@ struct Cleanup {
   bool is_unsettled = false;  ///< a range still has intents of the tenant
 
   Stamps born_before{{"", 0}};  ///< younger sessions and queues are only counted
-  Stamps stamps{};              ///< those of the steps
-  std::string range_key{};      ///< a key of the inbox range that is next
+  /// The stamp of the last step in each range. They become `born_before` of the next round.
+  Stamps stamps{};
+  std::string range_key{};  ///< a key of the inbox range that is next
   inbox::Clean::Cursor after{};
   std::shared_ptr<Retained> retained{};  ///< the snapshot; null if there is no message
 };

@@ -38,7 +38,7 @@ void Cursor::pop() {
 void Cursor::drop() {
   ignores_answer_ = is_asked;
   if (empty()) return;
-  (backward_ ? window_.to : window_.from) = {position()};
+  window_.start_at(position(), backward_);
   state_ = State::behind;
   needs_ = 0;
   at_ = buffer_.size();

@@ -13,8 +13,7 @@ Scan::Scan(const Layout& layout, Options options)
   cursors_.reserve(partitions.size());
   for (const std::uint32_t partition : partitions) {
     Window window{.since_ms = options_.since_ms, .until_ms = options_.until_ms};
-    if (goes_on)
-      (options_.backward ? window.to : window.from) = {position.offsets[cursors_.size()]};
+    if (goes_on) window.start_at(position.offsets[cursors_.size()], options_.backward);
     cursors_.emplace_back(partition, window, options_.backward);
   }
 }

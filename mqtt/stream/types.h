@@ -179,6 +179,15 @@ struct Window {
     void fields(auto& f) { f(offset, block); }
   };
 
+  /// Moves the end at which a reader in this direction begins.
+  void start_at(Offset offset, bool backward) {
+    if (backward) {
+      to = {offset};
+    } else {
+      from = {offset};
+    }
+  }
+
   Bound from{};
   Bound to{kNoOffset};  ///< exclusive
   // Node times, which are compared with the stamps of Appends.

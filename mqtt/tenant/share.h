@@ -44,8 +44,13 @@ struct BudgetUse {
     const auto rest = all.begin() + static_cast<std::ptrdiff_t>(std::min(all.size(), kListedMax));
     std::nth_element(all.begin(), rest, all.end(),
                      [](auto a, auto b) { return a.first > b.first; });
-    for (auto at = all.begin(); at != all.end(); ++at)
-      (at < rest || at->first > free ? held[*at->second] : unlisted) += at->first;
+    for (auto at = all.begin(); at != all.end(); ++at) {
+      if (at < rest || at->first > free) {
+        held[*at->second] += at->first;
+      } else {
+        unlisted += at->first;
+      }
+    }
   }
 
   bool operator==(const BudgetUse&) const = default;

@@ -19,8 +19,13 @@ int wait_for_rewrites(const Invocation& call) {
     if (!order) order = status->rewrites;
     std::string working, away;
     for (const admin::NodeInfo& node : status->nodes) {
-      const bool can = node.connected && node.epoch && node.damage.empty();
-      if (node.rewritten < *order) (can ? working : away) += " " + admin::name_of(*status, node.id);
+      if (node.rewritten >= *order) continue;
+      const std::string name = " " + admin::name_of(*status, node.id);
+      if (node.connected && node.epoch && node.damage.empty()) {
+        working += name;
+      } else {
+        away += name;
+      }
     }
     if (working.empty()) {
       const std::string text =

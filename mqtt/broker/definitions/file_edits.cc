@@ -156,8 +156,12 @@ void FileEdits::declare_queues_of_sinks(Pass& pass) {
 /// A refused write is repeated, but is a conflict meanwhile.
 void FileEdits::await(const setup::Id& id, Pass& pass) {
   const std::string refusal = states_.refusal_of(id);
-  (refusal.empty() ? pass.waits : pass.retries) = true;
-  if (!refusal.empty()) pass.outcome.conflicts.push_back({id.title(), refusal, true});
+  if (refusal.empty()) {
+    pass.waits = true;
+    return;
+  }
+  pass.retries = true;
+  pass.outcome.conflicts.push_back({id.title(), refusal, true});
 }
 
 void FileEdits::list_names(Pass& pass) {
