@@ -54,9 +54,7 @@ def until_counted(site, **reasons):
 
 
 def away(site, topic):
-    client = site.node.client("away", 4, clean=False)
-    client.subscribe((topic, 1))
-    leave(client)
+    leave(site.node.subscriber((topic, 1), version=4, name="away", clean=False))
 
 
 def expire_ten_in_a_queue_and_three_in_a_session(site):
@@ -90,13 +88,13 @@ def test_three_replicas_count_a_drop_once():
 def test_a_replayed_log_counts_no_drop_again():
     with Site(1, SYS + SMALL) as site:
         equal(publish_many(site.node.client(), "small/a", [b"x"] * 5), [0] * 5)
-        site.ctl("--yes", "purge", "small")
+        site.ctl("purge", "small", "--yes")
         until_counted(site, purged=5)
         site.node.kill()
         site.start(0)
         until(lambda: site.api.raw("GET", "/readyz")[0] == 200, "ready")
         equal(publish_many(site.nodes[0].client(), "small/a", [b"x"]), [0])
-        site.ctl("--yes", "purge", "small")
+        site.ctl("purge", "small", "--yes")
         until_counted(site, purged=1)
 
 
