@@ -413,7 +413,7 @@ class Tidy:
 
     def broker_order(self):
         for path, code in sorted(self.code.items()):
-            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker[._]*"]):
+            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker.*"]):
                 continue
             folder = path.split("/")[2]
             if folder not in BROKER:
