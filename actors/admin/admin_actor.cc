@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <iterator>
 #include <utility>
 
@@ -61,8 +60,8 @@ void AdminActor::open() {
   publishers_.emplace(loop().base());
   const auto asking_as = [self = address()](const char* by) {
     return [self, by](std::string question, std::function<void(std::string)> answer) {
-      caf::anon_send(caf::actor_cast<caf::actor>(self),
-                     ConsoleAsked{std::move(question), std::move(answer), by});
+      send_to(caf::actor_cast<caf::actor>(self),
+              ConsoleAsked{std::move(question), std::move(answer), by});
     };
   };
   backups_.emplace(node_, asking_as("the schedule of [backup]"));
@@ -81,7 +80,7 @@ void AdminActor::open() {
   }
 }
 
-caf::behavior AdminActor::make_behavior() {
+Handlers AdminActor::make_handlers() {
   open();
   return {
       [this](JournalWritten written) {
@@ -300,7 +299,7 @@ void AdminActor::handle(std::uint64_t requester, admin::ReloadFiles&) {
       if (!outcome.skipped.empty())
         done.answer = admin::Refused{text + ", except for:" + outcome.skipped};
     }
-    caf::anon_send(caf::actor_cast<caf::actor>(self), std::move(done));
+    send_to(caf::actor_cast<caf::actor>(self), std::move(done));
   };
   if (!node_.reloads.ask(tell))
     answer(requester, admin::Refused{"too many reloads are waiting; try again later"});
@@ -442,8 +441,8 @@ void AdminActor::handle(std::uint64_t requester, admin::SinkCommand& command) {
   sink_tester_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester, command,
                         options = node_.tenant_rules.newest()->options] {
     const Result<std::string> words = test_sink(*options, command);
-    caf::anon_send(self, words ? Commanded{requester, admin::Done{*words}}
-                               : Commanded{requester, admin::Refused{words.error().message}});
+    send_to(self, words ? Commanded{requester, admin::Done{*words}}
+                        : Commanded{requester, admin::Refused{words.error().message}});
   });
 }
 
@@ -460,9 +459,9 @@ void AdminActor::handle(std::uint64_t requester, admin::OpenConsole&) {
   console_ = std::make_unique<ConsoleGateway>(
       node_.options.node.data_dir, node_.ctl,
       [self](std::string question, std::function<void(std::string)> answer) {
-        caf::anon_send(self, ConsoleAsked{std::move(question), std::move(answer), kByConsole});
+        send_to(self, ConsoleAsked{std::move(question), std::move(answer), kByConsole});
       },
-      [self](admin::Answer answer) { caf::anon_send(self, ConsoleOpened{std::move(answer)}); });
+      [self](admin::Answer answer) { send_to(self, ConsoleOpened{std::move(answer)}); });
 }
 
 /// Dispatches the question to the actors that its descriptor names.
@@ -505,10 +504,10 @@ void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> ques
       return use_records(requester, std::move(*question));
     case Handler::set_up:
       if (!set_up_) return refuse("this node is stopping");
-      return set_up_->submit(std::move(*question), [self = address(),
-                                                    requester](admin::Answer done) {
-        caf::anon_send(caf::actor_cast<caf::actor>(self), Commanded{requester, std::move(done)});
-      });
+      return set_up_->submit(
+          std::move(*question), [self = address(), requester](admin::Answer done) {
+            send_to(caf::actor_cast<caf::actor>(self), Commanded{requester, std::move(done)});
+          });
     case Handler::stream:
       return refuse("only the HTTP API follows topics");
   }
@@ -517,12 +516,12 @@ void AdminActor::carry_out(std::uint64_t requester, Result<admin::Question> ques
 void AdminActor::use_records(std::uint64_t requester, admin::Question question) {
   if (admin::with_password(question) != nullptr) {
     if (!hasher_) hasher_.emplace().start();
-    return hasher_->submit([self = caf::actor_cast<caf::actor>(ctrl()), requester,
-                            question]() mutable {
-      const Status hashed = admin::hash_password(*admin::with_password(question));
-      hashed ? caf::anon_send(self, OperatorCommand{requester, std::move(question)})
-             : caf::anon_send(self, Commanded{requester, admin::Refused{hashed.error().message}});
-    });
+    return hasher_->submit(
+        [self = caf::actor_cast<caf::actor>(ctrl()), requester, question]() mutable {
+          const Status hashed = admin::hash_password(*admin::with_password(question));
+          hashed ? send_to(self, OperatorCommand{requester, std::move(question)})
+                 : send_to(self, Commanded{requester, admin::Refused{hashed.error().message}});
+        });
   }
   const auto known = requesters_.find(requester);
   if (known == requesters_.end()) return;  // it has timed out, so its tenant is no longer known

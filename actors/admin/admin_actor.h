@@ -52,7 +52,7 @@ class AdminActor final : public Pinned {
   AdminActor(caf::actor_config& config, NodeState& node, int fd);
 
   const char* name() const override { return "admin"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { close(); }
 
  private:

@@ -1,6 +1,5 @@
 // The part of the admin actor that gathers answers from loops, stores and other nodes.
 #include <algorithm>
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/admin/admin_actor.h"

@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_join.h>
 
-#include <caf/send.hpp>
 #include <thread>
 
 #include "actors/admin/declared_lists.h"
@@ -258,11 +257,10 @@ class SetUpCommand {
   Status commit() {
     if (changes_.empty()) return {};
     const Result<std::string> error = ask_.await([this](auto answer) {
-      caf::anon_send(
-          node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-          RecordsWanted{std::exchange(changes_, {}), {}, {}, [answer](const Status& done) {
-                          answer(done ? "" : done.error().message);
-                        }});
+      send_to(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+              RecordsWanted{std::exchange(changes_, {}), {}, {}, [answer](const Status& done) {
+                              answer(done ? "" : done.error().message);
+                            }});
     });
     return !error ? error.error() : error->empty() ? Status() : Error{*error};
   }

@@ -24,7 +24,7 @@ constexpr int kTurns = 16;
 BridgeActor::BridgeActor(caf::actor_config& config, NodeState& node, caf::actor acceptor)
     : Pinned(config), node_(node), acceptor_(std::move(acceptor)) {}
 
-caf::behavior BridgeActor::make_behavior() {
+Handlers BridgeActor::make_handlers() {
   tick_event_ = event_new(loop().base(), -1, EV_PERSIST, &BridgeActor::on_tick, this);
   SKALD_ASSERT(tick_event_ != nullptr && event_add(tick_event_, &kTick) == 0);
   for (const Side side : {Side::local, Side::remote}) {

@@ -23,7 +23,7 @@ class BridgeActor final : public Pinned {
   BridgeActor(caf::actor_config& config, NodeState& node, caf::actor acceptor);
 
   const char* name() const override { return "bridge"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { end(); }
 
  private:

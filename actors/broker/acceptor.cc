@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <cerrno>
 #include <cstring>
 
@@ -20,7 +19,7 @@ Acceptor::Acceptor(caf::actor_config& config, NodeState& node,
   for (net::ListeningSocket& socket : sockets) listening_.push_back({.socket = std::move(socket)});
 }
 
-caf::behavior Acceptor::make_behavior() {
+Handlers Acceptor::make_handlers() {
   for (Listening& to : listening_) {
     to.accept_event = event_new(loop().base(), to.socket.fd, EV_READ | EV_PERSIST,
                                 &Acceptor::on_acceptable, this);
@@ -58,7 +57,7 @@ void Acceptor::accept_some(int fd) {
 
 void Acceptor::hand_out(std::vector<AcceptedSockets> by_loop) {
   for (std::size_t to = 0; to < by_loop.size(); ++to) {
-    if (!by_loop[to].sockets.empty()) caf::anon_send(node_.loop_actors[to], std::move(by_loop[to]));
+    if (!by_loop[to].sockets.empty()) send_to(node_.loop_actors[to], std::move(by_loop[to]));
   }
 }
 

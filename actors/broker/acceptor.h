@@ -22,7 +22,7 @@ class Acceptor final : public Pinned {
   Acceptor(caf::actor_config& config, NodeState& node, std::vector<net::ListeningSocket> sockets);
 
   const char* name() const override { return "acceptor"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { close_all(); }
 
  private:

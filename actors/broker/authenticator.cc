@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <caf/send.hpp>
 #include <string>
 #include <utility>
 
@@ -76,7 +75,7 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
     const auth::LoginAnswer answer = auth::read_login_answer(
         response.status, response.body, login.user_name, Clock::wall_ms(), null_is_absent);
     if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
-    caf::anon_send(authenticator, LoginResponse{login, answer});
+    send_to(authenticator, LoginResponse{login, answer});
   };
   post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
                      std::move(done), std::move(tenant)});
@@ -89,7 +88,7 @@ void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestio
                use = question.use](const http::Client::Response& response) {
     const auth::ServiceResult result = auth::read_rights_answer(response.status, response.body);
     if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
-    caf::anon_send(requester, RightsResponse{token, use, result, response.lasts_ms});
+    send_to(requester, RightsResponse{token, use, result, response.lasts_ms});
   };
   post(self->state,
        {question.use.renewal ? Kind::renewal : Kind::packet, self->state.options.http_rights_url,
@@ -129,7 +128,7 @@ void take_answer(Authenticator* self, NodeState& node, const LoginResponse& told
 
 void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
   const caf::actor& requester = node.loop_actors[broker::asking_loop(wanted.id)];
-  self->send(self->state.token_checker, wanted, requester.address());
+  self->send(self->state.token_checker, TokenPassed{wanted, requester.address()});
 }
 
 void set_options(Authenticator* self, NodeState& node, const config::Options& options) {
@@ -149,16 +148,17 @@ void set_options(Authenticator* self, NodeState& node, const config::Options& op
 
 }  // namespace
 
-caf::behavior hasher(caf::event_based_actor*, AuthCounters* counters) {
+caf::behavior hasher(caf::event_based_actor* self, AuthCounters* counters) {
   // Lower this thread's priority, so that a login storm cannot starve the store and RPC threads,
   // which must renew leases in time.
   setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 5);
-  return {[counters](const Credentials& wanted) {
+  Handlers handlers{[counters](const Credentials& wanted) {
     ++counters->running;
     HashDone done{wanted.login, wanted.login.hash.matches(wanted.login.password)};
     --counters->running;
     return done;
   }};
+  return behavior_of(*self, std::move(handlers));
 }
 
 caf::behavior authenticator(Authenticator* self, NodeState* node) {
@@ -179,7 +179,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
     self->state.idle.push_back(
         self->spawn<caf::detached + caf::linked>(hasher, &node->auth_counters));
   }
-  return {
+  Handlers handlers{
       [self, node](const Credentials& wanted) {
         self->state.scheduler->take(wanted.login, node->clock.now_ms());
         go_on(self, *node);
@@ -206,6 +206,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
         set_options(self, *node, *rules.options);
         self->send(self->state.token_checker, rules);
       }};
+  return behavior_of(*self, std::move(handlers));
 }
 
 }  // namespace skald::actors

@@ -2,7 +2,6 @@
 
 #include <sys/uio.h>
 
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/broker/connection_log.h"

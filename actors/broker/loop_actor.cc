@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <string>
 #include <utility>
 #include <variant>
@@ -72,7 +71,7 @@ void LoopActor::open() {
   }
 }
 
-caf::behavior LoopActor::make_behavior() {
+Handlers LoopActor::make_handlers() {
   open();
   return {
       [this](const AcceptedSockets& accepted) { input([&] { accept(accepted); }); },
@@ -133,14 +132,14 @@ caf::behavior LoopActor::make_behavior() {
 void LoopActor::query(const PartWanted& wanted) {
   const auto done = [to = caf::actor_cast<caf::actor>(current_sender()), question = wanted.question,
                      actor = wanted.actor](admin::Part part) {
-    caf::anon_send(to, PartInfo{question, actor, std::move(part)});
+    send_to(to, PartInfo{question, actor, std::move(part)});
   };
   LoopQueries(broker_, node_, loop().index()).query(wanted, done);
 }
 
 void LoopActor::write_journal(const WriteJournal& write) {
   broker_.journal().write(write.batch, [to = current_sender()->address()](bool is_stored) {
-    caf::anon_send(caf::actor_cast<caf::actor>(to), JournalWritten{is_stored});
+    send_to(caf::actor_cast<caf::actor>(to), JournalWritten{is_stored});
   });
 }
 
@@ -228,13 +227,13 @@ void LoopActor::send_all(broker::Ready ready) {
   send_to_loops(ready);
   if (node_.network != nullptr) send_to_nodes(ready);
   if (!ready.route_requests.route_requests.empty()) {
-    caf::anon_send(node_.route_keeper, std::move(ready.route_requests));
+    send_to(node_.route_keeper, std::move(ready.route_requests));
   }
   ask_stores(ready);
   for (const inbox::Evict& evict : ready.evictions) {
     InboxBatch inbox_batch;
     inbox_batch.evictions.push_back(evict);
-    caf::anon_send(node_.loop_actors[stores::loop_of(evict.owner.session)], std::move(inbox_batch));
+    send_to(node_.loop_actors[stores::loop_of(evict.owner.session)], std::move(inbox_batch));
   }
   for (Evicted& evicted : ready.gone_for) {
     // If the session's owner is on another node, send the message to the inbox store, which
@@ -242,7 +241,7 @@ void LoopActor::send_all(broker::Ready ready) {
     const bool here = evicted.owner.epoch == node_.epoch;
     const caf::actor& to = here ? node_.loop_actors[stores::loop_of(evicted.owner.session)]
                                 : node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
-    caf::anon_send(to, std::move(evicted));
+    send_to(to, std::move(evicted));
   }
   for (const Notice& notice : ready.notices) log_notice(notice);
   if (ready.file_outcome) node_.file_outcome.publish(ready.file_outcome);
@@ -288,13 +287,13 @@ void LoopActor::ask_stores(broker::Ready& ready) {
 
 void LoopActor::ask_authenticator(broker::Ready& ready) {
   for (auth::Login& login : ready.logins) {
-    caf::anon_send(node_.authenticator, Credentials{std::move(login)});
+    send_to(node_.authenticator, Credentials{std::move(login)});
   }
-  for (TokenCheck& token : ready.tokens) caf::anon_send(node_.authenticator, std::move(token));
+  for (TokenCheck& token : ready.tokens) send_to(node_.authenticator, std::move(token));
   for (ServiceQuestion& question : ready.questions) {
-    caf::anon_send(node_.authenticator, std::move(question));
+    send_to(node_.authenticator, std::move(question));
   }
-  for (const ClientLeft& left : ready.left) caf::anon_send(node_.authenticator, left);
+  for (const ClientLeft& left : ready.left) send_to(node_.authenticator, left);
   if (ready.failed_logins > 0) {
     node_.auth_counters.failures.fetch_add(ready.failed_logins, std::memory_order_relaxed);
   }
@@ -302,15 +301,15 @@ void LoopActor::ask_authenticator(broker::Ready& ready) {
 
 void LoopActor::send_to_loops(broker::Ready& ready) {
   for (auto& [to, batch] : ready.batches) {
-    caf::anon_send(node_.loop_actors[to],
-                   Handover{std::make_shared<const dispatch::LoopBatch>(std::move(batch))});
+    send_to(node_.loop_actors[to],
+            Handover{std::make_shared<const dispatch::LoopBatch>(std::move(batch))});
   }
   if (!ready.credits.empty()) {
     std::vector<std::vector<dispatch::Credit>> by_loop(node_.loop_actors.size());
     for (const dispatch::Credit& credit : ready.credits) by_loop[credit.loop].push_back(credit);
     for (std::size_t to = 0; to < by_loop.size(); ++to) {
       if (by_loop[to].empty()) continue;
-      caf::anon_send(node_.loop_actors[to], CreditReturn{std::move(by_loop[to])});
+      send_to(node_.loop_actors[to], CreditReturn{std::move(by_loop[to])});
     }
   }
 }
@@ -396,7 +395,7 @@ void LoopActor::execute(const OperatorCommand& command) {
   const auto from = caf::actor_cast<caf::actor>(current_sender());
   LoopQueries(broker_, node_, loop().index())
       .execute(command.command, [from, requester = command.requester](admin::Answer answer) {
-        caf::anon_send(from, Commanded{requester, std::move(answer)});
+        send_to(from, Commanded{requester, std::move(answer)});
       });
 }
 
@@ -415,7 +414,7 @@ LoopReport LoopActor::report() {
 void LoopActor::maybe_stopped() {
   if (!broker_.is_idle()) return;
   const auto asked = caf::actor_cast<caf::actor>(std::exchange(stop_asked_by_, nullptr));
-  caf::anon_send(asked, Stopped{"loop actor " + std::to_string(loop().index())});
+  send_to(asked, Stopped{"loop actor " + std::to_string(loop().index())});
 }
 
 }  // namespace skald::actors

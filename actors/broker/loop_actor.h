@@ -32,7 +32,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   LoopActor(caf::actor_config& config, NodeState& node);
 
   const char* name() const override { return "loop_actor"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override;
 
   // -- called by the connections of this loop

@@ -41,22 +41,23 @@ void carry_out(Self self, NodeState& node) {
 caf::behavior route_keeper(Self self, NodeState* node) {
   self->state.core = std::make_unique<broker::RouteKeeper>(
       node->epoch, node->ranges[static_cast<std::size_t>(StoreKind::dist)]);
-  return {[self, node](const RouteRequests& route_requests) {
-            self->state.core->on_route_requests(route_requests);
-            carry_out(self, *node);
-          },
-          [self, node](const EndedRoutes& ended) {
-            self->state.core->on_ended(ended.range, ended.remove);
-            carry_out(self, *node);
-          },
-          [self, node](const RangeReplies& replies) {
-            self->state.core->on_replies(replies.replies);
-            carry_out(self, *node);
-          },
-          [self, node](Tick) {
-            self->state.core->tick(Clock::cluster_us());
-            carry_out(self, *node);
-          }};
+  Handlers handlers{[self, node](const RouteRequests& route_requests) {
+                      self->state.core->on_route_requests(route_requests);
+                      carry_out(self, *node);
+                    },
+                    [self, node](const EndedRoutes& ended) {
+                      self->state.core->on_ended(ended.range, ended.remove);
+                      carry_out(self, *node);
+                    },
+                    [self, node](const RangeReplies& replies) {
+                      self->state.core->on_replies(replies.replies);
+                      carry_out(self, *node);
+                    },
+                    [self, node](Tick) {
+                      self->state.core->tick(Clock::cluster_us());
+                      carry_out(self, *node);
+                    }};
+  return behavior_of(*self, std::move(handlers));
 }
 
 }  // namespace skald::actors

@@ -2,7 +2,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <caf/send.hpp>
 #include <chrono>
 #include <utility>
 
@@ -10,17 +9,20 @@ namespace skald::actors {
 
 namespace {
 
+/// Token checker -> itself: check the next waiting token.
+struct CheckNextToken {};
+
 const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many tokens to check"};
 
 void fetch_keys_if_due(TokenCheckerActor* self, NodeState& node) {
   TokenCheckerState& state = self->state;
   if (state.keys.url().empty()) return;
-  if (!std::exchange(state.ticks, true)) self->delayed_send(self, std::chrono::seconds(1), Tick{});
+  if (!std::exchange(state.ticks, true)) send_after(std::chrono::seconds(1), self, Tick{});
   if (!state.keys.take_fetch(node.clock.now_ms())) return;
   ++node.auth_counters.key_fetches;
   auto done = [checker =
                    caf::actor_cast<caf::actor>(self)](const http::Client::Response& response) {
-    caf::anon_send(checker, KeysFetched{response.status, response.body});
+    send_to(checker, KeysFetched{response.status, response.body});
   };
   state.http->post({.url = state.keys.url(), .body = {}, .done = std::move(done)});
 }
@@ -56,7 +58,7 @@ void send_verdict(TokenCheckerActor* self, const TokenCheck& wanted,
   // Do not look the loop up by its number. A backlog can outlast a liveness epoch, and the next
   // epoch's loops use the same request numbers for other clients.
   if (const auto loop = caf::actor_cast<caf::actor>(requester)) {
-    self->send(loop, LoginVerdict{broker::token_of(wanted.id), std::move(answer)});
+    send_from(*self, loop, LoginVerdict{broker::token_of(wanted.id), std::move(answer)});
   }
 }
 
@@ -67,7 +69,7 @@ void queue_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wan
     ++node.auth_counters.refused_busy;
     return send_verdict(self, wanted, requester, kTokensBusy);
   }
-  if (waiting.size() == 0) self->send(self, caf::ok_atom::value);
+  if (waiting.size() == 0) send_from(*self, self, CheckNextToken{});
   waiting.push(wanted.tenant, wanted.token.size(), {wanted, requester});
 }
 
@@ -75,7 +77,7 @@ void check_next_token(TokenCheckerActor* self, NodeState& node) {
   auto& waiting = self->state.waiting;
   const auto [wanted, requester] = waiting.start().value();
   waiting.finished(wanted.tenant);
-  if (waiting.size() > 0) self->send(self, caf::ok_atom::value);
+  if (waiting.size() > 0) send_from(*self, self, CheckNextToken{});
   node.auth_counters.token_bytes = waiting.waiting().held();
   AuthCounters& counters = node.auth_counters;
   const std::uint64_t now_ms = node.clock.now_ms();
@@ -95,16 +97,18 @@ void check_next_token(TokenCheckerActor* self, NodeState& node) {
 
 caf::behavior token_checker(TokenCheckerActor* self, NodeState* node) {
   set_issuer(self, *node, node->options.auth);
-  return {[self, node](const TokenCheck& wanted, const caf::actor_addr& requester) {
-            queue_token(self, *node, wanted, requester);
-          },
-          [self, node](caf::ok_atom) { check_next_token(self, *node); },
-          [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
-          [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },
-          [self, node](Tick) {
-            self->state.ticks = false;
-            fetch_keys_if_due(self, *node);
-          }};
+  Handlers handlers{
+      [self, node](const TokenPassed& passed) {
+        queue_token(self, *node, passed.check, passed.requester);
+      },
+      [self, node](CheckNextToken) { check_next_token(self, *node); },
+      [self, node](const KeysFetched& fetched) { take_keys(self->state, *node, fetched); },
+      [self, node](const NewRules& rules) { set_issuer(self, *node, rules.options->auth); },
+      [self, node](Tick) {
+        self->state.ticks = false;
+        fetch_keys_if_due(self, *node);
+      }};
+  return behavior_of(*self, std::move(handlers));
 }
 
 }  // namespace skald::actors

@@ -17,13 +17,12 @@
 
 namespace skald::actors {
 
-/// The state of the token checker actor. The actor handles TokenCheck, KeysFetched, NewRules and
-/// Tick. Each TokenCheck comes with the address of the loop actor that gets the result
-/// (LoginVerdict).
+/// The state of the token checker actor. The actor handles TokenPassed, KeysFetched, NewRules and
+/// Tick.
 struct TokenCheckerState {
   static inline const char* name = "token checker";
 
-  /// While this has entries, an ok_atom in the mailbox triggers the next check.
+  /// While this has entries, a message in the mailbox triggers the next check.
   tenant::FairQueue<std::pair<TokenCheck, caf::actor_addr>> waiting;
   auth::JwksCache keys;
   bool ticks = false;

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -53,7 +52,7 @@ void ClientStream::connect(const caf::actor& acceptor, auth::IdentityRef identit
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
     return fail(std::strerror(errno));
   }
-  caf::anon_send(acceptor, OwnClient{ends[1], std::move(identity)});
+  send_to(acceptor, OwnClient{ends[1], std::move(identity)});
   transport_ = std::make_unique<net::Transport>(ends[0]);
   state_ = State::open;
 }

@@ -2,7 +2,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <caf/send.hpp>
 #include <utility>
 
 #include "config/base/hex.h"
@@ -18,7 +17,7 @@ BalancerActor::BalancerActor(caf::actor_config& config, NodeState& node, StoreKi
       balancer_(std::move(balancer)),
       pace_(balancer_.delay_us) {}
 
-caf::behavior BalancerActor::make_behavior() {
+Handlers BalancerActor::make_handlers() {
   actor_stats().say(full_name_);
   return {[this](const ViewChanged& info) { look(*info.view); },
           [this](const RangeManaged& managed) { answered(managed); }};

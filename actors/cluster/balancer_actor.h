@@ -23,7 +23,7 @@ class BalancerActor final : public Pinned {
                 balancers::Balancer balancer);
 
   const char* name() const override { return "balancer"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
 
  private:
   void look(const balancers::View& view);
@@ -43,7 +43,7 @@ class BootstrapActor final : public Pinned {
   using Pinned::Pinned;
 
   const char* name() const override { return "balancer"; }
-  caf::behavior make_behavior() override {
+  Handlers make_handlers() override {
     actor_stats().say("range_bootstrap");
     return {[](const BootstrapWanted& look) {
       return BootstrapPlanned{balancers::range_bootstrap(look.view)};

@@ -2,7 +2,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <caf/send.hpp>
 #include <set>
 #include <utility>
 
@@ -30,7 +29,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, cluster::
       cluster_(std::move(start), node.options, *this),
       usage_exchange_(node.usage, node.budgets) {}
 
-caf::behavior ClusterActor::make_behavior() {
+Handlers ClusterActor::make_handlers() {
   ticker_.emplace(loop().base(), timing::kClusterTickMs * Clock::time_scale(), [this] {
     enter();
     tick();
@@ -208,7 +207,7 @@ void ClusterActor::command(const OperatorCommand& wanted) {
       return send(admin, Commanded{wanted.requester, admin::Refused{verdict.error().message}});
     if (!verdict->raises)
       return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
-    return caf::send_as(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
+    return send_for(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
   }
   cluster_.follow_removals();
   const Result<std::string> result = run(wanted.command);
@@ -227,7 +226,7 @@ void ClusterActor::command(const OperatorCommand& wanted) {
     } else {
       done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
     }
-    caf::anon_send(caf::actor_cast<caf::actor>(who), std::move(done));
+    send_to(caf::actor_cast<caf::actor>(who), std::move(done));
   });
 }
 

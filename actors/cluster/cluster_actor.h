@@ -30,7 +30,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   ClusterActor(caf::actor_config& config, NodeState& node, cluster::Start start, caf::actor main);
 
   const char* name() const override { return "cluster"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { close(); }
 
  private:

@@ -16,6 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/loop/envelope.h"
+
 namespace skald::actors {
 
 class ActorStats {
@@ -76,6 +78,9 @@ class WithStats : public Base {
     actor_stats_.ran(this->name(), has_more ? this->mailbox().size() : 0);
     return result;
   }
+
+  /// Hides CAF's send(), which would take a message without its envelope.
+  void send(const caf::actor& to, Envelope envelope) { send_from(*this, to, std::move(envelope)); }
 
   ActorStats& actor_stats() { return actor_stats_; }
 

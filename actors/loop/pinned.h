@@ -27,11 +27,16 @@ class Pinned : public WithStats<caf::event_based_actor> {
     WithStats::enqueue(std::move(sender), id, std::move(content), loop_);
   }
 
+  caf::behavior make_behavior() final { return behavior_of(*this, make_handlers()); }
+
   Loop& loop() { return *loop_; }
   /// Call this in an I/O callback before sending, so that messages go through the loop.
   void enter() { context(loop_); }
 
  private:
+  /// Called once, on the loop, before the first message.
+  virtual Handlers make_handlers() = 0;
+
   Loop* loop_;
 };
 

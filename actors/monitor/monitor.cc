@@ -4,7 +4,6 @@
 #include <spdlog/fmt/fmt.h>
 #include <sys/resource.h>
 
-#include <caf/send.hpp>
 #include <fstream>
 #include <utility>
 
@@ -94,7 +93,7 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
       stores_(std::size(kStoreKinds)),
       failing_(std::size(kStoreKinds)) {}
 
-caf::behavior Monitor::make_behavior() {
+Handlers Monitor::make_handlers() {
   ticker_.emplace(loop().base(), 1000, [this] {
     enter();
     tick();

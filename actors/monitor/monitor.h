@@ -50,7 +50,7 @@ class Monitor final : public Pinned {
   Monitor(caf::actor_config& config, NodeState& node, std::optional<net::ListeningSocket> http);
 
   const char* name() const override { return "monitor"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { close(); }
 
  private:

@@ -1,7 +1,6 @@
 // The part of the monitor that serves HTTP: the page and the API for operators.
 #include <spdlog/spdlog.h>
 
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/api/page.h"
@@ -201,7 +200,7 @@ void Monitor::tick_tokens() {
   auth::JwksCache& keys = api_handler_.logins().keys();
   if (!key_client_ || !keys.take_fetch(Clock::monotonic_us() / 1000)) return;
   const auto done = [self = address()](const http::Client::Response& response) {
-    caf::anon_send(caf::actor_cast<caf::actor>(self), KeysFetched{response.status, response.body});
+    send_to(caf::actor_cast<caf::actor>(self), KeysFetched{response.status, response.body});
   };
   key_client_->post({.url = keys.url(), .body = {}, .done = done});
 }

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -57,7 +56,6 @@ namespace skald::actors {
 namespace {
 
 caf::actor_system_config& configure(caf::actor_system_config& config, std::size_t workers) {
-  config.add_message_types<caf::id_block::skald>();
   // Avoid the default `stealing` policy. It polls, which costs 33 % of a core at 100 messages/s
   // (design.md section 3).
   config.set("scheduler.policy", caf::atom("sharing"));
@@ -211,7 +209,7 @@ class Node {
   /// Does the main thread's periodic work, and handles its messages. Returns the name of a core
   /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
-    caf::anon_send(state_.route_keeper, Tick{});
+    send_to(state_.route_keeper, Tick{});
     if (rules_.look()) {
       rules_.await_queues_of_sinks();
       run_sinks_and_bridges();
@@ -302,7 +300,7 @@ class Node {
   }
 
   /// Handles the messages that drive the lifecycle.
-  caf::message_handler mail() {
+  Handlers mail() {
     return {[this](const ClusterChanged& told) {
               const Status kept = membership_ ? membership_->keep(told.news) : Status{};
               if (told.news.status) lifecycle_->on_status(*told.news.status);
@@ -328,7 +326,7 @@ class Node {
     if (network_ && !is_stopping_) membership_->watch_counters();
     // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
     // may be waiting for the route keeper to retry a request.
-    if (is_stopping_) caf::anon_send(state_.route_keeper, Tick{});
+    if (is_stopping_) send_to(state_.route_keeper, Tick{});
     lifecycle_->tick(
         Clock::cluster_us(),
         {.leases_until_us = std::min(state_.act_until_us(), state_.serve_until(StoreKind::retain)),
@@ -595,7 +593,7 @@ class Node {
               return state_.runs({setup::Kind::sink, {}, name}, key);
             },
             [acceptor = state_.acceptor](int fd, auth::IdentityRef identity) {
-              caf::anon_send(acceptor, OwnClient{fd, std::move(identity)});
+              send_to(acceptor, OwnClient{fd, std::move(identity)});
             },
             &state_.drops};
   }

@@ -100,7 +100,7 @@ ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
   tasks_ = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
 }
 
-caf::behavior ConnectionManager::make_behavior() {
+Handlers ConnectionManager::make_handlers() {
   loop().on_tick([this] { tick(); });
   send_queues_->listen(Port::relay, caf::actor_cast<caf::actor>(ctrl()));
   accept();

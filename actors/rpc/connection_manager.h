@@ -46,7 +46,7 @@ class ConnectionManager final : public KjPinned,
   ~ConnectionManager() noexcept override = default;
 
   const char* name() const override { return "connection_manager"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override;
 
  private:

@@ -111,9 +111,14 @@ class KjPinned : public WithStats<caf::event_based_actor> {
     WithStats::enqueue(std::move(sender), id, std::move(content), loop_);
   }
 
+  caf::behavior make_behavior() final { return behavior_of(*this, make_handlers()); }
+
   KjLoop& loop() const { return *loop_; }
 
  private:
+  /// Called once, on the loop, before the first message.
+  virtual Handlers make_handlers() = 0;
+
   KjLoop* loop_;
 };
 

@@ -116,7 +116,7 @@ Peer::Peer(caf::actor_config& config, NodeId us, std::shared_ptr<SendQueues> sen
       reports_(std::move(reports)),
       pairing_(us, hello.node) {}
 
-caf::behavior Peer::make_behavior() {
+Handlers Peer::make_handlers() {
   return {[this](FramesWait) {
     send_queue_->noticed();
     for (const Channel channel : kBoth) pump(channel);

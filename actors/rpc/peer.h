@@ -51,7 +51,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   ~Peer() noexcept override = default;
 
   const char* name() const override { return "peer"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { pair_ = nullptr; }
 
   const gossip::Hello& hello() const { return hello_; }

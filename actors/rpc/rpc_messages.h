@@ -46,12 +46,3 @@ struct TlsRenewed {
 struct HangUp {};
 
 }  // namespace skald::actors
-
-CAF_BEGIN_TYPE_ID_BLOCK(skald_rpc, caf::first_custom_type_id + 500)
-SKALD_MESSAGE(skald_rpc, skald::actors::FramesWait)
-SKALD_MESSAGE(skald_rpc, skald::actors::DialWanted)
-SKALD_MESSAGE(skald_rpc, skald::actors::HelloChanged)
-SKALD_MESSAGE(skald_rpc, skald::actors::ForgetNode)
-SKALD_MESSAGE(skald_rpc, skald::actors::HangUp)
-SKALD_MESSAGE(skald_rpc, skald::actors::TlsRenewed)
-CAF_END_TYPE_ID_BLOCK(skald_rpc)

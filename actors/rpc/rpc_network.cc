@@ -1,7 +1,6 @@
 #include "actors/rpc/rpc_network.h"
 
 #include <caf/scoped_actor.hpp>
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/process/entropy.h"
@@ -65,18 +64,18 @@ RpcNetwork::~RpcNetwork() {
   send_queues_->release_listeners();
   if (!connection_manager_) return;
   caf::scoped_actor self(system_);
-  caf::anon_send(connection_manager_, HangUp{});
+  send_to(connection_manager_, HangUp{});
   self->wait_for(connection_manager_);
   connection_manager_ = nullptr;
   loop_.stop();
 }
 
 void RpcNetwork::dial(const config::Endpoint& address) {
-  caf::anon_send(connection_manager_, DialWanted{address, false});
+  send_to(connection_manager_, DialWanted{address, false});
 }
 
 void RpcNetwork::dial_all(const config::Endpoint& domain) {
-  caf::anon_send(connection_manager_, DialWanted{domain, true});
+  send_to(connection_manager_, DialWanted{domain, true});
 }
 
 bool RpcNetwork::send(NodeId to, Channel channel, Port port, std::string frame) {
@@ -110,19 +109,17 @@ LinkState RpcNetwork::link(NodeId node, Port port) const {
 }
 
 void RpcNetwork::set_cluster(std::uint64_t cluster) {
-  caf::anon_send(connection_manager_, HelloChanged{cluster, std::nullopt});
+  send_to(connection_manager_, HelloChanged{cluster, std::nullopt});
 }
 
-void RpcNetwork::counted() { caf::anon_send(connection_manager_, HelloChanged{}); }
+void RpcNetwork::counted() { send_to(connection_manager_, HelloChanged{}); }
 
 void RpcNetwork::forget(NodeId node, const std::string& endpoint) {
   const auto address = config::parse_endpoint(endpoint, 0);
-  caf::anon_send(connection_manager_, ForgetNode{node, address.value_or(config::Endpoint{})});
+  send_to(connection_manager_, ForgetNode{node, address.value_or(config::Endpoint{})});
 }
 
-void RpcNetwork::release(NodeId node) {
-  caf::anon_send(connection_manager_, ForgetNode{node, {}, true});
-}
+void RpcNetwork::release(NodeId node) { send_to(connection_manager_, ForgetNode{node, {}, true}); }
 
 bool RpcNetwork::is_relayed(NodeId node) const {
   const std::shared_ptr<SendQueue> send_queue = send_queues_->find(node);
@@ -130,7 +127,7 @@ bool RpcNetwork::is_relayed(NodeId node) const {
 }
 
 void RpcNetwork::renew_tls(std::shared_ptr<SSL_CTX> context) {
-  caf::anon_send(connection_manager_, TlsRenewed{std::move(context)});
+  send_to(connection_manager_, TlsRenewed{std::move(context)});
 }
 
 Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,

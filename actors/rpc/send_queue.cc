@@ -1,7 +1,6 @@
 #include "actors/rpc/send_queue.h"
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/process/clock.h"
@@ -57,7 +56,7 @@ bool SendQueue::add(Channel channel, Waiting waiting) {
     port.frames.push_back(std::move(waiting));
     if (wakes && !std::exchange(notified_, true)) notify = peer_;
   }
-  if (notify) caf::anon_send(notify, FramesWait{});
+  if (notify) send_to(notify, FramesWait{});
   return true;
 }
 

@@ -1,6 +1,5 @@
 #include "actors/rpc/send_queues.h"
 
-#include <caf/send.hpp>
 #include <chrono>
 #include <mutex>
 #include <utility>
@@ -41,7 +40,7 @@ std::shared_ptr<SendQueue> SendQueues::find(NodeId node) const {
 void SendQueues::listen(Port port, caf::actor actor, bool lazily) {
   const std::unique_lock lock(mutex_);
   for (const auto& [node, send_queue] : send_queues_) {
-    if (send_queue->is_reached()) caf::anon_send(actor, PeerChanged{node, true});
+    if (send_queue->is_reached()) send_to(actor, PeerChanged{node, true});
   }
   listeners_[port] = {std::move(actor), lazily ? std::make_shared<Backlog>() : nullptr};
 }
@@ -126,7 +125,7 @@ void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames
   PeerFrames message{from, port, std::move(frames),
                      std::make_shared<const Receipt>(unhandled_, bytes)};
   if (const int late_ms = delay_ms(static_cast<int>(port)); late_ms > 0) {
-    caf::delayed_anon_send(to.actor, std::chrono::milliseconds(late_ms), std::move(message));
+    send_after(std::chrono::milliseconds(late_ms), to.actor, std::move(message));
     return;
   }
   if (to.backlog) {
@@ -137,7 +136,7 @@ void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames
     message = {from, port, {}};
   }
   // Send without an execution unit, so that the actor does not run on the RPC thread.
-  caf::anon_send(to.actor, std::move(message));
+  send_to(to.actor, std::move(message));
 }
 
 std::vector<PeerFrames> SendQueues::collect(Port port) {
@@ -159,8 +158,8 @@ void SendQueues::set_connected(SendQueue& send_queue, const PeerChanged& change,
     // When a direct connection replaces a relay, report a disconnect first, so that listeners
     // resend their frames. This is needed because new frames may overtake those still at the relay,
     // and receivers refuse frames that are out of order.
-    if (had_relay) caf::anon_send(listener.actor, PeerChanged{change.node, false});
-    caf::anon_send(listener.actor, change);
+    if (had_relay) send_to(listener.actor, PeerChanged{change.node, false});
+    send_to(listener.actor, change);
   }
 }
 
@@ -173,8 +172,8 @@ bool SendQueues::set_way(NodeId node, NodeId via) {
   if (!send_queue->second->set_way(way == send_queues_.end() ? nullptr : way->second)) return false;
   const bool is_reached = send_queue->second->is_reached();
   for (const auto& [port, listener] : listeners_) {
-    if (was_reached) caf::anon_send(listener.actor, PeerChanged{node, false});
-    if (is_reached) caf::anon_send(listener.actor, PeerChanged{node, true});
+    if (was_reached) send_to(listener.actor, PeerChanged{node, false});
+    if (is_reached) send_to(listener.actor, PeerChanged{node, true});
   }
   return true;
 }
@@ -186,8 +185,8 @@ void SendQueues::renew_way(NodeId node) {
       !send_queue->second->is_reached())
     return;
   for (const auto& [port, listener] : listeners_) {
-    caf::anon_send(listener.actor, PeerChanged{node, false});
-    caf::anon_send(listener.actor, PeerChanged{node, true});
+    send_to(listener.actor, PeerChanged{node, false});
+    send_to(listener.actor, PeerChanged{node, true});
   }
 }
 

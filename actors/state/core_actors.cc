@@ -2,9 +2,13 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <caf/local_actor.hpp>
+#include <caf/others.hpp>
+#include <thread>
 
 #include "actors/process/clock.h"
+#include "actors/state/messages.h"
 
 namespace skald::actors {
 
@@ -14,6 +18,25 @@ namespace {
 constexpr std::chrono::seconds kStopGrace{10};
 
 }  // namespace
+
+bool CoreActors::take_mail(std::chrono::milliseconds timeout, const Handlers& handlers) {
+  const auto until = std::chrono::steady_clock::now() + timeout;
+  while (!main_->has_next_message()) {
+    if (std::chrono::steady_clock::now() >= until) return false;
+    std::this_thread::sleep_for(std::min(timeout, std::chrono::milliseconds(20)));
+  }
+  const auto handle = [&](const Envelope& envelope) {
+    Envelope no_reply;
+    if (!handlers.handle(envelope, no_reply)) otherwise_.handle(envelope, no_reply);
+  };
+  const auto ignore = [](caf::message_view&) -> caf::result<caf::message> {
+    return caf::delegated<caf::message>{};  // send no reply
+  };
+  main_->receive(
+      handle, [this](const caf::down_msg& down) { on_down(down.source); }, caf::others >> ignore,
+      caf::after(std::chrono::milliseconds(0)) >> [] {});
+  return true;
+}
 
 void CoreActors::watch(const caf::actor& actor) {
   main_->monitor(actor);
@@ -30,7 +53,7 @@ void CoreActors::on_down(const caf::actor_addr& gone) {
 
 bool CoreActors::stop(const std::vector<caf::actor>& actors,
                       const std::function<void()>& meanwhile) {
-  for (const caf::actor& actor : actors) main_->send(actor, Stop{});
+  for (const caf::actor& actor : actors) send(actor, Stop{});
   std::size_t left = actors.size();
   const auto deadline = std::chrono::steady_clock::now() + kStopGrace * Clock::time_scale();
   while (left > 0 && std::chrono::steady_clock::now() < deadline) {

@@ -7,8 +7,6 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_addr.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
-#include <caf/type_id.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -16,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/loop/envelope.h"
 #include "actors/operations/cluster_status.h"
 #include "actors/operations/gathering.h"
 #include "actors/operations/question.h"
@@ -357,6 +356,11 @@ struct LoginResponse {
   auth::Login login;
   auth::LoginAnswer answer;
 };
+/// Authenticator -> token checker: check this token, and send the LoginVerdict to `requester`.
+struct TokenPassed {
+  TokenCheck check;
+  caf::actor_addr requester;
+};
 /// HTTP client -> token checker: the response to a request for the keys at `auth.token_jwks_url`.
 struct KeysFetched {
   long status = 0;
@@ -379,90 +383,3 @@ struct Stopped {
 /// Wakes an actor (route keeper, token checker, store) for periodic or pending work.
 struct Tick {};
 }  // namespace skald::actors
-
-/// Registers a message with CAF. It needs no serializer, because it stays in the process.
-#define SKALD_MESSAGE(block, type) \
-  CAF_ADD_TYPE_ID(block, (type)) CAF_ALLOW_UNSAFE_MESSAGE_TYPE(type)
-
-CAF_BEGIN_TYPE_ID_BLOCK(skald, caf::first_custom_type_id)
-SKALD_MESSAGE(skald, skald::actors::AcceptedSockets)
-SKALD_MESSAGE(skald, skald::actors::OwnClient)
-SKALD_MESSAGE(skald, skald::actors::BridgeWanted)
-SKALD_MESSAGE(skald, skald::actors::RouteRequests)
-SKALD_MESSAGE(skald, skald::actors::RouteAnswers)
-SKALD_MESSAGE(skald, skald::actors::FeedMore)
-SKALD_MESSAGE(skald, skald::actors::Handover)
-SKALD_MESSAGE(skald, skald::actors::CreditReturn)
-SKALD_MESSAGE(skald, skald::actors::Credentials)
-SKALD_MESSAGE(skald, skald::actors::HashDone)
-SKALD_MESSAGE(skald, skald::actors::LoginResponse)
-SKALD_MESSAGE(skald, skald::actors::KeysFetched)
-SKALD_MESSAGE(skald, skald::actors::ClientLeft)
-SKALD_MESSAGE(skald, skald::actors::CredentialVerdict)
-SKALD_MESSAGE(skald, skald::actors::TokenCheck)
-SKALD_MESSAGE(skald, skald::actors::LoginVerdict)
-SKALD_MESSAGE(skald, skald::actors::ServiceQuestion)
-SKALD_MESSAGE(skald, skald::actors::RightsResponse)
-SKALD_MESSAGE(skald, skald::actors::RecordsWanted)
-SKALD_MESSAGE(skald, skald::actors::NewRules)
-SKALD_MESSAGE(skald, skald::actors::RulesTaken)
-SKALD_MESSAGE(skald, skald::actors::Stop)
-SKALD_MESSAGE(skald, skald::actors::Stopped)
-SKALD_MESSAGE(skald, skald::actors::Tick)
-SKALD_MESSAGE(skald, skald::actors::RangeRequests)
-SKALD_MESSAGE(skald, skald::actors::RangeReplies)
-SKALD_MESSAGE(skald, skald::actors::StepReplica)
-SKALD_MESSAGE(skald, skald::actors::LogSynced)
-SKALD_MESSAGE(skald, skald::actors::LogRewritten)
-SKALD_MESSAGE(skald, skald::actors::LogRead)
-SKALD_MESSAGE(skald, skald::actors::DataFlushed)
-SKALD_MESSAGE(skald, skald::actors::DataTidied)
-SKALD_MESSAGE(skald, skald::actors::StoreReady)
-SKALD_MESSAGE(skald, skald::actors::EndEpochEverywhere)
-SKALD_MESSAGE(skald, skald::actors::CleanupPassed)
-SKALD_MESSAGE(skald, skald::actors::InboxBatch)
-SKALD_MESSAGE(skald, skald::actors::EndedRoutes)
-SKALD_MESSAGE(skald, skald::actors::IntentsDone)
-SKALD_MESSAGE(skald, skald::actors::Evicted)
-SKALD_MESSAGE(skald, skald::actors::SessionStateWanted)
-SKALD_MESSAGE(skald, skald::actors::SessionStateFound)
-SKALD_MESSAGE(skald, skald::actors::FetchMessages)
-SKALD_MESSAGE(skald, skald::actors::StreamQuestion)
-SKALD_MESSAGE(skald, skald::actors::MessagesFetched)
-SKALD_MESSAGE(skald, skald::actors::RetainedRead)
-SKALD_MESSAGE(skald, skald::actors::NodeServes)
-SKALD_MESSAGE(skald, skald::actors::EpochsLapsed)
-SKALD_MESSAGE(skald, skald::actors::PassOn)
-SKALD_MESSAGE(skald, skald::actors::ReportWanted)
-SKALD_MESSAGE(skald, skald::actors::LoopReport)
-SKALD_MESSAGE(skald, skald::actors::StoreReport)
-SKALD_MESSAGE(skald, skald::actors::SysUpdate)
-SKALD_MESSAGE(skald, skald::actors::PeerFrames)
-SKALD_MESSAGE(skald, skald::actors::PeerChanged)
-SKALD_MESSAGE(skald, skald::actors::StoreAnnounced)
-SKALD_MESSAGE(skald, skald::actors::StoresInfo)
-SKALD_MESSAGE(skald, skald::actors::ViewChanged)
-SKALD_MESSAGE(skald, skald::actors::ManageRange)
-SKALD_MESSAGE(skald, skald::actors::RangeManaged)
-SKALD_MESSAGE(skald, skald::actors::ClusterChanged)
-SKALD_MESSAGE(skald, skald::actors::ClusterSettled)
-SKALD_MESSAGE(skald, skald::actors::StatusWanted)
-SKALD_MESSAGE(skald, skald::actors::ClusterInfo)
-SKALD_MESSAGE(skald, skald::actors::RangesInfo)
-SKALD_MESSAGE(skald, skald::actors::Commanded)
-SKALD_MESSAGE(skald, skald::actors::BootstrapWanted)
-SKALD_MESSAGE(skald, skald::actors::BootstrapPlanned)
-SKALD_MESSAGE(skald, skald::actors::EpochEnded)
-SKALD_MESSAGE(skald, skald::actors::OperatorCommand)
-SKALD_MESSAGE(skald, skald::actors::HandOver)
-SKALD_MESSAGE(skald, skald::actors::HandedOver)
-SKALD_MESSAGE(skald, skald::actors::PartWanted)
-SKALD_MESSAGE(skald, skald::actors::PartInfo)
-SKALD_MESSAGE(skald, skald::actors::ConsoleAsked)
-SKALD_MESSAGE(skald, skald::actors::ConsoleOpened)
-SKALD_MESSAGE(skald, skald::actors::ApiAsked)
-SKALD_MESSAGE(skald, skald::actors::ApiAnswered)
-SKALD_MESSAGE(skald, skald::actors::WriteJournal)
-SKALD_MESSAGE(skald, skald::actors::JournalWritten)
-SKALD_MESSAGE(skald, skald::actors::Announce)
-CAF_END_TYPE_ID_BLOCK(skald)

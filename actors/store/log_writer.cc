@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <chrono>
 #include <utility>
 
@@ -111,16 +110,15 @@ void LogWriter::add(Job job, Time due) {
 
 void LogWriter::read(store::StoreNumber number, range::AppliedIndexes applied, caf::actor who) {
   read_in_turn([this, number, applied = std::move(applied), who = std::move(who)] {
-    caf::anon_send(who,
-                   LogRead{std::make_shared<Result<range::HostStart>>(contents(number, applied))});
+    send_to(who, LogRead{std::make_shared<Result<range::HostStart>>(contents(number, applied))});
   });
 }
 
 void LogWriter::fetch(const range::LogFetch& fetch, caf::actor who) {
   read_in_turn([this, fetch, who = std::move(who)] {
     auto entries = range::read_entries(*log_, fetch);
-    caf::anon_send(who, entries ? LogRead{nullptr, fetch.key, std::move(*entries)}
-                                : LogRead{nullptr, fetch.key, {}, entries.error()});
+    send_to(who, entries ? LogRead{nullptr, fetch.key, std::move(*entries)}
+                         : LogRead{nullptr, fetch.key, {}, entries.error()});
   });
 }
 
@@ -128,8 +126,8 @@ void LogWriter::rewrite(caf::actor who) {
   read_in_turn([this, who = std::move(who)] {
     const bool has_begun =
         log_->collect_garbage(kEntriesAtOnce) && log_->counters().garbage_entries == 0 &&
-        compact([who](const Status& done) { caf::anon_send(who, LogRewritten{done.ok()}); });
-    if (!has_begun) caf::anon_send(who, LogRewritten{false});
+        compact([who](const Status& done) { send_to(who, LogRewritten{done.ok()}); });
+    if (!has_begun) send_to(who, LogRewritten{false});
   });
 }
 
@@ -263,7 +261,7 @@ void LogWriter::finish(const std::deque<Job>& done) {
   for (const Job& job : done) {
     if (job.read) return job.read();  // reads are never batched with other jobs
     stats_.waiting.fetch_sub(1, std::memory_order_relaxed);
-    caf::anon_send(job.who, LogSynced{job.commit});
+    send_to(job.who, LogSynced{job.commit});
   }
 }
 

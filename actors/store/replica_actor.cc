@@ -18,7 +18,7 @@ const char* role_of(const range::Range& range) {
 
 }  // namespace
 
-caf::behavior ReplicaActor::make_behavior() {
+Handlers ReplicaActor::make_handlers() {
   show();
   return {[this](const StepReplica& round) { step(round.inputs); }};
 }

@@ -22,7 +22,7 @@ class ReplicaActor final : public Pinned {
       : Pinned(config), replica_(std::move(replica)) {}
 
   const char* name() const override { return "replica"; }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override { replica_.reset(); }
 
  private:

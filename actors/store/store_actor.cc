@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <utility>
 
 #include "actors/operations/ranges.h"
@@ -40,7 +39,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 
 // -- inputs ---------------------------------------------------------------------------------------
 
-caf::behavior StoreActor::make_behavior() {
+Handlers StoreActor::make_handlers() {
   loop().set_client(this);
   ticker_.emplace(loop().base(), timing::kTickMs * Clock::time_scale(), [this] { tick(); });
   alarm_.emplace(loop().base());
@@ -173,14 +172,14 @@ void StoreActor::write_records(RecordsWanted& wanted) {
       std::move(wanted.changes),
       [to = wanted.admin, done = std::move(wanted.done)](const Status& status) mutable {
         if (!status) done.answer = admin::Refused{status.error().message};
-        caf::anon_send(caf::actor_cast<caf::actor>(to), std::move(done));
+        send_to(caf::actor_cast<caf::actor>(to), std::move(done));
       });
 }
 
 void StoreActor::query(PartWanted wanted) {
   wanted.away = find_away(store_, *wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
-    return caf::send_as(sender(), serves_.loop_actors.front(), std::move(wanted));
+    return send_for(sender(), serves_.loop_actors.front(), std::move(wanted));
   if (const auto* list = wanted.what->get_if<admin::ListRetained>())
     return send(sender(), PartInfo{wanted.question, wanted.actor,
                                    retained_lists_.answer(wanted.question, *list)});
@@ -263,7 +262,7 @@ void StoreActor::carry_out() {
   tell_node(ready);
   tell_of_epochs(ready);
   for (auto& [kind, cleanup] : ready.cleanups)
-    caf::anon_send(node_.stores[static_cast<std::size_t>(kind)], CleanupPassed{std::move(cleanup)});
+    send_to(node_.stores[static_cast<std::size_t>(kind)], CleanupPassed{std::move(cleanup)});
   tell_loops(ready);
   ready.clear();
 }
@@ -286,12 +285,12 @@ void StoreActor::use_disks(stores::Ready& ready) {
   for (const range::LogFetch& fetch : ready.fetches) setup_->log.fetch(fetch, self());
   if (ready.flush) {
     flush_barrier_.flush(
-        [self = self()](const Status& status) { caf::anon_send(self, DataFlushed{status}); });
+        [self = self()](const Status& status) { send_to(self, DataFlushed{status}); });
   }
   if (ready.tidy) {
     background.submit([&data = store_.data(), piece = std::move(*ready.tidy), self = self()] {
       auto worth = host::tidy(data, piece);
-      caf::anon_send(self, worth ? DataTidied{{}, *worth} : DataTidied{worth.error(), {}});
+      send_to(self, worth ? DataTidied{{}, *worth} : DataTidied{worth.error(), {}});
     });
   }
   if (ready.rewrite_log) setup_->log.rewrite(self());
@@ -345,7 +344,7 @@ void StoreActor::tell_of_epochs(stores::Ready& ready) {
   }
   for (const LivenessEpoch epoch : ready.over) {
     for (const StoreKind kind : {StoreKind::inbox, StoreKind::retain}) {
-      caf::anon_send(node_.stores[static_cast<std::size_t>(kind)], EndEpochEverywhere{epoch});
+      send_to(node_.stores[static_cast<std::size_t>(kind)], EndEpochEverywhere{epoch});
     }
   }
   if (!ready.lapsed) return;

@@ -37,7 +37,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   StoreActor(caf::actor_config& config, NodeState& node, std::shared_ptr<StoreSetup> setup);
 
   const char* name() const override { return store_name(service_.kind()); }
-  caf::behavior make_behavior() override;
+  Handlers make_handlers() override;
   void on_exit() override;
 
  private:

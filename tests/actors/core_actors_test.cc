@@ -15,15 +15,14 @@ namespace {
 
 BOOST_AUTO_TEST_CASE(an_unexpected_end_is_noticed_among_other_mail) {
   caf::actor_system_config config;
-  config.add_message_types<caf::id_block::skald>();
   caf::actor_system system{config};
   int handled = 0;
   CoreActors core(system, {[&handled](EpochEnded) { ++handled; }});
-  const caf::actor doomed = system.spawn([] { return caf::behavior{[](Tick) {}}; });
+  const caf::actor doomed = system.spawn([] { return caf::behavior{[](const Envelope&) {}}; });
   core.watch(doomed);
-  caf::anon_send(core.address(), EpochEnded{});
-  caf::anon_send(core.address(), Tick{});  // nobody handles it
-  caf::anon_send(core.address(), EpochEnded{});
+  send_to(core.address(), EpochEnded{});
+  send_to(core.address(), Tick{});  // nobody handles it
+  send_to(core.address(), EpochEnded{});
   while (core.take_mail({})) {
   }
   BOOST_TEST(core.ended().empty());

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <caf/send.hpp>
 #include <map>
 #include <mutex>
 #include <set>
@@ -80,7 +79,7 @@ class LocalNetwork final : public Network {
     const std::lock_guard lock(local_switch_.mutex_);
     local_switch_.nodes_[self_][port] = actor;
     for (const auto& [node, ports] : local_switch_.nodes_) {
-      if (node != self_) caf::anon_send(actor, PeerChanged{node, true});
+      if (node != self_) send_to(actor, PeerChanged{node, true});
     }
   }
 
@@ -96,7 +95,7 @@ class LocalNetwork final : public Network {
 
 inline void LocalSwitch::tell(NodeId to, NodeId about, bool connected) {
   for (const auto& [port, actor] : nodes_[to]) {
-    caf::anon_send(actor, PeerChanged{about, connected});
+    send_to(actor, PeerChanged{about, connected});
   }
 }
 
@@ -107,7 +106,7 @@ inline bool LocalSwitch::deliver(Frame frame) {
   if (actor == node->second.end()) return true;  // the receiver drops the frame
   std::vector<std::string> frames;
   frames.push_back(std::move(frame.bytes));
-  caf::anon_send(actor->second, PeerFrames{frame.from, frame.port, std::move(frames)});
+  send_to(actor->second, PeerFrames{frame.from, frame.port, std::move(frames)});
   return true;
 }
 

@@ -11,13 +11,10 @@
 
 #include "actors/state/messages.h"
 #include "kv/store/memory_log_store.h"
+#include "tests/actors/receive.h"
 
 namespace skald::actors::log_writer_test {
 namespace {
-
-struct Config : caf::actor_system_config {
-  Config() { add_message_types<caf::id_block::skald>(); }
-};
 
 store::WriteSet one_entry() {
   store::ReplicaWrite write;
@@ -33,7 +30,7 @@ BOOST_AUTO_TEST_SUITE(log_writer)
 /// A read must reopen a failed Raft log, just as a write does. A store whose data has also failed
 /// reads the log before it writes again, so it would otherwise wait for ever.
 BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   caf::scoped_actor self{system};
   auto log = std::make_unique<store::MemoryLogStore>();
@@ -49,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
   const auto read = [&writer, &self] {
     writer.read(1, {}, caf::actor_cast<caf::actor>(self->ctrl()));
     std::size_t logs = 0;
-    self->receive([&logs](const LogRead& found) {
+    receive(self, [&logs](const LogRead& found) {
       if (found.found->ok()) logs = (*found.found)->logs.size();
     });
     return logs;
@@ -60,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_log_that_failed_in_a_quiet_moment_is_reopened_to_be_read)
 }
 
 BOOST_AUTO_TEST_CASE(a_large_write_waits_until_compactions_have_caught_up) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   caf::scoped_actor self{system};
   LogStats stats;
@@ -73,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_large_write_waits_until_compactions_have_caught_up) {
   store::WriteSet set = one_entry();
   set.replicas[0].entries[0] = {1, 1, 1, std::string(1 << 20, 'x')};
   writer.submit(std::move(set), 1, caf::actor_cast<caf::actor>(self->ctrl()));
-  self->receive([](const LogSynced&) {});
+  receive(self, [](const LogSynced&) {});
   BOOST_CHECK_EQUAL(looks, 10);
 }
 

@@ -103,9 +103,9 @@ class Heard {
   std::vector<std::shared_ptr<const void>> receipts_;
 };
 
-inline caf::behavior listener(caf::event_based_actor*, std::shared_ptr<Heard> heard) {
-  return {[heard](const PeerFrames& message) { heard->frames(message); },
-          [heard](const PeerChanged& message) { heard->changed(message); }};
+inline caf::behavior listener(caf::event_based_actor* self, std::shared_ptr<Heard> heard) {
+  return behavior_of(*self, {[heard](const PeerFrames& message) { heard->frames(message); },
+                             [heard](const PeerChanged& message) { heard->changed(message); }});
 }
 
 struct RpcNode {

@@ -25,15 +25,12 @@
 #include "mqtt/journal/buffer.h"
 #include "mqtt/problems/watch.h"
 #include "tests/actors/local_network.h"
+#include "tests/actors/receive.h"
 
 namespace skald::actors::store_cluster_test {
 namespace {
 
 constexpr std::chrono::seconds kTimeout{60};
-
-struct Config : caf::actor_system_config {
-  Config() { add_message_types<caf::id_block::skald>(); }
-};
 
 /// Lets the nodes work for a moment.
 void pause() { std::promise<void>().get_future().wait_for(std::chrono::milliseconds(5)); }
@@ -76,11 +73,11 @@ class Member {
   ClusterId begin() {
     landscape::NodeStatus decided;
     while (!decided.cluster) {
-      self_->receive(
-          [&](const ClusterChanged& told) { decided = told.news.status.value_or(decided); });
+      receive(self_,
+              [&](const ClusterChanged& told) { decided = told.news.status.value_or(decided); });
     }
     state_.lifecycle = {.founds = decided.founds};
-    if (!decided.founds) self_->send(state_.cluster, ClusterSettled{});
+    if (!decided.founds) send_from(*self_, state_.cluster, ClusterSettled{});
     log_ = std::make_unique<LogWriter>(std::make_unique<store::MemoryLogStore>(), stats_);
     log_->start();
     background_.start();
@@ -97,14 +94,14 @@ class Member {
     for (auto& loop : loops_) loop->start();
     if (decided.founds) {
       wait_until_ready();
-      self_->send(state_.cluster, ClusterSettled{});
+      send_from(*self_, state_.cluster, ClusterSettled{});
     }
     return decided.cluster;
   }
 
   void wait_until_ready() {
     for (; ready_ < std::size(kStoreKinds); ++ready_) {
-      self_->receive([&](const StoreReady& store) {
+      receive(self_, [&](const StoreReady& store) {
         state_.ranges[static_cast<std::size_t>(store.store)] = store.ranges;
       });
     }
@@ -118,9 +115,9 @@ class Member {
       RangeRequests request;
       request.requests.push_back(
           {known.replicas.front().store, known.id, range::ReadRequest{7, 0, {}}});
-      self_->send(state_.stores[static_cast<std::size_t>(kind)], std::move(request));
+      send_from(*self_, state_.stores[static_cast<std::size_t>(kind)], std::move(request));
       range::Reply reply;
-      self_->receive([&](const RangeReplies& replies) { reply = replies.replies.front().second; });
+      receive(self_, [&](const RangeReplies& replies) { reply = replies.replies.front().second; });
       if (reply.outcome == range::Outcome::kDone) return reply.descriptors.front();
       pause();
     }
@@ -129,7 +126,7 @@ class Member {
   /// Adds a route through this node, as its route keeper would.
   void add_route(const std::string& filter) {
     if (!router_) {
-      self_->send(state_.stores[1], NodeServes{state_.epoch, {}, {}});
+      send_from(*self_, state_.stores[1], NodeServes{state_.epoch, {}, {}});
       router_ = std::make_unique<route::Router>(range::CommandChannelId{state_.epoch, 1},
                                                 route::RouterOptions{});
       for (const auto& range : state_.ranges[1]) router_->learn(range);
@@ -145,14 +142,15 @@ class Member {
       router_->tick(Clock::monotonic_us());
       route::Router::Out out = router_->take();
       for (const auto& result : out.results) done |= result.outcome == range::Outcome::kDone;
-      if (!out.requests.empty()) self_->send(state_.stores[1], RangeRequests{out.requests});
+      if (!out.requests.empty()) send_from(*self_, state_.stores[1], RangeRequests{out.requests});
       while (self_->has_next_message()) {
-        self_->receive(
+        receive(
+            self_,
             [&](const RangeReplies& replies) {
               for (const auto& [id, reply] : replies.replies) router_->on_reply(id, reply);
             },
             // Do not block, because the message may be of another kind.
-            caf::after(std::chrono::seconds(0)) >> [] {});
+            std::chrono::seconds(0));
       }
       return done;
     });
@@ -167,16 +165,15 @@ class Member {
     return found;
   }
 
-  template <class Message>
-  void tell(StoreKind kind, Message message) {
-    self_->send(state_.stores[static_cast<std::size_t>(kind)], std::move(message));
+  void tell(StoreKind kind, Envelope message) {
+    send_from(*self_, state_.stores[static_cast<std::size_t>(kind)], std::move(message));
   }
 
   /// The dist range as `skald ctl ranges` shows it.
   admin::RangeInfo dist_range() {
     admin::RangeInfo range;
     tell(StoreKind::dist, StatusWanted{});
-    self_->receive([&](const RangesInfo& seen) { range = seen.ranges.at(0); });
+    receive(self_, [&](const RangesInfo& seen) { range = seen.ranges.at(0); });
     return range;
   }
 
@@ -185,7 +182,7 @@ class Member {
     bool is_done = false;
     tell(StoreKind::dist,
          OperatorCommand{1, admin::SkipEntry{range.store, range.id, range.applied + 1}});
-    self_->receive([&](const Commanded& done) { is_done = done.answer.is<admin::Done>(); });
+    receive(self_, [&](const Commanded& done) { is_done = done.answer.is<admin::Done>(); });
     return is_done;
   }
 
@@ -264,7 +261,7 @@ bool wants_votes(const std::string& frame) {
 BOOST_AUTO_TEST_SUITE(store_cluster)
 
 BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   LocalSwitch local_switch;
   const Members members = found(system, local_switch);
@@ -292,7 +289,7 @@ BOOST_AUTO_TEST_CASE(three_nodes_found_replicate_and_lose_one) {
 /// for an election. The test allows retries, because a half-second stall of the test machine also
 /// causes an election.
 BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   LocalSwitch local_switch;
   const Members members = found(system, local_switch);
@@ -311,7 +308,7 @@ BOOST_AUTO_TEST_CASE(a_request_to_idle_nodes_does_not_wait) {
 }
 
 BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   LocalSwitch local_switch;
   const Members members = found(system, local_switch);
@@ -339,7 +336,7 @@ BOOST_AUTO_TEST_CASE(an_operator_skips_an_entry_that_no_replica_can_apply) {
 /// A node with a failed disk still has connected clients. It must still evict them when other nodes
 /// take over their sessions.
 BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
-  Config config;
+  caf::actor_system_config config;
   caf::actor_system system{config};
   LocalSwitch local_switch;
   caf::scoped_actor loop{system};
@@ -353,9 +350,8 @@ BOOST_AUTO_TEST_CASE(a_store_whose_disk_has_failed_passes_evictions_on) {
       epoch.node, Channel::bulk, Port::inbox_store,
       wire::encode(wire::Other{inbox::encode_peer_message(std::move(batch), kLevelNow)}));
   bool is_evicted = false;
-  for (bool late = false; !is_evicted && !late;) {
-    loop->receive([&](const InboxBatch& got) { is_evicted = !got.evictions.empty(); },
-                  caf::after(kTimeout) >> [&late] { late = true; });
+  const auto take = [&](const InboxBatch& got) { is_evicted = !got.evictions.empty(); };
+  while (!is_evicted && receive(loop, take, kTimeout)) {
   }
   BOOST_TEST(is_evicted);
 }

@@ -6,6 +6,8 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include "tests/actors/receive.h"
+
 namespace skald::actors::token_checker_test {
 namespace {
 
@@ -18,9 +20,10 @@ BOOST_AUTO_TEST_CASE(a_late_verdict_does_not_reach_the_loop_of_the_next_epoch) {
   node.loop_actors = {caf::actor_cast<caf::actor>(new_loop)};
   const caf::actor checker = system.spawn(token_checker, &node);
 
-  new_loop->send(checker, TokenCheck{broker::question_id(0, 1), {}, {}, 0}, ended_loop);
-  new_loop->send(checker, TokenCheck{broker::question_id(0, 2), {}, {}, 0}, new_loop.address());
-  new_loop->receive([](const LoginVerdict& verdict) { BOOST_TEST(verdict.token == 2U); });
+  send_to(checker, TokenPassed{TokenCheck{broker::question_id(0, 1), {}, {}, 0}, ended_loop});
+  send_to(checker,
+          TokenPassed{TokenCheck{broker::question_id(0, 2), {}, {}, 0}, new_loop.address()});
+  receive(new_loop, [](const LoginVerdict& verdict) { BOOST_TEST(verdict.token == 2U); });
 
   new_loop->send_exit(checker, caf::exit_reason::user_shutdown);
   new_loop->wait_for(checker);
