@@ -1,0 +1,45 @@
+// Messages to a loop actor from other loops, the monitor and the admin actor.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "mqtt/broker/interface/messages.h"
+#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/journal/entry.h"
+
+namespace skald::actors {
+
+using broker::SysUpdate;
+
+/// Loop actor -> itself: call Broker::feed() once the messages already in the mailbox have been
+/// handled.
+struct FeedMore {};
+
+/// Loop actor -> loop actor: a batch of publications for the subscribers on the receiving loop.
+struct Handover {
+  std::shared_ptr<const dispatch::LoopBatch> batch;
+};
+
+/// Loop actor -> loop actor: gives flow-control credit back to a loop that has sent Handover
+/// batches, so that it can send more.
+struct CreditReturn {
+  std::vector<dispatch::Credit> credits;
+};
+
+/// Admin -> first loop actor: store these entries of the journal. Answered by JournalWritten.
+struct WriteJournal {
+  journal::Batch batch;
+};
+struct JournalWritten {
+  bool is_stored = false;
+};
+
+/// Monitor -> first loop actor: publish the start or end of a problem in `admin.tenant`.
+struct Announce {
+  std::string topic;
+  std::string payload;
+};
+
+}  // namespace skald::actors
