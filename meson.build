@@ -45,6 +45,7 @@ if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
 endif
 # For units off the path of messages, such as parsers of settings: they compile in half the time.
 cold_unit = get_option('optimization') == '2' ? ['optimization=g'] : []
+warm_unit = get_option('optimization') == '2' ? ['optimization=1'] : []
 root = include_directories('.')
 
 threads = dependency('threads')
@@ -73,7 +74,7 @@ endif
 # units on the path of messages go before the cold ones.
 hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_lib, stream_lib,
   dist_lib, retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib,
-  balancers_lib, gossip_lib, net_lib, actors_lib, rpc_lib, sinks_lib, bridge_lib]
+  balancers_lib, gossip_lib, net_lib, rpc_lib, sinks_lib, bridge_lib, shell_libs]
 # Declared here so that it lands at build/skald.
 skald_program = executable('skald', link_whole: hot_units,
   dependencies: [allocator, commands, actors])

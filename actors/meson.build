@@ -16,50 +16,52 @@ fail_point_sources = []
 if get_option('fail_points')
   fail_point_sources = files('process/fail_points.cc', 'store/failing_disk.cc')
 endif
-# The shells that messages pass through.
-actors_lib = static_library('skald_actors', fail_point_sources,
-  files('bridge/bridge_actor.cc', 'bridge/bridges.cc', 'broker/acceptor.cc',
-        'broker/connection_actor.cc', 'broker/connection_log.cc', 'broker/loop_actor.cc',
-        'broker/loop_queries.cc', 'broker/route_keeper_actor.cc', 'client/client_stream.cc',
-        'broker/story_queries.cc', 'broker/traffic_queries.cc', 'broker/journal_queries.cc',
-        'client/lookup.cc', 'cluster/cluster_actor.cc', 'cluster/usage_exchange.cc',
-        'http/client.cc', 'loop/actor_stats.cc', 'loop/envelope.cc',
-        'loop/light_actor.cc', 'loop/loop.cc',
-        'loop/remote_jobs.cc', 'loop/ticker.cc', 'operations/events.cc', 'operations/stats.cc',
-        'process/allocator.cc', 'process/background.cc', 'process/clock.cc', 'process/log_file.cc',
-        'process/logging.cc', 'store/flush_barrier.cc', 'store/log_writer.cc',
-        'store/queue_queries.cc', 'store/replica_actor.cc', 'store/store_actor.cc',
-        'store/retained_lists.cc',
-        'store/store_admin.cc', 'store/store_backup.cc', 'store/store_queries.cc',
-        'store/store_setup.cc', 'store/stream_queries.cc'),
-  include_directories: root, implicit_include_directories: false,
-  cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
-  dependencies: actors_dependencies)
-# The shells for start and stop, operators, balancers and checks of credentials.
-control_lib = static_library('skald_control',
-  files('admin/admin_actor.cc', 'admin/admin_gathering.cc', 'admin/own_parts.cc',
-        'admin/room_answers.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
-        'backup/scheduled_backups.cc', 'process/new_file.cc', 'process/shell_command.cc',
-        'admin/tenant_limits.cc', 'broker/authenticator.cc', 'broker/token_checker.cc',
-        'client/publishers.cc', 'admin/declared_lists.cc', 'admin/set_up_commands.cc',
-        'client/operator_client.cc', 'cluster/balancer_actor.cc', 'cluster/balancer_library.cc',
-        'cluster/membership.cc', 'console/console_certificate.cc', 'console/console_client.cc',
-        'console/console_gateway.cc', 'console/console_listener.cc', 'console/console_system.cc',
-        'monitor/live_messages.cc', 'monitor/metrics_text.cc', 'monitor/monitor.cc',
-        'monitor/monitor_api.cc', 'monitor/tenant_metrics.cc', 'monitor/node_readings.cc',
-        'monitor/sys_topics.cc', 'node/certificates_in_force.cc',
-        'node/config_warnings.cc', 'node/node.cc',
-        'node/clock_watch.cc', 'node/rules_in_force.cc', 'process/capacity.cc',
-        'process/service_manager.cc', 'process/signals.cc', 'process/watched_files.cc',
-        'state/audit_log.cc',
-        'state/core_actors.cc', 'state/known_tenants.cc', 'store/ballasted_disk.cc',
-        'store/disk_watch.cc', 'store/holdings.cc', 'store/open_stores.cc', 'store/restore.cc',
-        'store/node_directory.cc', 'store/scrubber.cc'),
-  include_directories: root, implicit_include_directories: false,
-  cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
-  dependencies: actors_dependencies, override_options: cold_unit)
+# One unit for each core that shells drive, so that an edit of a core rebuilds only its own shells.
+shell_units = {
+  'runtime': [[], fail_point_sources + files(
+    'client/client_stream.cc', 'client/lookup.cc', 'http/client.cc', 'loop/actor_stats.cc',
+    'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
+    'loop/ticker.cc', 'operations/events.cc', 'process/allocator.cc', 'process/background.cc',
+    'process/clock.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
+  'broker_shells': [[], files(
+    'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',
+    'broker/journal_queries.cc', 'broker/loop_actor.cc', 'broker/loop_queries.cc',
+    'broker/route_keeper_actor.cc', 'broker/story_queries.cc', 'broker/traffic_queries.cc')],
+  'store_shells': [[], files(
+    'operations/stats.cc', 'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
+    'store/queue_queries.cc', 'store/replica_actor.cc', 'store/retained_lists.cc',
+    'store/store_actor.cc', 'store/store_admin.cc', 'store/store_backup.cc',
+    'store/store_queries.cc', 'store/store_setup.cc', 'store/stream_queries.cc')],
+  'cluster_shells': [warm_unit, files(
+    'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
+    'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc',
+    'cluster/usage_exchange.cc')],
+  'admin_shells': [cold_unit, files(
+    'admin/admin_actor.cc', 'admin/admin_gathering.cc', 'admin/declared_lists.cc',
+    'admin/own_parts.cc', 'admin/room_answers.cc', 'admin/set_up_commands.cc',
+    'admin/tenant_limits.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
+    'backup/scheduled_backups.cc', 'client/operator_client.cc', 'client/publishers.cc',
+    'monitor/live_messages.cc', 'monitor/metrics_text.cc', 'monitor/monitor.cc',
+    'monitor/monitor_api.cc', 'monitor/node_readings.cc', 'monitor/tenant_metrics.cc',
+    'monitor/sys_topics.cc', 'state/audit_log.cc', 'state/known_tenants.cc')],
+  'node': [cold_unit, files(
+    'broker/authenticator.cc', 'broker/token_checker.cc', 'node/certificates_in_force.cc',
+    'node/clock_watch.cc', 'node/config_warnings.cc', 'node/node.cc', 'node/rules_in_force.cc',
+    'process/capacity.cc', 'process/new_file.cc', 'process/service_manager.cc',
+    'process/shell_command.cc', 'process/signals.cc', 'process/watched_files.cc',
+    'state/core_actors.cc', 'store/ballasted_disk.cc', 'store/disk_watch.cc', 'store/holdings.cc',
+    'store/node_directory.cc', 'store/restore.cc', 'store/scrubber.cc')],
+  'console': [cold_unit, files(
+    'console/console_certificate.cc', 'console/console_client.cc', 'console/console_gateway.cc',
+    'console/console_listener.cc', 'console/console_system.cc')],
+}
+shell_libs = []
+foreach name, unit : shell_units
+  shell_libs += static_library('skald_' + name, unit[1], override_options: unit[0],
+    include_directories: root, implicit_include_directories: false,
+    cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit], dependencies: actors_dependencies)
+endforeach
 subdir('rpc')
 subdir('sink')
-actors = declare_dependency(link_with: [actors_lib, control_lib, rpc_lib, node_schema_lib,
-                                        sinks_lib],
+actors = declare_dependency(link_with: [shell_libs, rpc_lib, node_schema_lib, sinks_lib],
   dependencies: [actors_dependencies, gossip, capnp_rpc])

@@ -7,7 +7,11 @@
 #include <utility>
 
 #include "actors/admin/room_answers.h"
+#include "actors/admin/spawn.h"
 #include "actors/admin/tenant_limits.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/loop.h"
+#include "actors/messages/sockets.h"
 #include "actors/operations/accounts.h"
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/catalog.h"

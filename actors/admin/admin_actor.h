@@ -31,6 +31,7 @@
 #include "actors/console/console_gateway.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
+#include "actors/messages/admin.h"
 #include "actors/operations/cluster_status.h"
 #include "actors/operations/gathering.h"
 #include "actors/operations/message.h"
@@ -38,7 +39,6 @@
 #include "actors/operations/socket.h"
 #include "actors/operations/users.h"
 #include "actors/process/background.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 
 namespace skald::actors {
@@ -149,9 +149,5 @@ class AdminActor final : public Pinned {
   bool listening_ = false;  // whether we listen for other nodes' frames
   std::set<NodeId> connected_;
 };
-
-/// Starts the admin actor. The socket of `skald ctl` lives in the data directory, so a node without
-/// one can be asked only through the HTTP API.
-caf::actor spawn_admin(Loop& control, NodeState& node);
 
 }  // namespace skald::actors

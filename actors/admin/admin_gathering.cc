@@ -4,6 +4,7 @@
 
 #include "actors/admin/admin_actor.h"
 #include "actors/admin/room_answers.h"
+#include "actors/messages/admin.h"
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/descriptor.h"
 #include "config/base/coding.h"

@@ -7,7 +7,6 @@
 
 #include "actors/admin/room_answers.h"
 #include "actors/admin/tenant_limits.h"
-#include "actors/broker/loop_queries.h"
 #include "actors/loop/actor_stats.h"
 #include "actors/operations/catalog.h"
 #include "actors/process/fail_points.h"

@@ -5,9 +5,10 @@
 #include <thread>
 
 #include "actors/admin/declared_lists.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/admin.h"
 #include "actors/operations/catalog.h"
 #include "actors/state/known_tenants.h"
-#include "actors/state/messages.h"
 #include "config/load.h"
 #include "config/sinks.h"
 #include "mqtt/auth/explain.h"

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "actors/messages/lifecycle.h"
 #include "actors/process/entropy.h"
 #include "config/base/assert.h"
 #include "config/queues.h"

@@ -12,11 +12,15 @@
 
 #include "actors/client/client_stream.h"
 #include "actors/loop/pinned.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/bridge/bridge.h"
 
 namespace skald::actors {
+
+/// Node -> bridge: its new settings; null stops the bridge.
+struct BridgeWanted {
+  std::shared_ptr<const bridge::Settings> settings;
+};
 
 class BridgeActor final : public Pinned {
  public:

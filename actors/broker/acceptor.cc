@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "actors/broker/spawn.h"
+#include "actors/messages/lifecycle.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -154,6 +156,10 @@ void Acceptor::pause_accepting() {
   if (resume_event_ == nullptr) resume_event_ = evtimer_new(loop().base(), resume, this);
   const timeval delay{1, 0};
   evtimer_add(resume_event_, &delay);
+}
+
+caf::actor spawn_acceptor(Loop& loop, NodeState& node, std::vector<net::ListeningSocket> sockets) {
+  return spawn_pinned<Acceptor>(loop, node, std::move(sockets));
 }
 
 }  // namespace skald::actors

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "actors/loop/pinned.h"
+#include "actors/messages/sockets.h"
 #include "actors/net/listening_socket.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 
 namespace skald::actors {

@@ -8,7 +8,11 @@
 #include <string>
 #include <utility>
 
+#include "actors/broker/spawn.h"
 #include "actors/broker/token_checker.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/logins.h"
+#include "actors/messages/rules.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
@@ -207,6 +211,10 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
         self->send(self->state.token_checker, rules);
       }};
   return behavior_of(*self, std::move(handlers));
+}
+
+caf::actor spawn_authenticator(caf::actor_system& system, NodeState& node) {
+  return system.spawn(authenticator, &node);
 }
 
 }  // namespace skald::actors

@@ -16,7 +16,6 @@
 #include "actors/http/client.h"
 #include "actors/loop/actor_stats.h"
 #include "actors/state/auth_counters.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/auth/login_scheduler.h"
 

@@ -15,8 +15,8 @@
 #include <caf/actor_control_block.hpp>
 
 #include "actors/loop/light_actor.h"
+#include "actors/messages/sockets.h"
 #include "actors/net/transport.h"
-#include "actors/state/messages.h"
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/connection.h"
 

@@ -1,10 +1,5 @@
 // Log lines about connections. They follow Mosquitto's format, so that existing fail2ban filters
 // match them.
-//
-// Values that clients choose (ids, user names, topics) are cut at 256 bytes. White space, control
-// characters, brackets, single quotes and backslashes in them are written as \xNN. So a client can
-// neither forge a line nor get another address banned, because a fail2ban pattern that contains
-// white space or a bracket never matches inside such a value.
 #pragma once
 
 #include <deque>
@@ -12,14 +7,10 @@
 #include <string_view>
 
 #include "actors/operations/events.h"
-#include "actors/state/messages.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/monitoring/client_log.h"
 
 namespace skald::actors {
-
-/// Returns `text` truncated and escaped as described above, for use in a log line.
-std::string escaped(std::string_view text);
 
 /// Logs a new connection, up to kLinesPerSecond a second. Call on the connection's loop.
 void log_connection(const broker::Peer& from);

@@ -12,6 +12,11 @@
 
 #include "actors/broker/connection_actor.h"
 #include "actors/broker/loop_queries.h"
+#include "actors/broker/spawn.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/logins.h"
+#include "actors/messages/requests.h"
+#include "actors/messages/rules.h"
 #include "actors/net/listener.h"
 #include "actors/operations/question.h"
 #include "actors/process/logging.h"
@@ -415,6 +420,10 @@ void LoopActor::maybe_stopped() {
   if (!broker_.is_idle()) return;
   const auto asked = caf::actor_cast<caf::actor>(std::exchange(stop_asked_by_, nullptr));
   send_to(asked, Stopped{"loop actor " + std::to_string(loop().index())});
+}
+
+caf::actor spawn_loop_actor(Loop& loop, NodeState& node) {
+  return spawn_pinned<LoopActor>(loop, node);
 }
 
 }  // namespace skald::actors

@@ -9,6 +9,7 @@
 #include "actors/broker/story_queries.h"
 #include "actors/broker/traffic_queries.h"
 #include "actors/operations/catalog.h"
+#include "actors/operations/message_row.h"
 #include "actors/operations/trace_marks.h"
 #include "actors/process/clock.h"
 #include "actors/state/known_tenants.h"
@@ -81,6 +82,17 @@ admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
     return admin::Refused{std::string(admin::Refused::kNotDone) + codec::name(code)};
   if (!subscribes) return admin::Done{"unsubscribed"};
   return admin::Done{"subscribed with QoS " + std::to_string(static_cast<int>(code))};
+}
+
+/// Returns nullopt unless the question changes a subscription. Leaves `done` unset.
+std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
+subscription_change(const admin::Question& question) {
+  using Change = broker::Subscriptions::OperatorChange;
+  if (const auto* add = question.get_if<admin::SubscribeClient>())
+    return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
+  if (const auto* remove = question.get_if<admin::UnsubscribeClient>())
+    return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
+  return std::nullopt;
 }
 
 }  // namespace
@@ -579,16 +591,6 @@ void LoopQueries::execute(const admin::Question& command, std::function<void(adm
   const auto& declare = command.get<admin::DeclareQueue>();
   const Status known = check_tenant_may_exist(declare.tenant, node_);
   known ? queues.declare(admin::options_of(declare), told) : told(known.error());
-}
-
-std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
-subscription_change(const admin::Question& question) {
-  using Change = broker::Subscriptions::OperatorChange;
-  if (const auto* add = question.get_if<admin::SubscribeClient>())
-    return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
-  if (const auto* remove = question.get_if<admin::UnsubscribeClient>())
-    return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
-  return std::nullopt;
 }
 
 void LoopQueries::query(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {

@@ -9,22 +9,16 @@
 #include <functional>
 #include <string>
 
+#include "actors/messages/admin.h"
 #include "actors/operations/clients.h"
 #include "actors/operations/gathering.h"
 #include "actors/operations/permissions.h"
 #include "actors/operations/streams.h"
-#include "actors/process/clock.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 
 namespace skald::actors {
-
-/// Converts an admin::SubscribeClient or UnsubscribeClient into a change for the broker. The
-/// change's `done` callback is left unset. Returns nullopt for any other question.
-std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
-subscription_change(const admin::Question& question);
 
 class LoopQueries {
  public:
@@ -61,15 +55,5 @@ class LoopQueries {
   const NodeState& node_;
   const std::uint16_t loop_;
 };
-
-/// Fills a row of an answer from a message, truncating the payload.
-template <class Row>
-void describe(const mqtt::Publication& publication, Row& row) {
-  row.topic = publication.topic();
-  row.bytes = publication.payload().size();
-  row.payload = publication.payload().substr(0, admin::kPayloadShown);
-  row.received_ms = Clock::wall_time().of(publication.info().stamp_ms);
-  row.expires_ms = Clock::wall_time().of(publication.info().expiry_ms);
-}
 
 }  // namespace skald::actors

@@ -3,6 +3,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/broker/spawn.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/requests.h"
+
 namespace skald::actors {
 
 namespace {
@@ -58,6 +63,10 @@ caf::behavior route_keeper(Self self, NodeState* node) {
                       carry_out(self, *node);
                     }};
   return behavior_of(*self, std::move(handlers));
+}
+
+caf::actor spawn_route_keeper(caf::actor_system& system, NodeState& node) {
+  return system.spawn(route_keeper, &node);
 }
 
 }  // namespace skald::actors

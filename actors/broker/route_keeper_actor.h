@@ -7,7 +7,6 @@
 #include <memory>
 
 #include "actors/loop/actor_stats.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
 

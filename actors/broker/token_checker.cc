@@ -5,6 +5,10 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/loop/envelope.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/rules.h"
+
 namespace skald::actors {
 
 namespace {

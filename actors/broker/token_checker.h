@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "actors/http/client.h"
-#include "actors/state/messages.h"
+#include "actors/messages/logins.h"
 #include "actors/state/node_state.h"
 #include "mqtt/auth/jwks_cache.h"
 #include "mqtt/tenant/fair_queue.h"

@@ -11,7 +11,8 @@
 #include <cstring>
 #include <utility>
 
-#include "actors/state/messages.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/sockets.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "actors/loop/pinned.h"
-#include "actors/state/messages.h"
+#include "actors/messages/cluster.h"
 #include "actors/state/node_state.h"
 #include "balancers/balancer.h"
 #include "balancers/pace.h"

@@ -7,6 +7,9 @@
 
 #include "actors/cluster/balancer_actor.h"
 #include "actors/cluster/balancer_library.h"
+#include "actors/cluster/spawn.h"
+#include "actors/messages/cluster.h"
+#include "actors/messages/lifecycle.h"
 #include "actors/operations/maintenance.h"
 #include "actors/operations/ranges.h"
 #include "actors/process/logging.h"
@@ -304,6 +307,10 @@ void ClusterActor::exchange_lacks() {
   const auto members = std::make_shared<std::set<NodeId>>(std::set{self});
   for (const landscape::KnownNode& one : cluster_.peers().members()) members->insert(one.node);
   node_.members.publish(members);
+}
+
+caf::actor spawn_cluster(Loop& control, NodeState& node, cluster::Start start, caf::actor main) {
+  return spawn_pinned<ClusterActor>(control, node, std::move(start), std::move(main));
 }
 
 }  // namespace skald::actors

@@ -16,9 +16,9 @@
 #include "actors/cluster/usage_exchange.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
+#include "actors/messages/admin.h"
 #include "actors/operations/question.h"
 #include "actors/process/entropy.h"
-#include "actors/state/messages.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "actors/state/node_state.h"
-#include "balancers/cluster/cluster.h"
+#include "balancers/cluster/start.h"
 #include "config/base/result.h"
 #include "kv/store/data_directory.h"
 

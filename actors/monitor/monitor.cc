@@ -7,9 +7,11 @@
 #include <fstream>
 #include <utility>
 
-#include "actors/broker/connection_log.h"
+#include "actors/messages/lifecycle.h"
 #include "actors/monitor/metrics_text.h"
+#include "actors/monitor/spawn.h"
 #include "actors/process/clock.h"
+#include "actors/process/log_value.h"
 #include "actors/state/health.h"
 #include "actors/state/known_tenants.h"
 #include "config/base/assert.h"
@@ -520,6 +522,11 @@ StatList Monitor::own_stats(bool is_ready) const {
       {"skald_api_requests_busy_total",
        "requests to the HTTP API refused after waiting 10 s for their turn", busy_},
   };
+}
+
+caf::actor spawn_monitor(Loop& control, NodeState& node,
+                         std::optional<net::ListeningSocket> socket) {
+  return spawn_pinned<Monitor>(control, node, std::move(socket));
 }
 
 }  // namespace skald::actors

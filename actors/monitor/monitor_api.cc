@@ -4,6 +4,10 @@
 #include <utility>
 
 #include "actors/api/page.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/admin.h"
+#include "actors/messages/logins.h"
+#include "actors/messages/rules.h"
 #include "actors/monitor/monitor.h"
 #include "actors/operations/receipts.h"
 #include "actors/operations/topics.h"

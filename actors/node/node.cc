@@ -4,22 +4,28 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <functional>
+#include <memory>
 #include <thread>
+#include <vector>
 
-#include "actors/admin/admin_actor.h"
+#include "actors/admin/spawn.h"
 #include "actors/bridge/bridges.h"
-#include "actors/broker/acceptor.h"
-#include "actors/broker/authenticator.h"
-#include "actors/broker/loop_actor.h"
-#include "actors/broker/route_keeper_actor.h"
-#include "actors/cluster/cluster_actor.h"
+#include "actors/broker/spawn.h"
 #include "actors/cluster/membership.h"
+#include "actors/cluster/spawn.h"
+#include "actors/loop/envelope.h"
+#include "actors/loop/loop.h"
 #include "actors/loop/ticker.h"
-#include "actors/monitor/monitor.h"
+#include "actors/messages/cluster.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/sockets.h"
+#include "actors/monitor/spawn.h"
 #include "actors/node/certificates_in_force.h"
 #include "actors/node/clock_watch.h"
 #include "actors/node/config_warnings.h"
@@ -33,11 +39,12 @@
 #include "actors/rpc/open_network.h"
 #include "actors/sink/sinks.h"
 #include "actors/state/core_actors.h"
+#include "actors/state/node_state.h"
 #include "actors/store/ballasted_disk.h"
 #include "actors/store/disk_watch.h"
 #include "actors/store/log_writer.h"
 #include "actors/store/open_stores.h"
-#include "actors/store/store_actor.h"
+#include "actors/store/spawn.h"
 #include "config/base/release.h"
 #include "config/changes.h"
 #include "config/file.h"
@@ -426,8 +433,7 @@ class Node {
     if (!network) return network.error();
     network_ = std::move(*network);
     state_.network = network_.get();
-    state_.cluster =
-        spawn_pinned<ClusterActor>(*control_loop_, state_, std::move(*start), core_.address());
+    state_.cluster = spawn_cluster(*control_loop_, state_, std::move(*start), core_.address());
     core_.watch(state_.cluster);
     return {};
   }
@@ -470,7 +476,7 @@ class Node {
       spdlog::info("{}://{}/ for operators, /metrics",
                    admin->listener->has_tls() ? "https" : "http", net::name_of(*admin));
     }
-    monitor_ = spawn_pinned<Monitor>(*control_loop_, state_, std::move(admin));
+    monitor_ = spawn_monitor(*control_loop_, state_, std::move(admin));
     core_.watch(monitor_);
     if (!is_first) core_.send(monitor_, rules_.configured());
     state_.admin = spawn_admin(*control_loop_, state_);
@@ -502,14 +508,12 @@ class Node {
     log_writer_ = std::move(opened->log);
     log_writer_->start();
     background_.start();
-    for (const auto& setup : opened->setups) {
-      setup->main = core_.address();
-      const StoreKind kind = setup->service->kind();
+    for (const auto& [kind, setup] : opened->setups) {
       const auto number = static_cast<std::uint16_t>(kind);
       store_loops_.push_back(
           std::make_unique<Loop>(system_, number, std::string("store ") + store_name(kind)));
       caf::actor& store = state_.stores[number];
-      store = spawn_pinned<StoreActor>(*store_loops_.back(), state_, setup);
+      store = spawn_store(*store_loops_.back(), state_, setup, core_.address());
       core_.watch(store);
     }
     for (auto& loop : store_loops_) loop->start();
@@ -569,18 +573,18 @@ class Node {
   }
 
   void spawn_all(std::vector<net::ListeningSocket> sockets) {
-    state_.authenticator = system_.spawn(authenticator, &state_);
+    state_.authenticator = spawn_authenticator(system_, state_);
     core_.watch(state_.authenticator);
-    state_.route_keeper = system_.spawn(route_keeper, &state_);
+    state_.route_keeper = spawn_route_keeper(system_, state_);
     core_.watch(state_.route_keeper);
     state_.loop_actors.resize(capacity_.loops);
     std::vector<std::unique_ptr<Loop>> loops;
     for (std::size_t i = 0; i < capacity_.loops; ++i) {
       loops.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
-      state_.loop_actors[i] = spawn_pinned<LoopActor>(*loops.back(), state_);
+      state_.loop_actors[i] = spawn_loop_actor(*loops.back(), state_);
       core_.watch(state_.loop_actors[i]);
     }
-    state_.acceptor = spawn_pinned<Acceptor>(*loops.front(), state_, std::move(sockets));
+    state_.acceptor = spawn_acceptor(*loops.front(), state_, std::move(sockets));
     core_.watch(state_.acceptor);
     loops_ = std::move(loops);
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});

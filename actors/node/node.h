@@ -2,17 +2,10 @@
 // in order.
 #pragma once
 
-#include <caf/actor_system.hpp>
-#include <caf/actor_system_config.hpp>
 #include <functional>
-#include <memory>
-#include <vector>
 
-#include "actors/broker/acceptor.h"
-#include "actors/loop/loop.h"
 #include "actors/process/service_manager.h"
 #include "actors/process/watched_files.h"
-#include "actors/state/node_state.h"
 #include "config/base/result.h"
 #include "config/load.h"
 

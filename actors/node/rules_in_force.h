@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "actors/messages/rules.h"
 #include "actors/state/core_actors.h"
 #include "actors/state/node_state.h"
 

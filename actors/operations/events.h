@@ -3,7 +3,7 @@
 //
 // There is one EventLog for each thread that reports events. The caller chooses the text of a line
 // (those about connections look like Mosquitto's). With `format = "json"`, kind and fields are
-// added to the message. Values that clients choose must already be escaped (connection_log.h).
+// added to the message. Values that clients choose must already be escaped (log_value.h).
 #pragma once
 
 #include <array>

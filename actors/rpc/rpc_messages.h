@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 
-#include "actors/state/messages.h"
 #include "config/base/ids.h"
 #include "config/endpoint.h"
 

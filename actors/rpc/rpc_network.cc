@@ -3,6 +3,7 @@
 #include <caf/scoped_actor.hpp>
 #include <utility>
 
+#include "actors/loop/envelope.h"
 #include "actors/process/entropy.h"
 #include "actors/rpc/connection_manager.h"
 #include "actors/rpc/open_network.h"

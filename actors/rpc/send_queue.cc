@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/loop/envelope.h"
 #include "actors/process/clock.h"
 #include "actors/process/fail_points.h"
 #include "actors/rpc/rpc_messages.h"

@@ -4,8 +4,8 @@
 #include <mutex>
 #include <utility>
 
+#include "actors/loop/envelope.h"
 #include "actors/process/fail_points.h"
-#include "actors/state/messages.h"
 #include "config/base/hex.h"
 
 namespace skald::actors {

@@ -7,8 +7,8 @@
 #include <caf/others.hpp>
 #include <thread>
 
+#include "actors/messages/lifecycle.h"
 #include "actors/process/clock.h"
-#include "actors/state/messages.h"
 
 namespace skald::actors {
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "actors/state/messages.h"
 #include "actors/store/log_writer.h"
 #include "kv/range/command.h"
 #include "mqtt/inbox/codec.h"

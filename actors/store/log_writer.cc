@@ -6,10 +6,11 @@
 #include <chrono>
 #include <utility>
 
+#include "actors/loop/envelope.h"
+#include "actors/messages/store.h"
 #include "actors/process/allocator.h"
 #include "actors/process/clock.h"
 #include "actors/process/thread_name.h"
-#include "actors/state/messages.h"
 #include "kv/timing.h"
 
 namespace skald::actors {

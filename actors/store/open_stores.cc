@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/state/messages.h"
+#include "actors/store/store_setup.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
@@ -62,7 +62,7 @@ Result<OpenedStores> open_stores(NodeState& node, const NodeDirectory& directory
     auto setup = std::make_shared<StoreSetup>(node, kind, std::move(*data),
                                               directory.get() == nullptr, *opened.log, background);
     if (Status s = setup->service->store().open(std::move(*found)); !s) return s.error();
-    opened.setups.push_back(std::move(setup));
+    opened.setups.emplace_back(kind, std::move(setup));
   }
   return opened;
 }

@@ -3,21 +3,24 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "actors/process/background.h"
 #include "actors/state/node_state.h"
 #include "actors/store/log_writer.h"
 #include "actors/store/node_directory.h"
-#include "actors/store/store_setup.h"
 #include "config/base/result.h"
+#include "config/base/store_kind.h"
 
 namespace skald::actors {
+
+struct StoreSetup;
 
 struct OpenedStores {
   // The disk thread, which the caller must start. It must outlive the stores.
   std::unique_ptr<LogWriter> log;
-  std::vector<std::shared_ptr<StoreSetup>> setups;
+  std::vector<std::pair<StoreKind, std::shared_ptr<StoreSetup>>> setups;
 };
 
 /// Opens the stores in `directory`, or in memory if the node has none. The other arguments must

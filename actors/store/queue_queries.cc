@@ -5,7 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "actors/broker/loop_queries.h"
+#include "actors/operations/message_row.h"
 #include "actors/store/each_led.h"
 #include "actors/store/stream_queries.h"
 #include "config/base/hex.h"

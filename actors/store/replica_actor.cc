@@ -4,6 +4,8 @@
 
 #include <variant>
 
+#include "actors/messages/store.h"
+
 namespace skald::actors {
 
 namespace {

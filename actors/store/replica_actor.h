@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "actors/loop/pinned.h"
-#include "actors/state/messages.h"
 #include "kv/host/replica.h"
 
 namespace skald::actors {

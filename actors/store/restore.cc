@@ -9,7 +9,6 @@
 
 #include "actors/process/clock.h"
 #include "actors/process/entropy.h"
-#include "actors/state/messages.h"
 #include "config/base/release.h"
 #include "kv/range/applier.h"
 #include "kv/range/backup_file.h"

@@ -1,6 +1,6 @@
 #include "actors/store/retained_lists.h"
 
-#include "actors/broker/loop_queries.h"
+#include "actors/operations/message_row.h"
 #include "kv/timing.h"
 #include "mqtt/stores/retain_service.h"
 

@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/messages/requests.h"
+#include "actors/messages/store.h"
 #include "actors/operations/ranges.h"
 #include "actors/process/allocator.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
 #include "actors/store/receipt_queries.h"
 #include "actors/store/replica_actor.h"
+#include "actors/store/spawn.h"
 #include "balancers/balancer.h"
 #include "config/base/assert.h"
 #include "config/base/fail_point.h"
@@ -363,6 +366,12 @@ void StoreActor::tell_loops(stores::Ready& ready) {
   for (auto& [requester, replies] : ready.replies) {
     send(requesters_[requester], RangeReplies{service_.kind(), std::move(replies)});
   }
+}
+
+caf::actor spawn_store(Loop& loop, NodeState& node, std::shared_ptr<StoreSetup> setup,
+                       caf::actor main) {
+  setup->main = std::move(main);
+  return spawn_pinned<StoreActor>(loop, node, std::move(setup));
 }
 
 }  // namespace skald::actors

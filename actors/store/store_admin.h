@@ -5,8 +5,9 @@
 #include <functional>
 #include <string>
 
+#include "actors/messages/admin.h"
 #include "actors/operations/ranges.h"
-#include "actors/state/messages.h"
+#include "actors/operations/stats.h"
 #include "actors/state/node_state.h"
 #include "mqtt/stores/service.h"
 

@@ -6,7 +6,11 @@
 #include <utility>
 
 #include "actors/broker/loop_queries.h"
+#include "actors/messages/admin.h"
+#include "actors/messages/requests.h"
 #include "actors/operations/catalog.h"
+#include "actors/operations/message_row.h"
+#include "actors/operations/stats.h"
 #include "actors/process/clock.h"
 #include "actors/store/queue_queries.h"
 #include "actors/store/store_admin.h"
@@ -321,12 +325,15 @@ admin::Part query_store(host::Store& store, const std::string& node_name,
 }
 
 std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command) {
-  const auto change = subscription_change(command);
-  const inbox::Session* session = change ? find_stored(store, change->first) : nullptr;
-  if (session == nullptr || session->online()) return std::nullopt;
-  return broker::AwaySession{inbox::name_of(session->key()), std::string(session->user()),
-                             session->incarnation,
-                             session->inbox->subscriptions.find(change->second.filter)};
+  const auto find = [&store](const auto* change) -> std::optional<broker::AwaySession> {
+    const inbox::Session* session = change ? find_stored(store, change->name) : nullptr;
+    if (session == nullptr || session->online()) return std::nullopt;
+    return broker::AwaySession{inbox::name_of(session->key()), std::string(session->user()),
+                               session->incarnation,
+                               session->inbox->subscriptions.find(change->filter)};
+  };
+  if (const auto* add = command.get_if<admin::SubscribeClient>()) return find(add);
+  return find(command.get_if<admin::UnsubscribeClient>());
 }
 
 StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList& streams) {

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "actors/process/entropy.h"
-#include "actors/state/messages.h"
 #include "kv/host/store_id.h"
 
 namespace skald::actors {

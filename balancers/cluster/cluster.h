@@ -22,17 +22,9 @@
 #include "balancers/cluster/peers.h"
 #include "balancers/cluster/ready.h"
 #include "balancers/cluster/rebuilds.h"
+#include "balancers/cluster/start.h"
 
 namespace skald::cluster {
-
-/// The initial state, from the configuration and the data directory.
-struct Start {
-  Introduction self;
-  std::vector<KnownNode> members{};
-  std::vector<KnownNode> removed{};
-  std::uint64_t seed = 0;
-  std::uint64_t rebuilt_ms = 0;  ///< see Rebuilds::Own
-};
 
 /// A node as it is shown to operators.
 struct NodeInfo {

@@ -8,7 +8,8 @@
 #include <caf/send.hpp>
 #include <chrono>
 
-#include "actors/state/messages.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/lifecycle.h"
 
 namespace skald::actors::core_actors_test {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/state/messages.h"
+#include "actors/loop/envelope.h"
 #include "actors/state/network.h"
 
 namespace skald::actors {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "actors/state/messages.h"
+#include "actors/messages/store.h"
 #include "kv/store/memory_log_store.h"
 #include "tests/actors/receive.h"
 

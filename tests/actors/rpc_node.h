@@ -23,8 +23,8 @@
 #include <utility>
 #include <vector>
 
+#include "actors/loop/envelope.h"
 #include "actors/rpc/rpc_network.h"
-#include "actors/state/messages.h"
 
 namespace skald::actors {
 

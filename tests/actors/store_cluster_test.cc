@@ -11,6 +11,12 @@
 #include <memory>
 
 #include "actors/cluster/cluster_actor.h"
+#include "actors/loop/envelope.h"
+#include "actors/messages/admin.h"
+#include "actors/messages/cluster.h"
+#include "actors/messages/lifecycle.h"
+#include "actors/messages/requests.h"
+#include "actors/messages/store.h"
 #include "actors/operations/ranges.h"
 #include "actors/store/store_actor.h"
 #include "config/base/release.h"

@@ -6,6 +6,8 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/scoped_actor.hpp>
 
+#include "actors/loop/envelope.h"
+#include "actors/messages/logins.h"
 #include "tests/actors/receive.h"
 
 namespace skald::actors::token_checker_test {
