@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "actors/operations/cleaning.h"
+#include "actors/operations/erasure.h"
 #include "actors/operations/maintenance.h"
 #include "actors/state/known_tenants.h"
 #include "balancers/range_split.h"

@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "actors/broker/loop_queries.h"
 #include "actors/messages/admin.h"
 #include "actors/messages/requests.h"
 #include "actors/operations/catalog.h"
