@@ -4,9 +4,10 @@
 // codec::ReasonCode.
 #pragma once
 
+#include <new>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "config/base/assert.h"
 
@@ -25,20 +26,28 @@ struct Error {
 template <class T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::move(value)) {}
-  Result(Error error) : state_(std::move(error)) {}
+  Result(T value) : value_(std::move(value)), is_ok_(true) {}
+  Result(Error error) : error_(std::move(error)), is_ok_(false) {}
+  Result(const Result& other) requires std::is_copy_constructible_v<T> { make(other); }
+  Result(Result&& other) noexcept { make(std::move(other)); }
+  Result& operator=(Result other) noexcept {
+    destroy();
+    make(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
 
-  bool ok() const { return state_.index() == 0; }
+  bool ok() const { return is_ok_; }
   explicit operator bool() const { return ok(); }
 
   /// Requires: ok().
   T& value() {
     SKALD_ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   const T& value() const {
     SKALD_ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   T& operator*() { return value(); }
   const T& operator*() const { return value(); }
@@ -48,11 +57,27 @@ class [[nodiscard]] Result {
   /// Requires: !ok().
   const Error& error() const {
     SKALD_ASSERT(!ok());
-    return *std::get_if<1>(&state_);
+    return error_;
   }
 
  private:
-  std::variant<T, Error> state_;
+  template <class Other>
+  void make(Other&& other) {
+    is_ok_ = other.is_ok_;
+    if (is_ok_) {
+      new (&value_) T(std::forward<Other>(other).value_);
+    } else {
+      new (&error_) Error(std::forward<Other>(other).error_);
+    }
+  }
+  void destroy() { is_ok_ ? value_.~T() : error_.~Error(); }
+
+  // Not a std::variant: with so many types of results, that is slow to compile.
+  union {
+    T value_;
+    Error error_;
+  };
+  bool is_ok_;
 };
 
 /// A Result without a value.
