@@ -57,6 +57,8 @@ BANS = [
         CODE, [], "clang 14, which builds the fuzzers, cannot compile it; use iterators"),
     Ban("broker-part", r'#include "mqtt/broker/broker\.h"', ["mqtt/broker/*"],
         ["mqtt/broker/broker.cc"], "a part knows the parts before it, never the broker"),
+    Ban("spdlog", r"\bspdlog::(trace|debug|info|warn|error|critical)\(", CODE, [],
+        "use actors/process/log.h, which compiles faster"),
     Ban("command-line", r"#include <CLI/", CODE, ["tools/*"], "take options by arguments"),
     Ban("socket", r"#include <(sys/socket|netinet/|sys/epoll|sys/eventfd|poll\.h|event2/)", CORES,
         ["kv/store/*env*"], "bytes come in and go out by arguments; sockets live in actors/"),

@@ -1,7 +1,5 @@
 #include "actors/admin/admin_actor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -17,6 +15,7 @@
 #include "actors/operations/catalog.h"
 #include "actors/operations/descriptor.h"
 #include "actors/operations/edge.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "actors/sink/sinks.h"
 #include "actors/state/audit_log.h"
@@ -756,7 +755,7 @@ void AdminActor::console_opened(admin::Answer opened) {
 caf::actor spawn_admin(Loop& control, NodeState& node) {
   if (node.options.node.data_dir.empty()) return spawn_pinned<AdminActor>(control, node, -1);
   const Result<int> fd = admin::Socket::listen_in(node.options.node.data_dir);
-  if (!fd) spdlog::warn("`skald ctl` cannot reach this node: {}", fd.error().message);
+  if (!fd) log_warning("`skald ctl` cannot reach this node: {}", fd.error().message);
   return spawn_pinned<AdminActor>(control, node, fd ? *fd : -1);
 }
 

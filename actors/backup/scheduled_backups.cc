@@ -1,6 +1,5 @@
 #include "actors/backup/scheduled_backups.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -9,6 +8,7 @@
 
 #include "actors/backup/backup.h"
 #include "actors/operations/overview.h"
+#include "actors/process/log.h"
 #include "actors/process/new_file.h"
 #include "actors/process/shell_command.h"
 #include "actors/store/restore.h"
@@ -74,7 +74,7 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
     if (ask_.is_stopping()) return;
     backup_error_ = done ? "" : done.error().message;
     if (!done) {
-      spdlog::error("backup: failed: {}", config::escaped(backup_error_));
+      log_error("backup: failed: {}", config::escaped(backup_error_));
       ++info_.failures;
       schedule_->failed(wall_s());
     }
@@ -112,10 +112,10 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
     return read.error();
   if (Status noted = note_origin(now_s); !noted) return noted;
   if (Status finished = file.finish(); !finished) return finished;
-  spdlog::info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
+  log_info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
   for (const std::uint64_t old_s : schedule_->succeeded(now_s, notes_)) {
     if (const Status gone = directory_->remove(old_s); !gone)
-      spdlog::warn("backup: {}", config::escaped(gone.error().message));
+      log_warning("backup: {}", config::escaped(gone.error().message));
   }
   return {};
 }
@@ -125,7 +125,7 @@ Status ScheduledBackups::note_origin(std::uint64_t now_s) {
   if (!status) return status.error();
   const std::uint64_t id = status->cluster ? status->cluster.value : status->self.value;
   if (notes_.continue_with(id, schedule_->last_s(now_s))) {
-    spdlog::warn(
+    log_warning(
         "backup: {} and older files may be of other data than this node has now, so they stay "
         "until you delete them",
         config::escaped(directory_->path_of(notes_.spared_s)));
@@ -140,14 +140,14 @@ void ScheduledBackups::run_command(std::uint64_t backup_s) {
   const ShellOutcome outcome = run_in_shell(options_.command, path, options_.command_timeout_s,
                                             [this] { return ask_.is_stopping(); });
   if (outcome.failure.empty()) {
-    spdlog::info("backup: the command has succeeded for {}", config::escaped(path));
+    log_info("backup: the command has succeeded for {}", config::escaped(path));
     command_error_.clear();
     notes_.sent_s = backup_s;
     if (const Status noted = directory_->write_notes(notes_); !noted)
-      spdlog::warn("backup: {}", config::escaped(noted.error().message));
+      log_warning("backup: {}", config::escaped(noted.error().message));
   } else if (!ask_.is_stopping()) {
-    spdlog::error("backup: failed: [backup] command {}: {}", outcome.failure,
-                  config::escaped(outcome.output));
+    log_error("backup: failed: [backup] command {}: {}", outcome.failure,
+              config::escaped(outcome.output));
     command_error_ = "[backup] command " + outcome.failure + "; the node's log has its output";
     ++info_.failures;
     schedule_->command_failed(wall_s());

@@ -1,11 +1,10 @@
 #include "actors/bridge/bridge_actor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
 #include "actors/messages/lifecycle.h"
 #include "actors/process/entropy.h"
+#include "actors/process/log.h"
 #include "config/base/assert.h"
 #include "config/queues.h"
 #include "kv/host/store_id.h"
@@ -100,7 +99,7 @@ void BridgeActor::settle() {
   }
   for (const Side side : {Side::remote, Side::local}) streams_[side]->watch(core_->reads(side));
   for (const bridge::LogLine& line : core_->take_lines()) {
-    spdlog::log(line.warning ? spdlog::level::warn : spdlog::level::info, "{}", line.text);
+    log_notice({line.warning ? Notice::Level::warning : Notice::Level::info, line.text});
   }
 }
 

@@ -1,7 +1,6 @@
 #include "actors/broker/acceptor.h"
 
 #include <netinet/in.h>
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 
 #include "actors/broker/spawn.h"
 #include "actors/messages/lifecycle.h"
+#include "actors/process/log.h"
 #include "config/base/assert.h"
 
 namespace skald::actors {
@@ -100,7 +100,7 @@ void Acceptor::log_stranger(const net::Peer& peer, std::uint16_t port) {
   const std::uint64_t now_us = Clock::monotonic_us();
   if (now_us < next_stranger_line_us_) return;
   next_stranger_line_us_ = now_us + 60'000'000;
-  spdlog::warn(
+  log_warning(
       "{} may not connect to port {}: the listener accepts only proxies, and this address is not "
       "in proxy_from",
       peer.address, port);
@@ -146,7 +146,7 @@ bool Acceptor::accept_one(int fd, std::vector<AcceptedSockets>& by_loop) {
 /// Stops accepting for a second when file descriptors or memory have run out. Otherwise the
 /// level-triggered listener would fire in a busy loop.
 void Acceptor::pause_accepting() {
-  spdlog::warn("cannot accept connections: {}; trying again in 1 s", std::strerror(errno));
+  log_warning("cannot accept connections: {}; trying again in 1 s", std::strerror(errno));
   for (Listening& to : listening_) event_del(to.accept_event);
   const auto resume = [](evutil_socket_t, short, void* self) {
     for (Listening& to : static_cast<Acceptor*>(self)->listening_) {

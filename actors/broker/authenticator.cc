@@ -1,6 +1,5 @@
 #include "actors/broker/authenticator.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 #include "actors/loop/envelope.h"
 #include "actors/messages/logins.h"
 #include "actors/messages/rules.h"
+#include "actors/process/log.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
@@ -42,7 +42,7 @@ void count(AuthCounters& counters, LoginResult result) {
   if (result == LoginResult::no) one_more(counters.failures);
   if (result == LoginResult::limited) one_more(counters.limited);
   if (result == LoginResult::busy) one_more(counters.refused_busy);
-  if (result == LoginResult::unavailable) spdlog::error("cannot verify a password: out of memory?");
+  if (result == LoginResult::unavailable) log_error("cannot verify a password: out of memory?");
 }
 
 /// Records that an HTTP service gave no usable answer. Logs at most once per kLineMs in the whole
@@ -59,7 +59,7 @@ void note_failure(NodeState& node, const char* key, const http::Client::Response
                            : response.status == 200
                                ? "the answer is not JSON with the result allow, deny or ignore"
                                : "the answer has the status " + std::to_string(response.status);
-  spdlog::warn("[auth] {}: {}", key, what);
+  log_warning("[auth] {}: {}", key, what);
 }
 
 /// Sends the request to the HTTP service. `request.done` is normally called on the HTTP client's

@@ -1,11 +1,10 @@
 #include "actors/broker/connection_log.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <array>
 
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/process/log_value.h"
 #include "config/base/hex.h"
 #include "config/base/text.h"
@@ -75,7 +74,7 @@ void log_connection(const broker::Peer& from) {
   thread_local ConnectionLines lines;
   const std::uint64_t second = Clock::monotonic_us() / 1'000'000;
   if (second != lines.second) {
-    if (lines.left_out > 0) spdlog::info("New connections: {} more not written.", lines.left_out);
+    if (lines.left_out > 0) log_info("New connections: {} more not written.", lines.left_out);
     lines = {.second = second};
   }
   if (lines.written == EventLog::kLinesPerSecond) {
@@ -83,7 +82,7 @@ void log_connection(const broker::Peer& from) {
     return;
   }
   ++lines.written;
-  spdlog::info("New connection from {}:{} on port {}.", from.address, from.port, from.local_port);
+  log_info("New connection from {}:{} on port {}.", from.address, from.port, from.local_port);
 }
 
 void ConnectionLog::accepted(mqtt::TimeMs now_ms, const broker::Connection& connection,

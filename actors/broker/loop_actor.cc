@@ -1,7 +1,6 @@
 #include "actors/broker/loop_actor.h"
 
 #include <poll.h>
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include "actors/messages/rules.h"
 #include "actors/net/listener.h"
 #include "actors/operations/question.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
 #include "mqtt/broker/definitions/file_edits.h"
@@ -338,7 +338,7 @@ void LoopActor::hear(const PeerFrames& frames) {
   for (const std::string& bytes : frames.frames) {
     const Result<wire::LoopFrame> frame = wire::decode_loop_frame(bytes);
     if (!frame) {
-      spdlog::warn("node {:x}: {}", frames.from.value, frame.error().message);
+      log_warning("node {:x}: {}", frames.from.value, frame.error().message);
       continue;
     }
     broker_.on_frame(*frame);

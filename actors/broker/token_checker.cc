@@ -1,13 +1,12 @@
 #include "actors/broker/token_checker.h"
 
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 #include <utility>
 
 #include "actors/loop/envelope.h"
 #include "actors/messages/lifecycle.h"
 #include "actors/messages/rules.h"
+#include "actors/process/log.h"
 
 namespace skald::actors {
 
@@ -50,10 +49,10 @@ void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fet
   const bool has_failed = std::exchange(state.failing, !taken);
   if (!taken) ++node.auth_counters.key_fetch_failures;
   if (!taken && !has_failed) {
-    spdlog::warn("[auth] token_jwks_url: cannot fetch keys: {}; the {} known keys stay",
-                 taken.error().message, before);
+    log_warning("[auth] token_jwks_url: cannot fetch keys: {}; the {} known keys stay",
+                taken.error().message, before);
   } else if (taken && (has_failed || before != state.keys.size() || before == 0)) {
-    spdlog::info("[auth] token_jwks_url: {} usable keys", state.keys.size());
+    log_info("[auth] token_jwks_url: {} usable keys", state.keys.size());
   }
 }
 

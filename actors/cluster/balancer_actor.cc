@@ -1,9 +1,8 @@
 #include "actors/cluster/balancer_actor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
+#include "actors/process/log.h"
 #include "config/base/hex.h"
 
 namespace skald::actors {
@@ -48,8 +47,7 @@ void BalancerActor::answered(const RangeManaged& managed) {
   if (!is_done) return;
   pace_.answered(managed.range);
   if (asked.empty()) return;
-  spdlog::info("store {}: range {:016x} {}", store_name(store_), managed.range.value,
-               asked.mapped());
+  log_info("store {}: range {:016x} {}", store_name(store_), managed.range.value, asked.mapped());
 }
 
 }  // namespace skald::actors

@@ -1,7 +1,6 @@
 #include "actors/cluster/balancer_library.h"
 
 #include <dlfcn.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <chrono>
@@ -16,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/process/log.h"
 #include "balancers/range_split.h"
 #include "balancers/skald_balancer.h"
 
@@ -167,7 +167,7 @@ std::vector<Command> plan(Library& library, const View& view) {
   Wanted wanted = ask_or_collect(library, view);
   if (!wanted) {
     library.failure = wanted.error().message + "; it is switched off until this node starts again";
-    spdlog::error("balancer {}.{}: {}", library.kind, library.path, library.failure);
+    log_error("balancer {}.{}: {}", library.kind, library.path, library.failure);
     return {};
   }
   return *wanted ? std::vector{std::move(**wanted)} : std::vector<Command>{};

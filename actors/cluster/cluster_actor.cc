@@ -1,7 +1,5 @@
 #include "actors/cluster/cluster_actor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <set>
 #include <utility>
 
@@ -12,6 +10,7 @@
 #include "actors/messages/lifecycle.h"
 #include "actors/operations/maintenance.h"
 #include "actors/operations/ranges.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "actors/rpc/gossip_codec.h"
 #include "kv/host/store_id.h"
@@ -52,7 +51,7 @@ Handlers ClusterActor::make_handlers() {
       if (Result<balancers::Balancer> own = open_balancer(path, store_name(store))) {
         add_balancer(store, std::move(*own));
       } else if (errors.insert(own.error().message).second) {
-        spdlog::error("cluster: {}; this node goes on without it", own.error().message);
+        log_error("cluster: {}; this node goes on without it", own.error().message);
       }
     }
   }
@@ -134,8 +133,8 @@ void ClusterActor::hear(const PeerFrames& frames) {
   for (const std::string& bytes : frames.frames) {
     const Status heard = hear(frames, bytes);
     if (heard) continue;
-    spdlog::warn("cluster: cannot decode a message from node {:x}: {}", frames.from.value,
-                 heard.error().message);
+    log_warning("cluster: cannot decode a message from node {:x}: {}", frames.from.value,
+                heard.error().message);
   }
 }
 

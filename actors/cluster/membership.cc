@@ -1,11 +1,10 @@
 #include "actors/cluster/membership.h"
 
-#include <spdlog/spdlog.h>
-
 #include <cstdlib>
 #include <sstream>
 
 #include "actors/process/entropy.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "actors/store/holdings.h"
 #include "config/base/release.h"
@@ -75,10 +74,10 @@ Result<cluster::Start> Membership::read() {
 
 Status Membership::keep(const cluster::Changes& news) {
   const Status named = news.members ? data_.set_members(lines_of(*news.members)) : Status{};
-  if (!named) spdlog::warn("the names of other nodes cannot be stored: {}", named.error().message);
+  if (!named) log_warning("the names of other nodes cannot be stored: {}", named.error().message);
   const Status kept = news.removed ? data_.set_removed(lines_of(*news.removed)) : Status{};
   if (kept) return {};
-  spdlog::error("the removed nodes cannot be stored: {}", kept.error().message);
+  log_error("the removed nodes cannot be stored: {}", kept.error().message);
   return Error{"it is removed, but this node cannot store that: " + kept.error().message};
 }
 
@@ -108,7 +107,7 @@ void Membership::watch_counters() {
                    // Record on disk that the directory is outdated. After a restart, the peers that
                    // could detect this may be gone.
                    kOutdated);
-    spdlog::critical("{}", outdated(proof).message);
+    log_critical("{}", outdated(proof).message);
     write_last_lines();
     std::_Exit(1);  // exit at once, because replicas would still vote during an orderly stop
   }
@@ -126,7 +125,7 @@ bool Membership::write_counters(const gossip::Counters& counters, const char* st
     text += fmt::format("{:016x} {:x} {:016x}\n", node.value, seen.count, seen.process);
   }
   const Status stored = data_.write_counters(std::move(text));
-  if (!stored) spdlog::warn("{}; trying again in a minute", stored.error().message);
+  if (!stored) log_warning("{}; trying again in a minute", stored.error().message);
   return stored.ok();
 }
 

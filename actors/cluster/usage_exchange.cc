@@ -1,8 +1,8 @@
 #include "actors/cluster/usage_exchange.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
+
+#include "actors/process/log.h"
 
 namespace skald::actors {
 namespace {
@@ -13,7 +13,7 @@ constexpr std::string_view kTenantChanges = "tenants.changes";
 
 tenant::NodeUse use_in(const gossip::Entry& entry, NodeId node) {
   Result<tenant::NodeUse> use = tenant::decode_node_use(entry.value);
-  if (!use) spdlog::warn("cluster: node {:x}: {}", node.value, use.error().message);
+  if (!use) log_warning("cluster: node {:x}: {}", node.value, use.error().message);
   return use ? std::move(*use) : tenant::NodeUse{};
 }
 

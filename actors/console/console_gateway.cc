@@ -1,6 +1,5 @@
 #include "actors/console/console_gateway.h"
 
-#include <spdlog/spdlog.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -19,6 +18,7 @@
 #include "actors/operations/admin_codec.h"
 #include "actors/operations/debugging.h"
 #include "actors/operations/socket.h"
+#include "actors/process/log.h"
 
 namespace skald::actors {
 
@@ -126,7 +126,7 @@ void ConsoleGateway::run() {
     served = Error{error.what()};
   }
   if (!served) {
-    spdlog::warn("`skald console` cannot reach this node: {}", served.error().message);
+    log_warning("`skald console` cannot reach this node: {}", served.error().message);
     opened_(admin::Refused{served.error().message});
   }
   unlink(certificate_.c_str());
@@ -151,10 +151,10 @@ Status ConsoleGateway::serve() {
   back->gateway = system.spawn<Gateway>(asked, back, [this] { close(); });
   const Result<std::uint16_t> port = listener.open(back->gateway);
   if (port) {
-    spdlog::info("console: open on 127.0.0.1:{}", *port);
+    log_info("console: open on 127.0.0.1:{}", *port);
     opened_(admin::ConsoleOpen{*port, certificate_});
     wait_until_idle();
-    spdlog::info("console: closed");
+    log_info("console: closed");
   }
   caf::anon_send_exit(back->gateway, caf::exit_reason::kill);
   back->close();

@@ -1,7 +1,5 @@
 #include "actors/loop/envelope.h"
 
-#include <spdlog/spdlog.h>
-
 #include <caf/actor.hpp>
 #include <caf/behavior.hpp>
 #include <caf/local_actor.hpp>
@@ -9,13 +7,15 @@
 #include <caf/sec.hpp>
 #include <caf/send.hpp>
 
+#include "actors/process/log.h"
+
 namespace skald::actors {
 
 caf::behavior behavior_of(caf::local_actor& self, Handlers handlers) {
   return {[&self, handlers = std::move(handlers)](const Envelope& envelope) -> caf::result<void> {
     Envelope reply;
     if (!handlers.handle(envelope, reply)) {
-      spdlog::error("the actor {} has no handler for {}", self.name(), envelope.type_name());
+      log_error("the actor {} has no handler for {}", self.name(), envelope.type_name());
       return caf::sec::unexpected_message;
     }
     if (!reply.empty()) {

@@ -1,5 +1,4 @@
 // The part of the monitor that serves HTTP: the page and the API for operators.
-#include <spdlog/spdlog.h>
 
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "actors/operations/receipts.h"
 #include "actors/operations/topics.h"
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/state/audit_log.h"
 #include "actors/state/known_tenants.h"
 
@@ -59,7 +59,7 @@ void Monitor::note_refusal(const http::Request& request,
   const std::string by = token ? holder_of(*token, request) : request.from;
   const journal::Event event{journal::Kind::refusal, what, by, token ? token->tenant : ""};
   if (node_.journal->sum(event, Clock::wall_ms()) == journal::Buffer::Summed::first)
-    spdlog::warn("api: {} by {}; the journal counts its repeats in this minute", what, by);
+    log_warning("api: {} by {}; the journal counts its repeats in this minute", what, by);
 }
 
 std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::Request& request) {
@@ -213,7 +213,7 @@ void Monitor::take_keys(const KeysFetched& fetched) {
   const Status taken =
       api_handler_.logins().fetched(fetched.status, fetched.body, Clock::monotonic_us() / 1000);
   if (!std::exchange(lacks_keys_, !taken) && !taken)
-    spdlog::warn("[admin] login_jwks_url: cannot fetch keys: {}", taken.error().message);
+    log_warning("[admin] login_jwks_url: cannot fetch keys: {}", taken.error().message);
 }
 
 }  // namespace skald::actors

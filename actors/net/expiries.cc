@@ -1,10 +1,10 @@
 #include "actors/net/expiries.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <tuple>
 #include <utility>
+
+#include "actors/process/log.h"
 
 namespace skald::actors::net {
 
@@ -32,8 +32,8 @@ void Expiries::warn(std::int64_t now_s) {
   if (is_known && now_s - warned_s_ < Expiry::kDayS) return;
   warned_s_ = now_s;
   warned_ = std::move(now);
-  for (const std::string& line : warned_.expired) spdlog::error("{}", line);
-  for (const std::string& line : warned_.expiring) spdlog::warn("{}", line);
+  for (const std::string& line : warned_.expired) log_error("{}", line);
+  for (const std::string& line : warned_.expiring) log_warning("{}", line);
 }
 
 }  // namespace skald::actors::net

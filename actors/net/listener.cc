@@ -1,11 +1,10 @@
 #include "actors/net/listener.h"
 
-#include <spdlog/spdlog.h>
-
 #include "actors/net/proxy_layer.h"
 #include "actors/net/revocation.h"
 #include "actors/net/tls_layer.h"
 #include "actors/net/websocket_layer.h"
+#include "actors/process/log.h"
 #include "config/listeners.h"
 
 namespace skald::actors::net {
@@ -71,7 +70,7 @@ Result<Certificates> Listener::read_certificates() const {
 }
 
 void Listener::use(Certificates certificates) {
-  for (const std::string& warning : certificates.warnings) spdlog::warn("{}", warning);
+  for (const std::string& warning : certificates.warnings) log_warning("{}", warning);
   const std::lock_guard lock(mutex_);
   certificates_ = std::move(certificates);
 }

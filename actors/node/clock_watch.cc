@@ -1,8 +1,8 @@
 #include "actors/node/clock_watch.h"
 
-#include <spdlog/spdlog.h>
-
 #include <cstdlib>
+
+#include "actors/process/log.h"
 
 namespace skald::actors {
 
@@ -25,15 +25,14 @@ void ClockWatch::look() {
     const Status written = directory_->write_clock(wall);
     if (written) difference_.stored();
     if (!written && !has_failed_) {
-      spdlog::error("{}; until this succeeds, a restart may expire sessions and messages early",
-                    written.error().message);
+      log_error("{}; until this succeeds, a restart may expire sessions and messages early",
+                written.error().message);
     }
     has_failed_ = !written;
   }
   if (!has_changed) return;
-  spdlog::info(
-      "the machine's clock is {} s {} node time; times of day follow it, and expiry does not",
-      (std::abs(wall.ahead_ms) + 500) / 1000, wall.ahead_ms < 0 ? "behind" : "ahead of");
+  log_info("the machine's clock is {} s {} node time; times of day follow it, and expiry does not",
+           (std::abs(wall.ahead_ms) + 500) / 1000, wall.ahead_ms < 0 ? "behind" : "ahead of");
 }
 
 }  // namespace skald::actors

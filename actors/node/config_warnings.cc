@@ -1,10 +1,9 @@
 #include "actors/node/config_warnings.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <sstream>
 
+#include "actors/process/log.h"
 #include "config/changes.h"
 #include "config/keys.h"
 #include "config/listeners.h"
@@ -14,17 +13,17 @@ namespace skald::actors {
 void log_errors(std::string_view before, const std::string& text) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
-    spdlog::error("{}{}", before, config::escaped(line));
+    log_error("{}{}", before, config::escaped(line));
   }
 }
 
 void log_warnings(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) spdlog::warn("{}", config::escaped(line));
+  for (const std::string& line : lines) log_warning("{}", config::escaped(line));
 }
 
 void log_waiting_for_restart(const config::Options& running, const config::Options& wanted) {
   for (const std::string& change : config::waiting_for_restart(running, wanted)) {
-    spdlog::warn("reload: needs a restart: {}", change);
+    log_warning("reload: needs a restart: {}", change);
   }
 }
 
@@ -33,7 +32,7 @@ void log_who_is_let_in(const auth::Directory& users, const config::Options& opti
       std::all_of(options.listeners.begin(), options.listeners.end(),
                   [](const auto& listener) { return config::is_loopback(listener.bind); });
   if (only_here && users.size() > 0) {
-    spdlog::warn(
+    log_warning(
         "there are users, but only clients on this machine can connect: to serve others, "
         "set bind = \"0.0.0.0\" in [[listener]]");
   }
@@ -41,18 +40,18 @@ void log_who_is_let_in(const auth::Directory& users, const config::Options& opti
   for (const config::Listener& listener : options.listeners) {
     if (listener.anonymous == config::Anonymous::standard) continue;
     const bool is_free = listener.anonymous == config::Anonymous::unrestricted;
-    spdlog::info("anonymous clients may connect to {}:{}{}: [[listener]] anonymous", listener.bind,
-                 listener.port, is_free ? " and do everything" : "");
+    log_info("anonymous clients may connect to {}:{}{}: [[listener]] anonymous", listener.bind,
+             listener.port, is_free ? " and do everything" : "");
     elsewhere = "elsewhere, ";
   }
   if (users.admits_anonymous(false)) {
-    spdlog::info("anonymous clients may connect from anywhere: [mqtt] allow_anonymous = true");
+    log_info("anonymous clients may connect from anywhere: [mqtt] allow_anonymous = true");
   } else if (users.admits_anonymous(true)) {
-    spdlog::info("{}anonymous clients may connect from this machine only: there are no users",
-                 elsewhere);
+    log_info("{}anonymous clients may connect from this machine only: there are no users",
+             elsewhere);
   } else {
-    spdlog::info("{}anonymous clients are refused, from this machine, too: there are {} users",
-                 elsewhere, users.size());
+    log_info("{}anonymous clients are refused, from this machine, too: there are {} users",
+             elsewhere, users.size());
   }
 }
 
@@ -62,7 +61,7 @@ void log_how_to_let_in(const auth::Directory& users, const config::Options& opti
     return !config::is_loopback(listener.bind) && listener.anonymous == config::Anonymous::standard;
   };
   if (std::ranges::none_of(options.listeners, refuses_all)) return;
-  spdlog::warn(
+  log_warning(
       "clients of other machines are refused, because there is no user yet. To add one, run `skald "
       "ctl user add NAME` where this node runs; for a container: `docker exec -it CONTAINER skald "
       "ctl user add NAME`");

@@ -1,6 +1,5 @@
 #include "actors/node/node.h"
 
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -34,6 +33,7 @@
 #include "actors/process/background.h"
 #include "actors/process/capacity.h"
 #include "actors/process/entropy.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "actors/process/signals.h"
 #include "actors/rpc/open_network.h"
@@ -145,7 +145,7 @@ class Node {
     if (!reload_requesters_.empty()) return true;
     if (!state_.options.node.watch_files) return false;
     const std::string file = watched_.changed(Clock::monotonic_us());
-    if (!file.empty()) spdlog::info("{} has changed", config::escaped(file));
+    if (!file.empty()) log_info("{} has changed", config::escaped(file));
     return !file.empty();
   }
 
@@ -208,8 +208,7 @@ class Node {
     if (!log_writer_) return true;
     log_writer_->stop();
     const store::LogCounters log = log_writer_->log().counters();
-    spdlog::info("log: {} synced writes, {} entries, {} bytes", log.commits, log.entries,
-                 log.bytes);
+    log_info("log: {} synced writes, {} entries, {} bytes", log.commits, log.entries, log.bytes);
     return true;
   }
 
@@ -261,8 +260,8 @@ class Node {
     outcome.skipped = rules_.await_edits();
     rules_.await_queues_of_sinks();
     run_sinks_and_bridges();
-    spdlog::info("reload: {} users, {} tenants in files", (*users)->size(),
-                 rules_.file().tenants.size());
+    log_info("reload: {} users, {} tenants in files", (*users)->size(),
+             rules_.file().tenants.size());
     // Use the startup options, because a reload does not change listeners.
     log_who_is_let_in(*(*users)->with(state_.records.newest()), state_.options);
     return outcome;
@@ -280,7 +279,7 @@ class Node {
       manager_.alive();
       if (!told_to_end()) continue;
       // No client is served yet, so no orderly stop is needed.
-      spdlog::warn("asked to stop before this node began to serve; {}", state_.waits_for.get());
+      log_warning("asked to stop before this node began to serve; {}", state_.waits_for.get());
       std::_Exit(ended(0));
     }
   }
@@ -446,8 +445,8 @@ class Node {
   }
 
   Status empty_directory() {
-    spdlog::info("{} held no client data and was emptied to join the cluster",
-                 state_.options.node.data_dir);
+    log_info("{} held no client data and was emptied to join the cluster",
+             state_.options.node.data_dir);
     if (Status emptied = data_->empty(NodeId{random_u64()}); !emptied) return emptied;
     starts_again_ = true;
     return Error{"restarting as a node of that cluster"};
@@ -473,8 +472,8 @@ class Node {
                           Clock::wall_ms());
     }
     if (admin) {
-      spdlog::info("{}://{}/ for operators, /metrics",
-                   admin->listener->has_tls() ? "https" : "http", net::name_of(*admin));
+      log_info("{}://{}/ for operators, /metrics", admin->listener->has_tls() ? "https" : "http",
+               net::name_of(*admin));
     }
     monitor_ = spawn_monitor(*control_loop_, state_, std::move(admin));
     core_.watch(monitor_);
@@ -493,7 +492,7 @@ class Node {
   bool wait_for_disk(const Error& error) {
     if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
     if (state_.waits_for.set("waiting for a disk that accepts writes")) {
-      spdlog::error("{}; trying again every second", error.message);
+      log_error("{}; trying again every second", error.message);
     }
     std::this_thread::sleep_for(std::chrono::seconds(1));
     return true;
@@ -527,7 +526,7 @@ class Node {
     // expire until the clock caught up.
     const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
     if (behind_us > 1'000'000) {
-      spdlog::warn(
+      log_warning(
           "the clock is {} s behind the newest stored time; continuing from the stored time",
           behind_us / 1'000'000);
     }
@@ -564,7 +563,7 @@ class Node {
     lifecycle_->serves();
     state_.lifecycle = lifecycle_->state();
     for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
-      spdlog::info(
+      log_info(
           "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
           "connections: {} file descriptors)",
           net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
@@ -652,7 +651,7 @@ class Node {
 Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
   for (bool is_leaving = false; !is_leaving || !node.has_left();) {
     if (const char* why = node.why_begin_anew()) {
-      spdlog::warn("closing all clients to start a new liveness epoch: {}", why);
+      log_warning("closing all clients to start a new liveness epoch: {}", why);
       if (Status again = node.begin_anew(); !again) return again;
     }
     const int signal =
@@ -660,7 +659,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
     if (signal == SIGTERM || signal == SIGINT) {
       if (std::exchange(is_leaving, true)) break;
       manager.stopping();
-      spdlog::info("stopping");
+      log_info("stopping");
       node.leave();
       continue;
     }
@@ -673,16 +672,16 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
       manager.ready();
     } else if (signal == SIGRTMIN) {
       reopen_log();
-      spdlog::info("SIGRTMIN: log file reopened");
+      log_info("SIGRTMIN: log file reopened");
     } else if (signal > 0) {
-      spdlog::info("{}: ignored; use SIGHUP to reload the configuration and reopen the log file",
-                   signal == SIGUSR1 ? "SIGUSR1" : "SIGUSR2");
+      log_info("{}: ignored; use SIGHUP to reload the configuration and reopen the log file",
+               signal == SIGUSR1 ? "SIGUSR1" : "SIGUSR2");
     }
     if (node.is_alive()) manager.alive();
     const std::string dead = node.look();
     if (Status on = node.go_on(); !on) return on;
     if (dead.empty()) continue;
-    spdlog::critical("{} ended unexpectedly", dead);
+    log_critical("{} ended unexpectedly", dead);
     write_last_lines();
     std::abort();
   }
@@ -717,9 +716,9 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
       return code;
     }
     const std::optional<NodeDirectory::Permit> permit = node->permit();
-    if (permit) spdlog::warn("{}", outcome.error().message);
+    if (permit) log_warning("{}", outcome.error().message);
     if (!node->stop()) {
-      spdlog::critical("did not stop in time");
+      log_critical("did not stop in time");
       write_last_lines();
       std::abort();
     }
@@ -736,7 +735,7 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
     newer = std::move(*read);
     Clock::set_time_scale(newer->options.cluster.time_scale);
   }
-  spdlog::info("stopped");
+  log_info("stopped");
   return ended(0);
 }
 

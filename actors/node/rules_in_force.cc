@@ -1,11 +1,10 @@
 #include "actors/node/rules_in_force.h"
 
-#include <spdlog/spdlog.h>
-
 #include <chrono>
 #include <utility>
 
 #include "actors/node/config_warnings.h"
+#include "actors/process/log.h"
 #include "config/sinks.h"
 #include "kv/timing.h"
 #include "mqtt/queue/names.h"
@@ -65,9 +64,8 @@ void RulesInForce::await_queues_of_sinks() {
     };
     while (!is_declared() && Clock::cluster_us() < until_us) core_.take_mail(kPoll);
     if (!is_declared())
-      spdlog::warn(
-          "sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
-          sink.name);
+      log_warning("sink {}: its queue is not declared yet, so messages miss it; `status` tells why",
+                  sink.name);
   }
 }
 
@@ -82,7 +80,7 @@ bool RulesInForce::take_records() {
   tenant::Changes newer = tenant::changes_in(table->all(records::Kind::limit));
   if (newer == changes_) return has_changed;
   changes_ = std::move(newer);
-  spdlog::warn(
+  log_warning(
       "limits of tenants that differ from the configuration, because operators have "
       "changed them: {}",
       changes_.size());
@@ -101,7 +99,7 @@ void RulesInForce::log_conflicts() {
   const auto outcome = node_.file_outcome.newest();
   if (!outcome || outcome->conflicts == logged_) return;
   for (const auto& one : outcome->conflicts) {
-    if (std::ranges::count(logged_, one) == 0) spdlog::warn("{}: {}", one.title, one.detail);
+    if (std::ranges::count(logged_, one) == 0) log_warning("{}: {}", one.title, one.detail);
   }
   logged_ = outcome->conflicts;
 }

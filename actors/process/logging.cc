@@ -13,6 +13,7 @@
 #include <iterator>
 #include <memory>
 
+#include "actors/process/log.h"
 #include "actors/process/log_file.h"
 #include "config/keys.h"
 
@@ -154,8 +155,7 @@ Status start_logging(const config::LogOptions& options, std::string_view node) {
 void reopen_log() {
   if (log_file == nullptr) return;
   if (const Status reopened = log_file->reopen(); !reopened) {
-    spdlog::error("cannot reopen the log file, writing to the old one: {}",
-                  reopened.error().message);
+    log_error("cannot reopen the log file, writing to the old one: {}", reopened.error().message);
   }
 }
 
@@ -184,15 +184,6 @@ std::uint64_t lines_dropped() {
   const auto pool = spdlog::thread_pool();
   const std::uint64_t lost = log_file == nullptr ? 0 : log_file->lost();
   return lost + (pool == nullptr ? 0 : pool->overrun_counter());
-}
-
-void log_notice(const Notice& notice) {
-  using Level = Notice::Level;
-  const auto level = notice.level == Level::info      ? spdlog::level::info
-                     : notice.level == Level::warning ? spdlog::level::warn
-                     : notice.level == Level::error   ? spdlog::level::err
-                                                      : spdlog::level::critical;
-  spdlog::log(level, "{}", notice.text);
 }
 
 void log_audit(std::string_view text) {

@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 
-#include "config/base/notice.h"
 #include "config/base/result.h"
 #include "config/options.h"
 
@@ -31,8 +30,6 @@ bool is_logged(LineLevel level);
 /// Logs `text`. In JSON format, the line also has the kind and the fields.
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields);
-/// Thread-safe.
-void log_notice(const Notice& notice);
 /// Logs an operator's command, regardless of the log level. Thread-safe.
 void log_audit(std::string_view text);
 /// Waits until the queued lines are written; call it before the process exits. Other threads may go

@@ -1,7 +1,6 @@
 #include "actors/process/watched_files.h"
 
 #include <openssl/sha.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <chrono>
@@ -10,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "actors/process/log.h"
 #include "config/accounts.h"
 #include "config/base/hex.h"
 #include "config/definition.h"
@@ -102,7 +102,7 @@ std::string WatchedFiles::changed(std::uint64_t now_us) {
   for (const auto& [path, stamp] : seen_) {
     if (stamp == FileStamp{} || size_in(stamp) > 0 || size_in(noted_.at(path)) == 0) continue;
     if (before != seen_) {
-      spdlog::warn(
+      log_warning(
           "{} is empty now, so nothing is reloaded; if that is intended, run `skald ctl reload`",
           config::escaped(path));
     }

@@ -1,7 +1,5 @@
 #include "actors/rpc/connection_manager.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <caf/send.hpp>
 #include <cstdlib>
@@ -10,6 +8,7 @@
 #include <vector>
 
 #include "actors/net/certificates.h"
+#include "actors/process/log.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
 #include "actors/rpc/tls_stream.h"
@@ -46,8 +45,8 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
     context.getResults().setRemoved(manager_.removed_.contains(theirs.node));
     if (result.outcome == Outcome::refused &&
         manager_.is_news(std::to_string(theirs.node.value), result.reason)) {
-      spdlog::error("cluster: a connection from {} is refused: {}",
-                    found->second.connection->remote(), result.reason);
+      log_error("cluster: a connection from {} is refused: {}", found->second.connection->remote(),
+                result.reason);
     }
     return kj::READY_NOW;
   }
@@ -143,7 +142,7 @@ void ConnectionManager::on_exit() {
 }
 
 void ConnectionManager::taskFailed(kj::Exception&& exception) {
-  spdlog::error("cluster: {}", brief(exception));
+  log_error("cluster: {}", brief(exception));
 }
 
 gossip::Hello ConnectionManager::ours() {
@@ -233,7 +232,7 @@ void ConnectionManager::judge(Peer& peer, const gossip::Hello& theirs) {
     return;
   }
   if (peer.is_connected() && is_news(std::to_string(theirs.node.value), verdict.reason)) {
-    spdlog::error("cluster: {} is refused from now on: {}", describe(theirs), verdict.reason);
+    log_error("cluster: {} is refused from now on: {}", describe(theirs), verdict.reason);
   }
   // Just disconnect. The peer will dial again, and the handshake then tells it the reason.
   peer.lose(peer.pairing().pair(), verdict.reason);
@@ -303,7 +302,7 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
     // Warn only once for each node and kind of difference. Deduplicate by `one.topic`, because the
     // text contains numbers that change with each hello.
     if (is_news(std::to_string(theirs.node.value).append(one.topic), "")) {
-      spdlog::warn("cluster: {} {}", describe(theirs), one.text);
+      log_warning("cluster: {} {}", describe(theirs), one.text);
     }
   }
 }
@@ -314,8 +313,8 @@ void ConnectionManager::take_time_of(const gossip::Hello& theirs) {
   if (!gossip::takes_time_of(now, theirs, one_serves_)) return;
   if (!clock_.take_over(theirs.clock_ms * 1000)) return;
   const auto ahead_ms = static_cast<std::int64_t>(now.clock_ms - theirs.clock_ms);
-  spdlog::warn("cluster: the clock of this node is {} ms {}; it goes on with the time of {}",
-               std::abs(ahead_ms), ahead_ms > 0 ? "ahead" : "behind", describe(theirs));
+  log_warning("cluster: the clock of this node is {} ms {}; it goes on with the time of {}",
+              std::abs(ahead_ms), ahead_ms > 0 ? "ahead" : "behind", describe(theirs));
 }
 
 bool ConnectionManager::is_news(const std::string& whom, const std::string& text) {
@@ -336,7 +335,7 @@ void ConnectionManager::accept() {
       [this](kj::Exception&& exception) {
         // Accepting can fail temporarily, for example when file descriptors run out, so retry
         // later. Cap'n Proto's own server would silently stop accepting.
-        spdlog::warn("cluster: cannot accept a connection: {}", brief(exception));
+        log_warning("cluster: cannot accept a connection: {}", brief(exception));
         kj::Timer& timer = loop().io().provider->getTimer();
         tasks_->add(
             timer.afterDelay(timing::kAcceptAgainMs * kj::MILLISECONDS).then([this] { accept(); }));
@@ -360,7 +359,7 @@ void ConnectionManager::admit(Stream stream) {
                   const std::string host = remote.substr(0, remote.rfind(':'));
                   const std::string reason = brief(exception);
                   if (!is_news(host, reason)) return;
-                  spdlog::error(
+                  log_error(
                       "cluster: a connection from {} is refused: it needs TLS with a "
                       "certificate of this cluster's authority: {}",
                       remote, reason);
@@ -391,7 +390,7 @@ void ConnectionManager::resolve(const config::Endpoint& domain) {
                       },
                       [this, domain](kj::Exception&& exception) {
                         if (!is_news(domain.host, brief(exception))) return;
-                        spdlog::warn("cluster: domain_name {}: {}", domain.host, brief(exception));
+                        log_warning("cluster: domain_name {}: {}", domain.host, brief(exception));
                       }));
 }
 
@@ -503,9 +502,9 @@ void ConnectionManager::note(const config::Endpoint& called, const CallResult& r
     is_news(address, "");
   } else if (result.outcome != Outcome::itself && is_news(address, result.reason)) {
     if (result.outcome == Outcome::refused) {
-      spdlog::error("cluster: no connection to {}: {}", address, result.reason);
+      log_error("cluster: no connection to {}: {}", address, result.reason);
     } else {
-      spdlog::info("cluster: {} does not answer yet; retrying: {}", address, result.reason);
+      log_info("cluster: {} does not answer yet; retrying: {}", address, result.reason);
     }
   }
 }

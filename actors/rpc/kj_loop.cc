@@ -8,6 +8,7 @@
 
 #include "actors/loop/ticker.h"
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/process/thread_name.h"
 #include "actors/rpc/connection.h"
 #include "kv/timing.h"
@@ -28,7 +29,7 @@ class LogCallback final : public kj::ExceptionCallback {
                   kj::String&& text) override {
     const auto level =
         severity < kj::LogSeverity::ERROR ? spdlog::level::debug : spdlog::level::err;
-    spdlog::log(level, "rpc: {}:{}: {}", file, line, text.cStr());
+    spdlog::log(level, fmt::format("rpc: {}:{}: {}", file, line, text.cStr()));
   }
 };
 
@@ -85,7 +86,7 @@ void KjLoop::serve(const std::function<void(KjLoop&)>& prepare, std::function<vo
   current_loop = nullptr;
 }
 
-void KjLoop::taskFailed(kj::Exception&& exception) { spdlog::error("rpc: {}", brief(exception)); }
+void KjLoop::taskFailed(kj::Exception&& exception) { log_error("rpc: {}", brief(exception)); }
 
 void KjLoop::exec_later(caf::resumable* job) {
   if (current_loop != this) {

@@ -1,13 +1,13 @@
 #include "actors/rpc/peer.h"
 
 #include <capnp/orphan.h>
-#include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <map>
 
 #include "actors/net/node_certificates.h"
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
 #include "kv/timing.h"
@@ -124,7 +124,7 @@ Handlers Peer::make_handlers() {
 }
 
 void Peer::taskFailed(kj::Exception&& exception) {
-  spdlog::error("rpc: {}: {}", describe(hello_), brief(exception));
+  log_error("rpc: {}: {}", describe(hello_), brief(exception));
 }
 
 bool Peer::is_alive() const { return is_connected() && *silent_us() < timing::kAnsweredRecentlyUs; }
@@ -184,8 +184,8 @@ void Peer::connected() {
   farewells_ = kChannels;
   answered(Channel::control, pair_->id);
   send_queues_->set_connected(*send_queue_, {hello_.node, true}, hello_.name);
-  spdlog::info("cluster: connected to {} at {}", describe(hello_),
-               link_of(*pair_, Channel::control).connection->remote());
+  log_info("cluster: connected to {} at {}", describe(hello_),
+           link_of(*pair_, Channel::control).connection->remote());
   for (auto& [source, frames] : std::exchange(pair_->early, {})) {
     send_queues_->deliver(source.first, source.second, std::move(frames));
   }
@@ -203,7 +203,7 @@ void Peer::lose(std::uint64_t pair, const std::string& reason) {
   // The pair's callbacks may still run, so this actor must outlive it.
   loop().discard(std::pair(caf::strong_actor_ptr(ctrl()), std::exchange(pair_, nullptr)));
   if (!was_connected) return;
-  spdlog::warn("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
+  log_warning("cluster: lost {}: {}", describe(hello_), has_stopped ? "it has stopped" : reason);
   send_queues_->set_connected(*send_queue_, {hello_.node, false}, hello_.name);
 }
 

@@ -1,10 +1,9 @@
 #include "actors/rpc/relays.h"
 
-#include <spdlog/spdlog.h>
-
 #include <string>
 #include <utility>
 
+#include "actors/process/log.h"
 #include "config/base/coding.h"
 #include "kv/timing.h"
 
@@ -65,10 +64,10 @@ void Relays::relayed(NodeId node, NodeId via, std::optional<std::uint64_t> silen
 void Relays::set_way(NodeId node, NodeId via) const {
   if (!send_queues_->set_way(node, via)) return;
   if (via) {
-    spdlog::warn("cluster: no connection to node {:x}: it is reached by way of node {:x}",
-                 node.value, via.value);
+    log_warning("cluster: no connection to node {:x}: it is reached by way of node {:x}",
+                node.value, via.value);
   } else {
-    spdlog::warn("cluster: messages for node {:x} are no longer relayed", node.value);
+    log_warning("cluster: messages for node {:x} are no longer relayed", node.value);
   }
 }
 

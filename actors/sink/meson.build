@@ -2,5 +2,5 @@ sinks_lib = static_library('skald_sinks',
   files('http.cc', 'kafka.cc', 'mqtt.cc', 'node_socket.cc', 'postgresql.cc', 'sink_thread.cc',
         'sinks.cc', 'target.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, sink, inbox, admin, curl, spdlog, threads, dependency('libcrypto'),
+  dependencies: [config, sink, inbox, admin, curl, net, threads, dependency('libcrypto'),
                  dependency('libpq'), dependency('rdkafka')])

@@ -2,13 +2,13 @@
 
 #include <poll.h>
 #include <pthread.h>
-#include <spdlog/spdlog.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 
 #include "actors/process/clock.h"
 #include "actors/process/entropy.h"
+#include "actors/process/log.h"
 #include "config/sinks.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/queue/names.h"
@@ -154,9 +154,7 @@ void SinkThread::report() {
   const bool is_here = runs_here();
   const std::lock_guard lock(mutex_);
   if (!host_) return;
-  for (const Notice& notice : core_.take_notices())
-    spdlog::log(notice.level == Notice::Level::info ? spdlog::level::info : spdlog::level::warn,
-                "{}", notice.text);
+  for (const Notice& notice : core_.take_notices()) log_notice(notice);
   const sink::Stats& stats = core_.stats();
   const sink::Message* const blocking = core_.blocking();
   host_->drops->add(config::tenant_of({.tenant = options_.tenant}), mqtt::Drop::without_fields,

@@ -1,10 +1,9 @@
 #include "actors/sink/sinks.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/sink/sink_thread.h"
 #include "config/base/utf8.h"
 #include "config/keys.h"
@@ -27,7 +26,7 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
   }
   for (const auto& [name, sink] : ending) {
     if (all_.contains(name) || host.status == nullptr) continue;
-    spdlog::warn(
+    log_warning(
         "sink {0} has ended; its queue keeps its messages, and gets no new ones from this node; "
         "`skald ctl undeclare sink:{0}` deletes it",
         name);

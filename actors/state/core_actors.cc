@@ -1,7 +1,5 @@
 #include "actors/state/core_actors.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <caf/local_actor.hpp>
 #include <caf/others.hpp>
@@ -9,6 +7,7 @@
 
 #include "actors/messages/lifecycle.h"
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 
 namespace skald::actors {
 
@@ -75,7 +74,7 @@ bool CoreActors::end(const std::vector<caf::actor>& actors) {
   }
   ended_ = std::move(unexpected);
   for (const auto& one : watched_) {
-    if (is_ending(one)) spdlog::error("still alive: {}", one.second);
+    if (is_ending(one)) log_error("still alive: {}", one.second);
   }
   return std::ranges::none_of(watched_, is_ending);
 }

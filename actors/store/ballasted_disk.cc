@@ -1,7 +1,6 @@
 #include "actors/store/ballasted_disk.h"
 
 #include <fcntl.h>
-#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include <utility>
 
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "kv/timing.h"
 
 namespace skald::actors {
@@ -101,8 +101,8 @@ bool BallastedDisk::give_up(std::uint64_t bytes) {
   resize_after_us_ = Clock::monotonic_us() + timing::kBallastRestsUs;
   if (before.ballast == 0) return false;
   if (!std::exchange(is_in_use_, true)) {
-    spdlog::warn("{}: the disk has no space left; working with the {} MB of the ballast file",
-                 directory_, before.ballast >> 20);
+    log_warning("{}: the disk has no space left; working with the {} MB of the ballast file",
+                directory_, before.ballast >> 20);
   }
   resize(before.ballast_after_refusal(bytes));
   return ballast_ < before.ballast;

@@ -1,8 +1,8 @@
 #include "actors/store/disk_watch.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
+
+#include "actors/process/log.h"
 
 namespace skald::actors {
 
@@ -17,12 +17,12 @@ bool DiskWatch::is_low(const config::NodeOptions& options, std::int64_t free) {
   const bool low = free >= 0 && free < enough;
   if (low != std::exchange(low_, low)) {
     if (low) {
-      spdlog::error(
+      log_error(
           "{}: {} MB left, less than node.disk_reserve_bytes: messages that need storing are "
           "refused until more than {} MB are free",
           directory, free >> 20, reserve >> 20);
     } else {
-      spdlog::warn("{}: {} MB left: messages are stored again", directory, free >> 20);
+      log_warning("{}: {} MB left: messages are stored again", directory, free >> 20);
     }
   }
   return low;

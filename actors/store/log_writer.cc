@@ -1,7 +1,5 @@
 #include "actors/store/log_writer.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -10,6 +8,7 @@
 #include "actors/messages/store.h"
 #include "actors/process/allocator.h"
 #include "actors/process/clock.h"
+#include "actors/process/log.h"
 #include "actors/process/thread_name.h"
 #include "kv/timing.h"
 
@@ -224,8 +223,8 @@ bool LogWriter::write_until_done(const store::WriteSet& set) {
   Status written = append(set);
   if (!written) {
     failing_ = true;
-    spdlog::error("cannot write the log; nothing is acknowledged until that works again: {}",
-                  written.error().message);
+    log_error("cannot write the log; nothing is acknowledged until that works again: {}",
+              written.error().message);
   }
   while (!written) {
     stats_.busy_since_us.store(0, std::memory_order_relaxed);  // a disk that refuses does not hang
@@ -237,7 +236,7 @@ bool LogWriter::write_until_done(const store::WriteSet& set) {
     written = log_->reopen();
     if (written) written = append(set);
   }
-  if (failing_.exchange(false)) spdlog::warn("writing the log works again");
+  if (failing_.exchange(false)) log_warning("writing the log works again");
   return true;
 }
 

@@ -1,11 +1,10 @@
 #include "actors/store/node_directory.h"
 
-#include <spdlog/spdlog.h>
-
 #include <filesystem>
 #include <system_error>
 
 #include "actors/process/entropy.h"
+#include "actors/process/log.h"
 #include "config/keys.h"
 
 namespace skald::actors {
@@ -24,8 +23,7 @@ Status NodeDirectory::open() {
   if (std::error_code failed; !path().starts_with('/')) {
     const auto absolute = std::filesystem::weakly_canonical("./" + path(), failed);
     if (!failed)
-      spdlog::info("data_dir {} means {}", config::escaped(path()),
-                   config::escaped(absolute.string()));
+      log_info("data_dir {} means {}", config::escaped(path()), config::escaped(absolute.string()));
   }
   if (Status s = files_.exists(path()) ? inspect() : Status(); !s) return s;
   node_.disk.note(inspection_.soundness);
@@ -44,7 +42,7 @@ void NodeDirectory::look() {
   if (node_.state().has_epoch()) scrubber_.look(*directory_, node_.clock.now_ms());
   const host::DiskHealth health = node_.disk.get();
   if (!health.is_damaged() || std::exchange(has_logged_, true)) return;
-  spdlog::error(
+  log_error(
       "{}. {}", config::escaped(health.damage),
       heals() || inspection_.lacks_log
           ? "This node rebuilds itself once the cluster can do without it; see `skald ctl problems`"

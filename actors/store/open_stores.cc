@@ -1,9 +1,8 @@
 #include "actors/store/open_stores.h"
 
-#include <spdlog/spdlog.h>
-
 #include <utility>
 
+#include "actors/process/log.h"
 #include "actors/store/store_setup.h"
 #include "kv/range/read_stores.h"
 #include "kv/store/memory_engine.h"
@@ -22,7 +21,7 @@ Result<std::unique_ptr<store::LogStore>> open_log(NodeState& node, store::DataDi
       .path = {}, .write_buffer_bytes = buffers.log, .table_bytes = 2 * buffers.table};
   if (!directory->may_have_peers()) {
     options.on_lost_end = [&node](const Error& lost) {
-      spdlog::error("{}. This node serves without those; see `skald ctl problems`", lost.message);
+      log_error("{}. This node serves without those; see `skald ctl problems`", lost.message);
       node.disk.with([&lost](host::DiskHealth& health) { health.loss = lost.message; });
     };
   }

@@ -1,7 +1,6 @@
 #include "actors/store/scrubber.h"
 
 #include <fcntl.h>
-#include <spdlog/spdlog.h>
 
 #include <cerrno>
 #include <chrono>
@@ -9,6 +8,7 @@
 #include <functional>
 #include <memory>
 
+#include "actors/process/log.h"
 #include "actors/process/thread_name.h"
 
 namespace skald::actors {
@@ -75,7 +75,7 @@ void Scrubber::look(const store::DataDirectory& directory, std::uint64_t now_ms)
       if (verified) health.verified_ms = pass.since_ms;
       return !verified && health.wants(pass) && !stop.stop_requested();
     });
-    if (has_failed_) spdlog::warn("the scrub will begin again: {}", verified.error().message);
+    if (has_failed_) log_warning("the scrub will begin again: {}", verified.error().message);
     is_running_ = false;
   });
 }

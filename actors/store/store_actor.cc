@@ -1,7 +1,5 @@
 #include "actors/store/store_actor.h"
 
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "actors/operations/ranges.h"
 #include "actors/process/allocator.h"
 #include "actors/process/fail_points.h"
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "actors/store/receipt_queries.h"
 #include "actors/store/replica_actor.h"
@@ -147,8 +146,7 @@ void StoreActor::hear(const PeerFrames& frames) {
     if (Result<wire::StoreFrame> frame = wire::decode_store_frame(bytes)) {
       store_.hear(frames.from, std::move(*frame));
     } else {
-      spdlog::warn("store {}: from node {:x}: {}", name(), frames.from.value,
-                   frame.error().message);
+      log_warning("store {}: from node {:x}: {}", name(), frames.from.value, frame.error().message);
     }
   }
 }
@@ -340,7 +338,7 @@ void StoreActor::tell_of_epochs(stores::Ready& ready) {
     node_.epoch_until_us = lease->until_us;
   }
   for (const LivenessEpoch epoch : ready.silent) {
-    spdlog::warn(
+    log_warning(
         "node {:016x} has not been heard for {} s: its liveness epoch ends, its sessions are "
         "detached",
         epoch.node.value, timing::kLivenessUs * Clock::time_scale() / 1'000'000);
