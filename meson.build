@@ -36,6 +36,10 @@ endif
 large_unit = []
 if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-subobject-linkage', language: 'cpp')
+  # GCC collects its garbage from 900 MB on, and then whenever its heap has grown by 60 %. So small
+  # units save that time, and large ones need less memory.
+  add_project_arguments('--param=ggc-min-heapsize=900000', '--param=ggc-min-expand=60',
+    language: 'cpp')
   # In large units, GCC wrongly reports moved variants as uninitialised. The places differ by
   # version and options, so only the build that CI runs keeps the warning, for all other units.
   large_unit = ['-Wno-maybe-uninitialized']
@@ -45,6 +49,7 @@ if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
 endif
 # For units off the path of messages, such as parsers of settings: they compile in half the time.
 cold_unit = get_option('optimization') == '2' ? ['optimization=g'] : []
+# For units that run often, but not for each message: they compile in three quarters of the time.
 warm_unit = get_option('optimization') == '2' ? ['optimization=1'] : []
 root = include_directories('.')
 

@@ -472,6 +472,14 @@ struct AllStoresOptions {
 };
 
 struct Options {
+  // Defined in options.cc, because each takes long to compile.
+  Options();
+  Options(const Options&);
+  Options(Options&&) noexcept;
+  Options& operator=(const Options&);
+  Options& operator=(Options&&) noexcept;
+  ~Options();
+
   NodeOptions node;
   std::vector<Listener> listeners = {Listener{}};
   MqttOptions mqtt;
@@ -493,7 +501,7 @@ struct Options {
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // sorted by name
 
-  bool operator==(const Options&) const = default;
+  bool operator==(const Options&) const;
 };
 
 }  // namespace skald::config
