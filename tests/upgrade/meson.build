@@ -1,9 +1,9 @@
 # The linker takes kRelease from this source, and so leaves the library's object file out.
 skald_trial = executable('skald-trial', 'trial_release.cc', include_directories: root,
   dependencies: [commands, actors])
-test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
-  depends: skald_trial, suite: 'wire', timeout: 600)
 dump = executable('dump', 'dump.cc', include_directories: root, dependencies: range)
+test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
+  depends: [skald_trial, dump], suite: 'wire', timeout: 600)
 foreach name : ['pinned', 'rolling']
   test('wire-' + name, python, env: python_env, args: [files(name + '_test.py'), skald_program],
     depends: dump, suite: 'wire', timeout: 600)

@@ -43,6 +43,8 @@ wire_tests = {
   'setup': ['files_test', 'apply_test', 'live_changes_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
+slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
+  dependencies: dependency('dl'))
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
 waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test', 'capacity_test',
            'thin_links_test', 'far_nodes_test']
@@ -50,14 +52,12 @@ foreach subject, names : wire_tests
   foreach name : names
     test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,
       priority: name in waiting ? 1 : 0,
-      args: [files(subject / name + '.py'), skald_program], suite: 'wire')
+      args: [files(subject / name + '.py'), skald_program], depends: slow_disk, suite: 'wire')
   endforeach
 endforeach
 test('wire-huge_message', python, env: python_env, timeout: 120, kwargs: alone,
   args: [files('storage/huge_message_test.py'), skald_program])
 
-slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
-  dependencies: dependency('dl'))
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
   suite: 'wire', timeout: 300)
