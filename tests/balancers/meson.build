@@ -1,4 +1,4 @@
-test('balancers', executable('balancers_test',
+test('balancers', executable('balancers_test', cluster_tests,
   files('fixed_point_test.cc', 'node_drain_test.cc', 'node_removal_test.cc',
         'even_out_test.cc', 'pace_test.cc',
         'range_bootstrap_test.cc', 'range_leader_test.cc', 'range_split_test.cc',

@@ -7,7 +7,7 @@
 #include "balancers/cluster/margin.h"
 #include "kv/host/store_id.h"
 
-namespace skald::cluster {
+namespace skald::cluster::cluster_test {
 namespace {
 
 Introduction member(std::uint64_t number) {
@@ -114,4 +114,4 @@ BOOST_FIXTURE_TEST_CASE(a_node_of_another_cluster_removes_nobody_and_is_logged_o
 }
 
 }  // namespace
-}  // namespace skald::cluster
+}  // namespace skald::cluster::cluster_test

@@ -1,2 +1,1 @@
-test('cluster', executable('cluster_test', files('cluster_test.cc'), include_directories: root,
-  implicit_include_directories: false, dependencies: [balancers, boost_test]))
+cluster_tests = files('cluster_test.cc')  # a part of the test 'balancers'

@@ -8,7 +8,7 @@
 
 #include "config/base/random.h"
 
-namespace skald {
+namespace skald::coding_test {
 namespace {
 
 const std::vector<std::uint64_t> kNumbers = {
@@ -100,4 +100,4 @@ BOOST_AUTO_TEST_CASE(prefix_end_is_the_bound) {
 }
 
 }  // namespace
-}  // namespace skald
+}  // namespace skald::coding_test

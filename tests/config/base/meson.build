@@ -1,2 +1,1 @@
-test('base', executable('base_test', 'coding_test.cc', 'fields_test.cc',
-  dependencies: [base, boost_test]))
+base_tests = files('coding_test.cc', 'fields_test.cc')  # a part of the test 'config'

@@ -11,7 +11,7 @@
 #include "kv/store/memory_engine.h"
 #include "kv/timing.h"
 
-namespace skald::host {
+namespace skald::host::parts_test {
 namespace {
 
 constexpr NodeId kOne{1};
@@ -224,4 +224,4 @@ BOOST_AUTO_TEST_CASE(lazy_writes_count_at_once_but_not_before_an_awaited_one_or_
 }
 
 }  // namespace
-}  // namespace skald::host
+}  // namespace skald::host::parts_test

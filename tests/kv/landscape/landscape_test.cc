@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-namespace skald::landscape {
+namespace skald::landscape::landscape_test {
 namespace {
 
 using range::Descriptor;
@@ -76,4 +76,4 @@ BOOST_AUTO_TEST_CASE(a_store_that_is_forgotten_leads_nothing) {
 }
 
 }  // namespace
-}  // namespace skald::landscape
+}  // namespace skald::landscape::landscape_test

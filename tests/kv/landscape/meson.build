@@ -1,3 +1,1 @@
-landscape_test = executable('landscape_test', files('landscape_test.cc'),
-  include_directories: root, dependencies: [landscape, boost_test])
-test('landscape', landscape_test)
+landscape_tests = files('landscape_test.cc')  # a part of the test 'host'

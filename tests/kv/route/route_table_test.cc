@@ -14,7 +14,7 @@
 #include "kv/range/command_channels.h"
 #include "kv/route/router.h"
 
-namespace skald::route {
+namespace skald::route::route_table_test {
 namespace {
 
 using range::Boundary;
@@ -178,4 +178,4 @@ BOOST_AUTO_TEST_CASE(a_command_that_is_too_large_is_answered) {
 }
 
 }  // namespace
-}  // namespace skald::route
+}  // namespace skald::route::route_table_test

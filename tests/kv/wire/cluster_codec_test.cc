@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace skald::wire {
+namespace skald::wire::cluster_codec_test {
 namespace {
 
 landscape::Introduction example_node() {
@@ -65,4 +65,4 @@ BOOST_AUTO_TEST_CASE(a_store) {
 }
 
 }  // namespace
-}  // namespace skald::wire
+}  // namespace skald::wire::cluster_codec_test

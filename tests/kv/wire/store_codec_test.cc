@@ -5,7 +5,7 @@
 #include "config/base/random.h"
 #include "kv/range/snapshot_sender.h"
 
-using namespace skald;  // NOLINT: a test
+namespace skald::store_codec_test {
 
 namespace {
 
@@ -163,3 +163,5 @@ BOOST_AUTO_TEST_CASE(damaged_frames_are_errors_or_other_frames) {
     if (decoded) static_cast<void>(wire::encode(*decoded));  // anything that decodes must encode
   }
 }
+
+}  // namespace skald::store_codec_test

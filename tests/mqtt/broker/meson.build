@@ -7,15 +7,9 @@ test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.c
   'back_pressure_test.cc', 'consumer_parts_test.cc', 'distance_test.cc',
     'broker_test.cc', 'byte_script_test.cc', 'drain_test.cc', 'groups_test.cc',
     'lease_barrier_test.cc', 'retained_order_test.cc',
+    'restored_sessions_test.cc', 'stories_test.cc', 'traffic_test.cc',
     'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('matrix', executable('matrix_test',
   files('matrix_test.cc', 'matrix_world.cc', 'room_test.cc', 'turns_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
-test('restored-sessions', executable('restored_sessions_test',
-  files('restored_sessions_test.cc'),
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [broker, boost_test]))
-test('monitoring', executable('monitoring_test', files('stories_test.cc', 'traffic_test.cc'),
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [broker, boost_test]), timeout: 120)

@@ -8,7 +8,7 @@
 
 #include "mqtt/client/operator_task.h"
 
-namespace skald::client {
+namespace skald::client::client_test {
 namespace {
 
 using codec::PacketType;
@@ -156,4 +156,4 @@ BOOST_AUTO_TEST_CASE(acks_of_the_callers_packets_are_left_to_the_caller) {
 }
 
 }  // namespace
-}  // namespace skald::client
+}  // namespace skald::client::client_test

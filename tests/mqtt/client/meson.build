@@ -1,2 +1,1 @@
-test('client', executable('client_test', files('client_test.cc', 'publisher_test.cc'),
-  include_directories: root, dependencies: [client, boost_test]))
+client_tests = files('client_test.cc', 'publisher_test.cc')  # a part of the test 'bridge'

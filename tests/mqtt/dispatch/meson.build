@@ -10,7 +10,7 @@ dispatch_test = executable('dispatch_test',
     'shared_test.cc',
     'to_nodes_test.cc',
     'tracing_test.cc',
-  ),
+  ), trace_tests, delivery_channel_tests,
   include_directories: root, implicit_include_directories: false,
   dependencies: [dispatch, session_testing, boost_test])
 test('dispatch', dispatch_test)

@@ -1,1 +1,1 @@
-journal_tests = files('buffer_test.cc')  # a part of the program of tests/mqtt/problems
+journal_tests = files('buffer_test.cc')  # a part of the test 'problems'

@@ -6,7 +6,7 @@
 
 #include "mqtt/codec/encoder.h"
 
-namespace skald::mosquitto {
+namespace skald::mosquitto::db_file_test {
 namespace {
 
 using namespace std::string_view_literals;
@@ -154,4 +154,4 @@ BOOST_AUTO_TEST_CASE(other_files_are_refused) {
 }
 
 }  // namespace
-}  // namespace skald::mosquitto
+}  // namespace skald::mosquitto::db_file_test

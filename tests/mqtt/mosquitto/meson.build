@@ -1,2 +1,1 @@
-test('mosquitto', executable('mosquitto_test', 'db_file_test.cc', include_directories: root,
-  implicit_include_directories: false, dependencies: [mosquitto, boost_test]))
+mosquitto_tests = files('db_file_test.cc')  # a part of the test 'auth'

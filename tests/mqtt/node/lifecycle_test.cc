@@ -6,7 +6,7 @@
 
 #include "kv/timing.h"
 
-namespace skald::node {
+namespace skald::node::lifecycle_test {
 namespace {
 
 std::vector<Step> steps_of(Lifecycle& lifecycle) {
@@ -109,4 +109,4 @@ BOOST_AUTO_TEST_CASE(a_low_disk_keeps_nothing_more_but_still_commits) {
 }
 
 }  // namespace
-}  // namespace skald::node
+}  // namespace skald::node::lifecycle_test

@@ -9,7 +9,7 @@
 #include "mqtt/records/state.h"
 #include "tests/mqtt/broker/world.h"
 
-namespace skald::records {
+namespace skald::records::records_test {
 namespace {
 
 using Editor = auth::AccountEditor;
@@ -217,4 +217,4 @@ BOOST_AUTO_TEST_CASE(a_ban_outlasts_the_loss_of_the_leader_and_a_crash_of_all) {
 }
 
 }  // namespace
-}  // namespace skald::records
+}  // namespace skald::records::records_test

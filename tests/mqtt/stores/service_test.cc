@@ -6,7 +6,7 @@
 #include "mqtt/stores/erasure_match.h"
 #include "tests/mqtt/broker/world.h"
 
-namespace skald::broker {
+namespace skald::broker::service_test {
 namespace {
 
 BOOST_AUTO_TEST_CASE(routes_are_rebuilt_when_dist_is_reopened) {
@@ -75,4 +75,4 @@ BOOST_AUTO_TEST_CASE(the_erasure_of_a_user_matches_only_messages_that_name_it) {
 }
 
 }  // namespace
-}  // namespace skald::broker
+}  // namespace skald::broker::service_test

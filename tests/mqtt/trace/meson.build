@@ -1,3 +1,1 @@
-test('trace', executable('trace_test', files('tracer_test.cc'),
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [trace, boost_test]))
+trace_tests = files('tracer_test.cc')  # a part of the test 'dispatch'

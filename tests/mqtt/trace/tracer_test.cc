@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-namespace skald::trace {
+namespace skald::trace::tracer_test {
 namespace {
 
 constexpr mqtt::TimeMs kStartMs = 1'700'000'000'000;
@@ -148,4 +148,4 @@ BOOST_AUTO_TEST_CASE(marks_that_no_answer_had) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace skald::trace
+}  // namespace skald::trace::tracer_test

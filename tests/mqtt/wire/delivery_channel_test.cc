@@ -10,7 +10,7 @@
 #include "mqtt/wire/earlier_epoch.h"
 #include "mqtt/wire/loop_codec.h"
 
-using namespace skald;  // NOLINT: a test
+namespace skald::delivery_channel_test {
 using wire::DeliveryAck;
 using wire::DeliveryBatch;
 using wire::DeliveryReceiver;
@@ -449,3 +449,5 @@ BOOST_AUTO_TEST_CASE(damaged_short_items_are_read_within_their_bytes) {
     BOOST_REQUIRE(!texts_of(damaged).empty());
   }
 }
+
+}  // namespace skald::delivery_channel_test

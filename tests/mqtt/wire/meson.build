@@ -1,3 +1,1 @@
-test('delivery_channel', executable('delivery_channel_test', 'delivery_channel_test.cc',
-  include_directories: root, implicit_include_directories: false,
-  dependencies: [mqtt_wire, boost_test]))
+delivery_channel_tests = files('delivery_channel_test.cc')  # a part of the test 'dispatch'
