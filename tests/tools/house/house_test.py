@@ -1,5 +1,5 @@
-"""Proves that each rule of tools/tidy.py can fail, that the tree keeps them all, and that tests are
-counted as they went.
+"""Proves that each rule of tools/tidy.py can fail, that the tree keeps them all, that tests are
+counted as they went, and that builds are planned well.
 
 Prints `N passed, N failed` last.
 """
@@ -11,7 +11,7 @@ import re
 import sys
 import tempfile
 
-from tools import count_tests, tidy
+from tools import build, count_tests, test_targets, tidy
 from tools.testbed import ROOT
 
 HEADER = "// What it is.\n#pragma once\n"
@@ -230,6 +230,40 @@ def check_counting():
         yield "a failure with exit code 0 is named", code == 1 and "mute" in out.getvalue()
 
 
+def check_test_targets():
+    tests = [{"name": "quick", "suite": ["skald"], "depends": ["a"]},
+             {"name": "long", "suite": ["skald:wire", "skald:slow"], "depends": ["b"]},
+             {"name": "script", "suite": ["skald"], "depends": []}]
+    with tempfile.TemporaryDirectory() as folder:
+        targets = [{"id": name, "filename": [f"{os.path.realpath(folder)}/tests/{name}"]}
+                   for name in ("a", "b", "benchmark")]
+        os.mkdir(f"{folder}/meson-info")
+        for name, value in (("tests", tests), ("targets", targets)):
+            with open(f"{folder}/meson-info/intro-{name}.json", "w", encoding="utf-8") as file:
+                json.dump(value, file)
+        for names, wanted in (([], ["tests/a"]), (["long"], ["tests/b"]), (["script"], [])):
+            yield f"the tests {names} need {wanted}", test_targets.needed(folder, names) == wanted
+        try:
+            said = test_targets.needed(folder, ["quik"])
+        except SystemExit as end:
+            said = str(end)
+        yield "a misspelt test builds nothing, and gets advice", "similar: quick" in said
+
+
+def check_estimate():
+    line = "[1/9] Compiling C++ object kv/libskald_x.a.p/meson-generated_skald_x-unity0.cpp.o"
+    yield "a unit is known by its target", build.unit_of(line) == "libskald_x.a"
+    yield "linking is no unit", build.unit_of("[2/9] Linking target kv/libskald_x.a") is None
+    planned = {f"small {number}": 10 for number in range(60)} | {"large": 200}
+    yield "two cores take half the time", build.Estimate(planned, 2).left(0) == 400
+    yield "one unit takes one core", build.Estimate(planned, 64).left(0) == 200
+    slow = build.Estimate(planned, 2)
+    for number in range(40):
+        slow.done(f"small {number}", 30)
+    yield "a slow machine gets a longer estimate", 500 < slow.left(600) <= 600
+    yield "the estimate falls while a unit compiles", slow.left(660) == slow.left(600) - 60
+
+
 def check_tree():
     tree = tidy.Tidy(ROOT)
     tree.run()
@@ -240,7 +274,8 @@ def check_tree():
 
 def main():
     passed = failed = 0
-    for what, good in [*check_rules(), *check_counting(), *check_tree()]:
+    for what, good in [*check_rules(), *check_counting(), *check_test_targets(), *check_estimate(),
+                       *check_tree()]:
         passed, failed = passed + good, failed + (not good)
         if not good:
             print(f"failed: {what}")
