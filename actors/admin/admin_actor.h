@@ -40,6 +40,7 @@
 #include "actors/operations/users.h"
 #include "actors/process/background.h"
 #include "actors/state/node_state.h"
+#include "mqtt/journal/entry.h"
 
 namespace skald::actors {
 

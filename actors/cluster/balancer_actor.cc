@@ -4,6 +4,7 @@
 
 #include "actors/process/log.h"
 #include "config/base/hex.h"
+#include "kv/range/input.h"
 
 namespace skald::actors {
 
