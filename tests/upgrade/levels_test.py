@@ -90,7 +90,7 @@ def test_a_single_node_and_its_backups():
 
 @OWN
 def test_no_cluster_is_founded_below_the_oldest_level():
-    code, _, error = run("node", "--check", env={"SKALD_NODE_FOUNDING_LEVEL": str(OLDEST - 1)})
+    code, _, error = run("node", "--check", env={"SKALD_NODE__FOUNDING_LEVEL": str(OLDEST - 1)})
     check(code == 1 and f"must be 0, or at least {OLDEST}" in error, error)
 
 
