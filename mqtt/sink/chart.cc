@@ -16,6 +16,17 @@ constexpr std::uint64_t kStepLengthsMs[] = {
     10,      100,     500,       1000,      2000,      10'000,     30'000,     60'000,
     120'000, 600'000, 1'800'000, 3'600'000, 7'200'000, 21'600'000, 43'200'000, 86'400'000};
 
+/// Time goes into values rather than bytes, and a payload can have a value in every second byte.
+/// So each value costs this much of the budget, and a payload with more values is not read.
+constexpr std::size_t kValueCostBytes = 256;
+constexpr std::size_t kPayloadValuesMax = 1 << 15;
+
+/// An upper bound, with arrays and objects. It needs no parsing.
+std::size_t values_in(std::string_view payload) {
+  return 1 +
+         std::ranges::count_if(payload, [](char c) { return c == ',' || c == '[' || c == '{'; });
+}
+
 std::string_view field_name(std::string_view path) { return path.empty() ? "value" : path; }
 
 /// True if a part of the path is an index.
@@ -94,12 +105,15 @@ void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view 
   ++summary_.messages;
   bytes_ += topic.size() + payload.size();
   if (payload.size() > kPayloadBytes) return;
+  const std::size_t values = values_in(payload);
+  if (values > kPayloadValuesMax) return;
+  bytes_ += kValueCostBytes * values;
   if (summary_.field.empty()) summary_.field = likeliest_reading(payload);
   name_.first = topic;
   name_.second.clear();
   std::optional<double> found;
   visit_payload(payload, [this, &found](std::string_view path, const Value& value) {
-    bytes_ += sizeof value + path.size();
+    bytes_ += path.size();
     const std::optional<double> number = reading_of(value);
     Names& names = number ? summary_.numbers : summary_.texts;
     if (path.size() > kNameBytes) {

@@ -81,6 +81,21 @@ BOOST_AUTO_TEST_CASE(several_fields_name_a_sender_and_huge_payloads_are_only_cou
   BOOST_TEST((chart.summary().messages == 3 && chart.summary().total.count == 2));
 }
 
+BOOST_AUTO_TEST_CASE(the_values_of_a_payload_and_of_a_page_are_bounded) {
+  const auto array = [](const char* element, int count) {
+    std::string text = "[1";
+    while (count-- > 0) text.append(",").append(element);
+    return text + "]";
+  };
+  BOOST_TEST(summary_of({array("1", 32'000), array("1", 33'000)}).total.count == 1U);
+  for (const char* element : {"1", "null", "[]"}) {
+    Chart chart({});
+    for (const std::string payload = array(element, 10'000); !chart.is_spent();)
+      chart.add(1, "t", payload);
+    BOOST_TEST(chart.summary().messages <= 14U, element);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(by_is_a_list_or_one_name_with_a_comma) {
   const auto label = [](const std::string& by) {
     return summary_of({R"({"c":1,"a":"A","b":"B","x,y":"XY"})"}, {.by = by})
