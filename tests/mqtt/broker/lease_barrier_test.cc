@@ -19,6 +19,8 @@ struct Leased final : Shared {
   session::Stuck stuck_of(const inbox::Name&, inbox::Incarnation) override { return {}; }
   void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
   Leases leases() const override { return {.act_until_us = has_lease ? 1U : 0U}; }
+  std::shared_ptr<const setup::File> file() const override { return nullptr; }
+  bool has_file_outcome() const override { return true; }
 
   bool has_lease = false;
 };
