@@ -92,6 +92,7 @@ def test_a_replayed_log_counts_no_drop_again():
         until_counted(site, purged=5)
         site.node.kill()
         site.start(0)
+        site.wait()
         until(lambda: site.api.raw("GET", "/readyz")[0] == 200, "ready")
         equal(publish_many(site.nodes[0].client(), "small/a", [b"x"]), [0])
         site.ctl("purge", "small", "--yes")
