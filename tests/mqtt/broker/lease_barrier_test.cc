@@ -7,6 +7,7 @@
 
 #include "kv/timing.h"
 #include "mqtt/broker/loop/timing_wheel.h"
+#include "mqtt/setup/file.h"
 
 namespace skald::broker::lease_barrier_test {
 namespace {
@@ -19,7 +20,9 @@ struct Leased final : Shared {
   session::Stuck stuck_of(const inbox::Name&, inbox::Incarnation) override { return {}; }
   void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
   Leases leases() const override { return {.act_until_us = has_lease ? 1U : 0U}; }
-  std::shared_ptr<const setup::File> file() const override { return nullptr; }
+  std::shared_ptr<const setup::File> file() const override {
+    return std::make_shared<setup::File>();
+  }
   bool has_file_outcome() const override { return true; }
 
   bool has_lease = false;
