@@ -21,7 +21,7 @@ struct Leased final : Shared {
   void ended_behind(const inbox::Name&, inbox::Incarnation, inbox::Seq) override {}
   Leases leases() const override { return {.act_until_us = has_lease ? 1U : 0U}; }
   std::shared_ptr<const setup::File> file() const override {
-    return std::make_shared<setup::File>();
+    return std::make_shared<setup::File>(config::Options{}, **auth::Directory::make({}));
   }
   bool has_file_outcome() const override { return true; }
 
