@@ -67,6 +67,7 @@ struct World {
     std::vector<std::string> payloads;
     for (const Command& command : commands) {
       for (const Operation& operation : command.operations) {
+        if (std::holds_alternative<Probe>(operation)) continue;
         const auto& insert = std::get<Insert>(operation);
         payloads.emplace_back(command.publications.at(insert.publication)->payload().substr(0, 8));
       }

@@ -17,6 +17,11 @@ namespace skald::stream {
 struct Replica {
   static constexpr std::string_view kPrefix = "p";
 
+  auto getter() const {
+    return [this](const std::string& key) {
+      return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
+    };
+  }
   /// Runs one command, which ends with a Tick.
   void command(absl::FunctionRef<void(Step&)> operations) {
     queue::Writes writes;
@@ -50,12 +55,15 @@ struct Replica {
     command([&](Step& step) { answer = machine.append(step, {kPrefix, "t", inbox}, block); });
     return answer;
   }
-  /// Advances the time, and applies Ticks until no work is due.
+  /// Advances the time, and applies Ticks and Trims, as a leader does, until no work is due.
   void wait(std::uint64_t ms) {
     now_ms += ms;
     for (int ticks = 0; machine.next_due_ms().value_or(UINT64_MAX) <= now_ms; ++ticks) {
       SKALD_ASSERT(ticks < 1000);
-      command([](Step&) {});
+      const bool trims = !machine.trims().empty() && machine.trims().begin()->first <= now_ms;
+      std::size_t cost = 0;
+      const auto trim = trims ? find_trim(partition(), now_ms, getter(), cost) : std::nullopt;
+      trim ? void(run(*trim)) : command([](Step&) {});
     }
   }
   bool rebuild() {
@@ -67,12 +75,7 @@ struct Replica {
     return true;
   }
   const Partition& partition() const { return *machine.find(kPrefix); }
-  Fetched fetch(const Fetch& wanted) {
-    const auto get = [this](const std::string& key) {
-      return records.contains(key) ? std::optional(records.at(key)) : std::nullopt;
-    };
-    return read(partition(), wanted, get, cost_bytes);
-  }
+  Fetched fetch(const Fetch& wanted) { return read(partition(), wanted, getter(), cost_bytes); }
 
   Machine machine;
   std::string inbox = queue::inbox_of(partition_id("s", 0));
