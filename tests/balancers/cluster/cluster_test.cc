@@ -64,6 +64,8 @@ BOOST_AUTO_TEST_CASE(a_member_ends_if_all_ranges_are_below_the_oldest_level) {
     range.id = RangeId{1};
     range.replicas = {{store_of(NodeId{1}), ReplicaId{1}}};
     for (const StoreKind store : kStoreKinds) {
+      for (const auto& one : balancers::balancers_of(store, node.options))
+        node.cluster.controls().add(store, one);
       range.level = store == StoreKind::retain ? level : kOldestLevel - 1;
       landscape::StoreAnnouncement says;
       says.replicas = {{range}};

@@ -71,7 +71,8 @@ BOOST_AUTO_TEST_CASE(node_routes) {
   StateMachine machine;
   const Route route{"t", "a/+", NodeReceiver{epoch(1)}};
   BOOST_CHECK(add(machine, route) == RouteResult::done);
-  BOOST_CHECK(add(machine, route) == RouteResult::unchanged);
+  // A node route is always written again, because its QoS may differ.
+  BOOST_CHECK(add(machine, route) == RouteResult::done);
   Matches matches;
   machine.snapshot().match("t", "a/b", matches);
   BOOST_CHECK(matches.nodes == std::vector{NodeReceiver{epoch(1)}});
