@@ -36,9 +36,9 @@ endif
 large_unit = []
 if get_option('unity') == 'on' and cpp.get_id() == 'gcc'
   add_project_arguments('-Wno-subobject-linkage', language: 'cpp')
-  # GCC collects its garbage from 900 MB on, and then whenever its heap has grown by 60 %. So small
+  # GCC collects its garbage from 900 MB on, and then whenever its heap has grown by 25 %. So small
   # units save that time, and large ones need less memory.
-  add_project_arguments('--param=ggc-min-heapsize=900000', '--param=ggc-min-expand=60',
+  add_project_arguments('--param=ggc-min-heapsize=900000', '--param=ggc-min-expand=25',
     language: 'cpp')
   # In large units, GCC wrongly reports moved variants as uninitialised. The places differ by
   # version and options, so only the build that CI runs keeps the warning, for all other units.

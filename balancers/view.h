@@ -85,7 +85,7 @@ struct View {
   config::StoreOptions settings = {};
   /// False if the cluster may have newer `settings` than this node has seen.
   bool are_settings_current = true;
-  /// True for the inbox store .
+  /// True for the inbox store.
   bool spreads = false;
 
   /// False if leaders should be in another zone than this store's.

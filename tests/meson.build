@@ -10,6 +10,7 @@ test_main = declare_dependency(dependencies: boost,
 # Optimising test cases takes longer than running them, unless they run a model with many seeds.
 boost_test = declare_dependency(dependencies: test_main, compile_args: '-O0')
 boost_test_optimised = declare_dependency(dependencies: test_main, compile_args: '-O1')
+test_library = {'override_options': warm_unit, 'cpp_args': large_unit}
 
 # For tests that need the machine for themselves. They come last, because Meson lets all other tests
 # end before each of them.

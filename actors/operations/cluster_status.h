@@ -129,8 +129,8 @@ struct ClusterStatus {
   std::vector<std::string> bridge_troubles;
   std::uint64_t may_fail = 0;  ///< how many more nodes may fail before a range loses its quorum
   std::string reload_error{};  ///< why the last reload of this node has failed
-  std::uint64_t level =
-      kOldestLevel;  ///< the cluster's data format version (docs/guides/upgrades.md)
+  /// The cluster's data format version (docs/guides/upgrades.md).
+  std::uint64_t level = kOldestLevel;
   std::uint64_t supported_level = kOldestLevel;  ///< the highest level that this release supports
   std::vector<SettingInfo> balancer_settings{};
   /// Denied on this node within kDenialsShownS.

@@ -2,6 +2,7 @@
 
 #include "actors/operations/audit.h"
 #include "actors/operations/message.h"
+#include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/process/logging.h"
 

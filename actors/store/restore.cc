@@ -10,6 +10,7 @@
 #include "actors/process/clock.h"
 #include "actors/process/entropy.h"
 #include "config/base/release.h"
+#include "config/base/store_kind.h"
 #include "kv/range/applier.h"
 #include "kv/range/backup_file.h"
 #include "kv/range/first_replica.h"

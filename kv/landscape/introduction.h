@@ -22,10 +22,10 @@ struct Introduction {
   bool bootstrap = false;               ///< true if the node has `cluster.bootstrap` set
   std::vector<std::string> seeds;       ///< the node's configured seeds, each as host:port
   std::vector<KnownNode> removed = {};  ///< the removed nodes that the sender knows of
-  std::uint32_t level =
-      kOldestLevel;  ///< the format level of its cluster, as far as the node knows
-  std::uint32_t supported_level =
-      kOldestLevel;      ///< the highest format level that its release understands
+  /// The format level of its cluster, as far as the node knows.
+  std::uint32_t level = kOldestLevel;
+  /// The highest format level that its release understands.
+  std::uint32_t supported_level = kOldestLevel;
   bool is_edge = false;  ///< `node.role`
 
   bool operator==(const Introduction&) const = default;

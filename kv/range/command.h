@@ -67,8 +67,8 @@ struct SetLevelCommand {
 };
 
 struct Command {
-  std::uint32_t level =
-      kOldestLevel;  ///< the format version that a replica must understand to apply this
+  /// The format version that a replica must understand to apply this.
+  std::uint32_t level = kOldestLevel;
   std::uint64_t stamp_us = 0;
   std::variant<UserCommand, EndEpochCommand, SplitCommand, SetLevelCommand> body;
 

@@ -78,8 +78,8 @@ struct Descriptor {
   Boundary boundary;
   Epoch epoch;
   std::vector<Replica> replicas;  ///< sorted by id
-  std::uint32_t level =
-      kOldestLevel;  ///< the highest format version of commands that may be proposed
+  /// The highest format version of commands that may be proposed.
+  std::uint32_t level = kOldestLevel;
   State state = State::kNormal;
 
   bool operator==(const Descriptor&) const = default;

@@ -4,7 +4,8 @@ history_checker_lib = static_library('history_checker',
         'checker/registers.cc', 'checker/report.cc', 'checker/retained.cc',
         'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc',
         'checker/room.cc'),
-  include_directories: root, dependencies: [base, linearizable])
+  include_directories: root, dependencies: [base, linearizable],
+  kwargs: test_library)
 history_checker = declare_dependency(link_with: history_checker_lib, dependencies: [base])
 
 # The program that all fault tests end with: tests/chaos/checker <history>...

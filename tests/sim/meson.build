@@ -27,11 +27,14 @@ sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancer
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
 coroutine_args = get_option('fuzz') ? ['-fno-sanitize=function'] : []
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
-  cpp_args: coroutine_args, dependencies: sim_dependencies)
+  cpp_args: [coroutine_args, large_unit], dependencies: sim_dependencies,
+  override_options: warm_unit)
 sim_worlds_lib = static_library('sim_worlds', sim_world_sources, include_directories: root,
-  cpp_args: coroutine_args, link_with: sim_mqtt_lib, dependencies: sim_dependencies)
+  cpp_args: [coroutine_args, large_unit], link_with: sim_mqtt_lib, dependencies: sim_dependencies,
+  override_options: warm_unit)
 sim_lib = static_library('sim', sim_sources, include_directories: root,
-  link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies)
+  link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies,
+  kwargs: test_library)
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
   dependencies: sim_dependencies)
 test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sources,

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "actors/operations/maintenance.h"
+#include "actors/operations/overview.h"
 #include "actors/operations/units.h"
 #include "actors/operations/views.h"
 #include "tools/skald/progress_bar.h"

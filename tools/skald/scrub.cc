@@ -7,6 +7,7 @@
 
 #include "actors/operations/json.h"
 #include "actors/operations/maintenance.h"
+#include "actors/operations/overview.h"
 #include "actors/operations/views.h"
 #include "config/base/hex.h"
 #include "tools/skald/progress_bar.h"

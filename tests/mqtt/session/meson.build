@@ -1,7 +1,8 @@
 # Code that the unit tests, the dispatch tests and the fuzz target share.
 session_testing_lib = static_library('session_testing', files('peer.cc', 'stored_world.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [session, codec_testing])
+  dependencies: [session, codec_testing],
+  kwargs: test_library)
 session_testing = declare_dependency(link_with: session_testing_lib,
   dependencies: [session, codec_testing])
 
