@@ -3,6 +3,7 @@ caf = [cpp.find_library('caf_core'), cpp.find_library('caf_io'), cpp.find_librar
 libevent = dependency('libevent_core')
 prometheus = dependency('prometheus-cpp-core')
 curl = dependency('libcurl')
+log_sources = files('process/log.cc')  # a part of the library of net/, the lowest one that logs
 subdir('net')
 subdir('operations')
 subdir('api')

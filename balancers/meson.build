@@ -7,5 +7,6 @@ balancers_sources = files('balancer.cc', 'cluster/cluster.cc', 'cluster/controls
   'replica_cnt.cc', 'settings.cc', 'unreachable_replica_removal.cc', 'view.cc', 'rebalance.cc')
 balancers_dependencies = [config, range, host, landscape, cluster_wire, gossip]
 balancers_lib = static_library('skald_balancers', balancers_sources, override_options: warm_unit,
-  include_directories: root, implicit_include_directories: false, dependencies: balancers_dependencies)
+  include_directories: root, implicit_include_directories: false,
+  dependencies: balancers_dependencies)
 balancers = declare_dependency(link_with: balancers_lib, dependencies: balancers_dependencies)

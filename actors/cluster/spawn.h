@@ -1,5 +1,5 @@
-// Starts the cluster actor, which starts the balancers. The node includes only this header, so that it does
-// not depend on what the actor uses. `node` must outlive the actor.
+// Starts the cluster actor, which starts the balancers. The node includes only this header, so that
+// it does not depend on what the actor uses. `node` must outlive the actor.
 #pragma once
 
 #include <caf/fwd.hpp>

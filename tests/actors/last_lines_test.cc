@@ -1,6 +1,5 @@
 // Tests that write_last_lines(), which a node calls before an abrupt exit, flushes the log to its
 // file, and that logging still works afterwards.
-#include <spdlog/spdlog.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -10,13 +9,14 @@
 #include <string>
 #include <string_view>
 
+#include "actors/process/log.h"
 #include "actors/process/logging.h"
 
 namespace {
 
 /// Logs `line` and calls write_last_lines(). Returns true if the line is then in the file.
 bool is_written(const std::string& file, std::string_view line) {
-  spdlog::info("{}", line);  // the level `info` triggers no flush
+  skald::actors::log_info("{}", line);  // the level `info` triggers no flush
   if (!skald::actors::write_last_lines()) return false;
   std::ifstream in(file);
   const std::string text{std::istreambuf_iterator<char>(in), {}};
