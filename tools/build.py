@@ -72,6 +72,8 @@ def read_log(folder, offset=0):
 
 
 def record(folder):
+    if not read_log(folder)[0] or plan(["ninja", "-C", folder, "all"]):
+        sys.exit(f"{folder} has no complete build; run `./dev test --all` first")
     with open(TIMES, "w", encoding="utf-8") as file:
         file.write("# Seconds to compile each unit; see build.py.\n")
         file.writelines(f"{unit} {seconds:.0f}\n" for unit, seconds in
@@ -128,6 +130,7 @@ def lines_of(process):
 
 def build(folder, jobs, targets):
     ninja = ["ninja", "-C", folder, f"-j{jobs}", *targets]
+    jobs = min(jobs or sys.maxsize, len(os.sched_getaffinity(0)))  # to ninja, 0 means no limit
     estimate = Estimate(plan(ninja), jobs)
     if estimate.left(0) < QUIET_S:
         return subprocess.call(ninja)

@@ -70,8 +70,9 @@ int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invo
   std::fflush(stdout);
   if (!command.user.empty() && command.clients.empty())
     code = call.fail(
-        "most messages name no user, and were not searched; add the device's id with --client, "
-        "and its topics with --filter");
+        std::string("most messages name no user, and were not searched; add the device's id with "
+                    "--client") +
+        (command.filters.empty() ? ", and its topics with --filter" : ""));
   else if (!done->unsearched.empty() && command.filters.empty())
     code = call.fail(
         "some data names no author, and was not searched; add the device's topics with --filter");
