@@ -23,8 +23,15 @@ constexpr std::size_t kPayloadValuesMax = 1 << 15;
 
 /// An upper bound, with arrays and objects. It needs no parsing.
 std::size_t values_in(std::string_view payload) {
-  return 1 +
-         std::ranges::count_if(payload, [](char c) { return c == ',' || c == '[' || c == '{'; });
+  std::size_t values = 1;
+  bool is_in_text = false;
+  for (std::size_t at = 0; at < payload.size(); ++at) {
+    const char c = payload[at];
+    if (c == '"') is_in_text = !is_in_text;
+    if (is_in_text && c == '\\') ++at;
+    if (!is_in_text && (c == ',' || c == '[' || c == '{')) ++values;
+  }
+  return values;
 }
 
 std::string_view field_name(std::string_view path) { return path.empty() ? "value" : path; }

@@ -59,7 +59,8 @@ BOOST_AUTO_TEST_CASE(an_address_may_name_a_websocket) {
   BOOST_TEST(parsed("ws://far:8/", false) == "far:8/");
   BOOST_TEST(parsed("ws://far/a@b", false) == "far:80/a@b");
   BOOST_TEST(parsed("wss://[::1]/a/b", true) == "[::1]:443/a/b");
-  for (const char* bad : {"wss://far", "ws://", "ws://a:b@far", "ws://far/a b", "ws://far/?a=b"})
+  for (const char* bad : {"wss://far", "ws://", "ws://a:b@far", "ws://far/a b", "ws://far/?a=b",
+                          "ws://@far/", "ws://:@far/", "ws:///far/x"})
     BOOST_TEST(parsed(bad, false) == "refused", bad);
 }
 

@@ -233,6 +233,9 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
   std::string id = declared != nullptr ? declared->queue : name;
   if (name == queue::kDelayedName) id = queue::kDelayedId;
   if (!queue::is_valid_id(id)) return told(no_such_queue(name));
+  if (const auto* named = loop_.dispatch.declared(tenant, queue::name_in(id));
+      named != nullptr && queue::shown_id(named->queue, named->filter) == id)
+    id = named->queue;
   const auto* remove = std::get_if<queue::Remove>(&operation);
   const bool drops = remove != nullptr ? remove->to == queue::Remove::To::nowhere
                                        : std::holds_alternative<queue::Purge>(operation);

@@ -109,6 +109,7 @@ def test_route_and_trace_follow_a_changed_filter():
                 for one in ("$share/jobs", "$stream/past", "$share/sink:hook"):
                     trace.tells("queued", one + "/b/#", topic="b/1")
             site.ctl("peek", "$share/jobs/b/#")
+            site.ctl("purge", "$share/jobs/b/#", "--yes")
             worker.close()
 
 
