@@ -86,6 +86,7 @@ REFUSED = [
     ("capnp", RAFT, "#include <kj/array.h>\n"),
     ("capnp", RAFT, '#include "kv/raft/raft.capnp.h"\n'),
     ("command-line", RAFT, "#include <CLI/CLI.hpp>\n"),
+    ("spdlog", "actors/node/node.cc", 'void f() { spdlog::info("a"); }\n'),
     ("socket", RAFT, "#include <sys/socket.h>\n"),
     ("socket", "mqtt/a.cc", "#include <event2/event.h>\n"),
     ("thread", RAFT, "#include <thread>\n"),
