@@ -22,6 +22,13 @@ DiskEngineOptions small_engine() {
           .blob_file_bytes = 3000};
 }
 
+/// For cases about LevelDB's own tables, which large values would otherwise bypass.
+DiskEngineOptions without_blobs() {
+  DiskEngineOptions options = small_engine();
+  options.blob_value_bytes = SIZE_MAX;
+  return options;
+}
+
 Result<std::unique_ptr<DataStore>> open_disk(FaultFileSystem& files) {
   Result<std::unique_ptr<Engine>> engine = open_disk_engine(files, small_engine());
   if (!engine) return engine.error();
@@ -292,7 +299,7 @@ BOOST_AUTO_TEST_CASE(extents_are_split_and_found) {
 BOOST_AUTO_TEST_CASE(writes_and_reads_go_on_while_a_write_back_waits_for_the_disk) {
   FaultFileSystem files(1);
   std::binary_semaphore is_stuck(0), may_go_on(0);
-  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, small_engine()));
+  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, without_blobs()));
   files.on_create = [&, is_first = true]() mutable {
     if (!std::exchange(is_first, false)) return;
     is_stuck.release();
@@ -318,7 +325,7 @@ BOOST_AUTO_TEST_CASE(a_backlog_of_compactions_is_reported_until_they_have_caught
   FaultFileSystem files(1);
   std::int64_t backlog = 0, most = 0;
   files.on_backlog = [&](std::int64_t more) { most = std::max(most, backlog += more); };
-  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, small_engine()));
+  const std::unique_ptr<Engine> engine = must(open_disk_engine(files, without_blobs()));
   Random random(1);
   std::string noise(1 << 20, 0);
   std::ranges::generate(noise, [&] { return static_cast<char>(random.below(256)); });
