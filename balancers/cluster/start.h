@@ -1,4 +1,4 @@
-// What a node knows of its cluster when it starts.
+// The state of the cluster with which a node starts.
 #pragma once
 
 #include <cstdint>

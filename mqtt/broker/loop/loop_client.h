@@ -1,4 +1,4 @@
-// What a loop knows of one client: its session, its address, and who it has logged in as.
+// One client of a loop: its session, its address and its identity.
 //
 // The base of Connection, which adds the bytes and the timers. It has no virtual functions, because
 // one more pointer would push each connection into a larger class of the allocator.

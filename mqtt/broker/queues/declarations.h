@@ -1,4 +1,4 @@
-// What declared queues and streams have in common: admitting the commands of operators.
+// Admits the commands of operators, for declared queues and streams alike.
 //
 // Owned by DeclaredQueues and DeclaredStreams.
 //

@@ -1,4 +1,4 @@
-// What a consumer has yet to tell its queue: the outcomes of its claims, and a new credit.
+// The pending report of a consumer to its queue: the outcomes of its claims, and a new credit.
 //
 // A pure value, owned by the consumer. Bounded by its credit.
 #pragma once
