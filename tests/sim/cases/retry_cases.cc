@@ -69,9 +69,10 @@ Violation a_worker_that_withholds_an_ack_is_closed() {
   return shop.verdict();
 }
 
-/// Guard 347: the leader of the delayed messages dies while it publishes one.
+/// Guard 347: the leader of the delayed messages dies while it publishes one. The message is in
+/// the inbox for only about 2 ms before its queue knows that, so the steps must be smaller.
 Violation a_delayed_message_that_two_leaders_publish_comes_once() {
-  for (Micros moment = 0; moment < 160 * kMillisecond; moment += 4 * kMillisecond) {
+  for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond / 2) {
     Shop shop(broker::kThree);
     const NodeId leader = shop.node.leader_of(queue::inbox_of(queue::kDelayedId));
     const std::size_t other = leader.value % 3 + 1;
@@ -79,8 +80,11 @@ Violation a_delayed_message_that_two_leaders_publish_comes_once() {
     MqttConnection& reader = shop.connect_to(other, session);
     shop.subscribe(reader, "d", codec::QoS::exactly_once);
     reader.disconnect();
-    shop.connect_to(other, shop.new_session()).publish("$delayed/1/d", codec::QoS::exactly_once);
-    shop.pass(kSecond + moment);
+    MqttConnection& writer = shop.connect_to(leader.value, shop.new_session());
+    shop.subscribe(writer, "d", codec::QoS::at_most_once);
+    writer.publish("$delayed/1/d", codec::QoS::exactly_once);
+    shop.await([&] { return shop.delivered(writer) > 0; });
+    shop.pass(moment);
     shop.cluster.node(leader).crash();
     shop.pass(6 * kSecond);
     const MqttConnection& again = shop.connect_to(other, session);
