@@ -165,17 +165,18 @@ def fill_by_another_program(broker, disk, pattern, *writers):
     until(is_noticed, f"a log line with {pattern}")
 
 
-def retain_until_the_end(client, writer):
+def retain_until_the_end(client, writer, disk_bytes):
     """A client of 3.x learns of a refusal only by the end of its connection. Messages may pass
-    first: free disk is measured, so a full tenant regains room whenever garbage is reclaimed."""
-    for _ in range(len(writer.acked)):
+    first: free disk is measured, so a full tenant regains room whenever garbage is reclaimed.
+    The first refusal may therefore come at any size, and only the disk's size bounds the rest."""
+    while len(writer.acked) * PAYLOAD < disk_bytes:
         writer.next += 1
         client.send(publish(f"{writer.topic}/{writer.next}", b"." * PAYLOAD, 1, 1, 4, retain=True))
         if (answer := client.receive()) is None:
             return
         equal(answer, puback(1))
         writer.acked.append(writer.next)
-    raise WireError("a full tenant has doubled its retained messages")
+    raise WireError("a full tenant has retained more than its disk holds")
 
 
 def others_go_on(client):
@@ -253,7 +254,7 @@ def test_queue_makes_room():
         queue, retained = Writer(broker, "kept", False), Writer(broker, "ret", True)
         transient = broker.subscriber("transient", version=4)
         equal(list(fill_up(broker, queue, retained, transient).values()), [0x97, 0x97])
-        retain_until_the_end(broker.client("old", 4), retained)
+        retain_until_the_end(broker.client("old", 4), retained, 240 * MB)
         for number in retained.acked:
             answer = retained.client.ask(publish(f"ret/{number}", b"", 1, 7, retain=True))
             equal(answer.reason in (0, 0x10), True, "a cleared message")
