@@ -220,7 +220,8 @@ constexpr Key kKeys[] = {
    "bytes are limited",
    {}, kReload},
   {"mqtt", "max_queued_bytes", in<kMqtt, &M::max_queued_bytes>, 1024, 64 * kGiB, "bytes",
-   "bytes that may wait for one session; further messages are dropped and counted", {}, kReload},
+   "bytes of QoS 1 and 2 that may wait for one session, and as many of QoS 0; further messages "
+   "are dropped and counted", {}, kReload},
   {"mqtt", "max_group_bytes", in<kMqtt, &M::max_group_bytes>, 1024, 8 * kGiB, "bytes",
    "bytes that may wait for one shared group; further messages are dropped and counted", {},
    kReload},
@@ -236,8 +237,7 @@ constexpr Key kKeys[] = {
   {"mqtt", "max_subscriptions", in<kMqtt, &M::max_subscriptions>, 1, 10'000'000, "",
    "subscriptions of one session", {}, kReload},
   {"mqtt", "write_buffer_high", in<kMqtt, &M::write_buffer_high>, 4096, kGiB, "bytes",
-   "unsent bytes of a connection above which QoS 1 and 2 messages queue and QoS 0 messages are "
-   "dropped", {}, kReload},
+   "unsent bytes of a connection above which its messages wait in its queue", {}, kReload},
   {"mqtt", "write_buffer_low", in<kMqtt, &M::write_buffer_low>, 0, kGiB, "bytes",
    "unsent bytes of a connection above which publishers wait for its QoS 0; below it, the queue "
    "is sent", {}, kReload},
@@ -245,7 +245,7 @@ constexpr Key kKeys[] = {
    "undelivered bytes of one publisher above which the broker stops reading from it", {}},
   {"mqtt", "slow_receiver_timeout_ms", in<kMqtt, &M::slow_receiver_timeout_ms>, -1, 600'000, "ms",
    "how long publishers wait for one slow receiver; after that, QoS 0 to it is dropped; -1 = 5 s "
-   "for QoS 1 and 2, and for QoS 0 one second in 50 over all receivers", {}},
+   "for QoS 1 and 2, and for QoS 0 one second in 50 over all receivers, with drops after 10 s", {}},
   {"mqtt", "response_information", in<kMqtt, &M::response_information>, 0, 1024, "",
    "prefix of the Response Information that a v5 client can request; its client id is appended; "
    "empty = none", {}},

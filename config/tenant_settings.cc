@@ -82,7 +82,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"SessionInboxSize", false, 0, 10'000'000, {0, 1000, 1000}, kYes,
    "messages that may wait for a session; 0 = only bytes are limited"},
   {"QoS0DropOldest", true, 0, 1, {0, 0, 0}, kNo,
-   "QoS 0 messages never queue: they are written or dropped at once"},
+   "a client that is too slow for QoS 0 loses the newest messages"},
   {"RetainMessageMatchLimit", false, 0, kMost32, {0, 0, 10}, kYes,
    "retained messages that a new subscription gets; 0 = all"},
   {"presence", false, 0, 2, {}, kYes,

@@ -54,13 +54,14 @@ std::string text_of(const broker::Peer& peer) { return address_text(peer.address
 /// Describes what the session is waiting for. Empty if it waits only for its client.
 std::string wait_of(const Session& session, broker::Broker& broker) {
   if (session.subscribing()) return "its subscription is not known to all nodes yet";
+  if (session.waits_for_feed()) return "its packets wait until it has its retained messages";
   const auto reason = broker.dispatch().back_pressure().why_paused(session);
   return reason ? dispatch::describe(*reason) : "";
 }
 
 std::string state_of(const Session& session, broker::Broker& broker) {
   std::string state = wait_of(session, broker);
-  if (session.slow()) return "takes messages too slowly: those of QoS 0 are dropped";
+  if (session.drops_qos0()) return "takes messages too slowly: those of QoS 0 are dropped";
   if (session.behind()) return "behind with its messages";
   return state;
 }
@@ -68,7 +69,7 @@ std::string state_of(const Session& session, broker::Broker& broker) {
 /// Tells an operator whether this client can receive messages on `topic` (for admin::ShowRoute).
 const char* way_to(const Session& session, std::string_view topic) {
   if (!session.may_receive(topic)) return "not at all: no right to the topic";
-  return session.slow() ? "connected, but too slow for QoS 0" : "connected";
+  return session.drops_qos0() ? "connected, but too slow for QoS 0" : "connected";
 }
 
 void add_subscription(const std::string& filter, const codec::SubscriptionOptions& options,

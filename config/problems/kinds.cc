@@ -277,6 +277,13 @@ constexpr KindInfo kKinds[] = {
    "`skald ctl trace client ID` shows each one with its reason; for a bridge, read the log.",
    "Make the receiver or its link faster, narrow its filters, or use QoS 1 if publishers may "
    "wait for it."},
+  {Kind::retained_overtaken, "retained_overtaken", Severity::warning, events(1),
+   "a client id",
+   "This client gets live messages before all retained messages of its new subscription, so a "
+   "program that looks for their end finds it too early.",
+   "`skald ctl client ID` shows its subscriptions and its backlog.",
+   "Narrow its filters, give it a faster link, or raise `max_queued_bytes` and "
+   "`max_queued_messages`."},
   {Kind::subscribers_gone, "subscribers_gone", Severity::warning, {.lasts_s = 30, .events = 3},
    "the first level of the topics",
    "Messages of QoS 1 or 2 are acknowledged and reach nobody, although their topics had "

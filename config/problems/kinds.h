@@ -67,6 +67,7 @@ enum class Kind : std::uint8_t {
   publishes_time_out,
   messages_dropped,
   messages_skipped,
+  retained_overtaken,
   subscribers_gone,
   queue_fills,
   queue_stands,

@@ -5,14 +5,20 @@
 
 namespace skald::retain {
 
-void Feed::add(Wanted wanted, const SnapshotRef& from) {
+void Feed::add(Wanted wanted, const SnapshotRef& from, std::uint64_t place, bool pins) {
   // This subscription replaces any waiting one with the same filter. If the old one still needed
   // its QoS 1 and 2 retained messages, the new one inherits that.
   for (const Waiting& one : line_) {
     if (one.wanted.filter == wanted.filter) wanted.only_qos_0 &= one.wanted.only_qos_0;
   }
   cancel(wanted.filter);
-  line_.push_back({.wanted = std::move(wanted), .number = from->number()});
+  const auto first = line_.begin() + (walk_ || position_ ? 1 : 0);
+  line_.insert(std::ranges::upper_bound(first, line_.end(), place, {}, &Waiting::place),
+               {std::move(wanted), from->number(), place, pins ? from : nullptr});
+}
+
+void Feed::unpin() {
+  for (Waiting& one : line_) one.pinned.reset();
 }
 
 void Feed::cancel(std::string_view filter) {
@@ -57,16 +63,19 @@ bool Feed::is_owed(const Entry& message, mqtt::TimeMs now_ms) {
 
 const Entry* Feed::next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,
                         std::size_t& steps) {
-  if (walk_ && !walk_->is_in(*now)) rest();
-  while (!line_.empty()) {
-    if (!walk_) walk_.emplace(now, tenant, head().filter, position_);
+  while (!is_stopped()) {
+    const SnapshotRef& in = line_.front().pinned ? line_.front().pinned : now;
+    if (walk_ && !walk_->is_in(*in)) rest();
+    if (!walk_) walk_.emplace(in, tenant, head().filter, position_);
     bool more = true;
     while (more) {
-      last_ = back_.empty() ? nullptr : now->find(tenant, std::exchange(back_, {}));
+      last_ = back_.empty() ? nullptr : in->find(tenant, std::exchange(back_, {}));
       const bool again = last_ != nullptr;
       if (!again) last_ = walk_->next(steps);
       if (last_ == nullptr) break;
-      if (!is_owed(*last_, now_ms)) continue;
+      // The disk has only the newest payload.
+      if (in != now && last_->is_on_disk()) last_ = now->find(tenant, (*last_)->topic());
+      if (last_ == nullptr || !is_owed(*last_, now_ms)) continue;
       Waiting& head = line_.front();
       more = again || head.wanted.limit == 0 || head.given++ < head.wanted.limit;
       if (more) return last_;

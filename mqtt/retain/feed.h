@@ -7,7 +7,8 @@
 // the session, or inserts it into the inbox of a persistent session.
 //
 // Between its turns, a feed keeps only a position. So a client that does not read holds no messages
-// in memory.
+// in memory. Only while the owner holds live messages back may it *pin* the subscription's own
+// snapshot, for a short time. A topic that changes then has its old message sent first.
 #pragma once
 
 #include <cstdint>
@@ -49,13 +50,20 @@ class Feed {
   /// filter.
   /// Requires: `from` is a non-null snapshot, taken after the subscription became visible to
   /// publishers.
-  void add(Wanted wanted, const SnapshotRef& from);
+  /// Subscriptions take their turns in the order of `place`, but none interrupts another.
+  void add(Wanted wanted, const SnapshotRef& from, std::uint64_t place = 0, bool pins = false);
+  void unpin();
+  /// Subscriptions from this place on get no turn for now.
+  void stop_at(std::uint64_t place) { stop_at_ = place; }
+  bool is_stopped() const { return place() >= stop_at_; }
+  /// The place of head(); UINT64_MAX if empty().
+  std::uint64_t place() const { return line_.empty() ? UINT64_MAX : line_.front().place; }
   /// Stops sending retained messages for `filter`, for example because the client has unsubscribed.
   void cancel(std::string_view filter);
 
   /// Returns the next retained message, which belongs to the subscription head(). Each trie node
   /// visited decrements `steps`. Returns null if no subscription is waiting or if `steps` has run
-  /// out; unless empty(), call again in the next round. `now` is the current snapshot. The pointer
+  /// out; unless is_stopped(), call again in the next round. `now` is the current snapshot. The pointer
   /// is valid until the next call.
   const Entry* next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,
                     std::size_t& steps);
@@ -86,6 +94,8 @@ class Feed {
   struct Waiting {
     Wanted wanted;
     std::uint64_t number = 0;
+    std::uint64_t place = 0;
+    SnapshotRef pinned;
     std::uint32_t given = 0;
   };
 
@@ -93,6 +103,7 @@ class Feed {
   void finish_head();
 
   std::deque<Waiting> line_;
+  std::uint64_t stop_at_ = UINT64_MAX;
   std::vector<std::string> finished_;
   std::vector<Changed> changed_;
   std::optional<RetainWalk> walk_;                // the walk for head(), during a turn

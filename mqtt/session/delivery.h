@@ -22,8 +22,7 @@ enum class Source : std::uint8_t {
   direct,  ///< direct messages to a transient session (mqtt/inbox/receipt.h)
   groups,
   streams,
-  /// For new subscriptions. At QoS 1 and 2 they join the session's own messages, because they must
-  /// keep their order with live ones.
+  /// For new subscriptions. They have a place in the session's queue, and use its slots.
   retained,
 };
 inline constexpr std::size_t kSources = static_cast<std::size_t>(Source::retained) + 1;
@@ -44,8 +43,8 @@ struct Delivery {
   // Ids of all matching subscriptions, in filter order.
   std::span<const std::uint32_t> subscription_ids{};
   const std::string* group = nullptr;  // the name of a shared group, for traces
-  // True for a retained message sent for a new subscription. Such a message is exempt from
-  // max_queued_messages, even if the client is slow.
+  // True for a message for which Session::takes_retained() has returned true. It passes the queue,
+  // and is not dropped for a slow client.
   bool owed = false;
   // If set, the message is skipped, because the session gets the same or a newer retained message
   // by another path. Used only for messages from an inbox.

@@ -65,8 +65,7 @@ struct Limits {
   std::size_t max_queued_bytes = 64 * 1024 * 1024;
   /// A receiver with more unsent bytes than this is behind for QoS 0.
   std::size_t output_high_water_bytes = 256 * 1024;
-  /// If a receiver has more unsent bytes than this, QoS 0 messages to it are dropped without
-  /// waiting for the slow-receiver timeout.
+  /// If a receiver has more unsent bytes than this, its messages wait in its queue.
   std::size_t output_max_bytes = 16 * 1024 * 1024;
 
   bool waits_for_qos0 = false;  // see config::MqttOptions

@@ -34,21 +34,17 @@ bool is_too_late(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms) {
   return info.expiry_ms != 0 && std::max(info.expiry_ms, info.stamp_ms + 1000) <= now_ms;
 }
 
-/// A session may hold this much, however full its tenant is.
-constexpr std::size_t kAlwaysBytes = 16 * 1024;
+/// A client that has been behind with QoS 0 for this long is too slow for it, and gets only what it
+/// can take. A shorter backlog is a burst, or a pause of the client.
+constexpr mqtt::TimeMs kBurstMs = 10'000;
 
 }  // namespace
-
-inline Session::Queue& Session::own_queue() {
-  if (!queue_) queue_ = std::make_unique<Queue>(workspace_->delivery_memory.of(tenant_));
-  return *queue_;
-}
 
 /// True if the session has used half of its share of the memory. Requires: queue_ is set.
 bool Session::nears_share() const {
   if (!queue_->is_tight) return false;
   const std::size_t held = waiting_bytes();
-  return held > kAlwaysBytes / 2 && held > queue_->account.room_for(held, false);
+  return held > kAlwaysBytes / 2 && held > queue_->account().room_for(held, false);
 }
 
 /// Publishers wait for a session before it has its share, so a client that keeps reading needs the
@@ -60,7 +56,7 @@ inline bool Session::is_within_share(const mqtt::PublicationView& publication,
   const bool is_awaited = !slow(qos0) && (!qos0 || delivery.owed || limits_->waits_for_qos0);
   const std::size_t held = waiting_bytes();
   return held + (delivery.owed ? 0 : publication.size_bytes()) <= kAlwaysBytes ||
-         own_queue().account.room_for(held, is_awaited) > 0;
+         own_queue().account().room_for(held, is_awaited) > 0;
 }
 
 Session::Outcome Session::drop_for_room(const mqtt::PublicationView& publication, QoS qos) {
@@ -71,54 +67,58 @@ Session::Outcome Session::drop_for_room(const mqtt::PublicationView& publication
 
 void Session::recount_output() {
   if (state_ != State::connected) return;
-  Queue& queue = own_queue();
-  queue.account.remove(std::exchange(queue.output_bytes, output_.own_bytes()));
-  queue.account.add(queue.output_bytes);
-  // The output loses references at its front, and gains them at its end.
-  std::vector<mqtt::PublicationRef>& counted = queue.output_payloads;
-  std::size_t sent = 0;
-  while (sent < counted.size() && (counted.size() - sent > output_.references() ||
-                                   &*counted[sent] != &*output_.reference(0))) {
-    queue.account.remove(workspace_->payloads.remove(*counted[sent++]));
-  }
-  counted.erase(counted.begin(), counted.begin() + static_cast<std::ptrdiff_t>(sent));
-  while (counted.size() < output_.references()) {
-    counted.push_back(output_.reference(counted.size()));
-    queue.account.add(workspace_->payloads.add(*counted.back()));
-  }
-  queue.is_tight = queue.account.may_be_tight(waiting_bytes());
-  if (waiting_bytes() == 0) queue_.reset();
-}
-
-/// Takes a message that leaves the queue out of all counts.
-inline void Session::give_back(const Queued& queued) {
-  const std::size_t own_bytes = sizeof(Queued) + std::span(queued.subscription_ids).size_bytes();
-  const std::size_t bytes = own_bytes + queued.publication->size_bytes();
-  if (queued.qos == QoS::at_most_once) --queue_->at_most_once;
-  if (queued.owed) {
-    --queue_->retained;
-    queue_->retained_bytes -= bytes;
-  }
-  queue_->bytes -= bytes;
-  queue_->account.remove(own_bytes + workspace_->payloads.remove(*queued.publication));
+  SendQueue& queue = own_queue();
+  queue.count(output_);
+  queue.is_tight = queue.account().may_be_tight(waiting_bytes());
+  if (!output_.empty()) return;
+  if (qos0_bytes() == 0) queue.behind_ms = 0;
+  if (queue.empty()) queue_.reset();
 }
 
 void Session::erase_queued(absl::FunctionRef<bool(const mqtt::PublicationView&)> is_erased) {
   if (!queue_) return;
-  std::erase_if(queue_->messages, [&](const Queued& one) {
-    const bool goes = is_erased(mqtt::PublicationView::of(one.publication));
-    if (goes) give_back(one);
-    return goes;
-  });
+  queue_->erase(
+      [&](const auto& one) { return is_erased(mqtt::PublicationView::of(one.publication)); });
 }
 
 bool Session::behind(bool qos0) const {
-  if (qos0 && output_.size() > limits_->output_high_water_bytes) return true;
-  if (!queue_) return false;
-  if (nears_share()) return true;
-  if (qos0 && queue_->at_most_once == 0) return false;  // such messages pass the queue
-  return queued() - queue_->retained > limits_->max_queued_messages / 2 ||
-         queue_->bytes > limits_->max_queued_bytes / 2;
+  if (queue_ && nears_share()) return true;
+  if (!qos0) {
+    return queue_ && (queue_->size(false).messages > limits_->max_queued_messages / 2 ||
+                      queue_->size(false).bytes > limits_->max_queued_bytes / 2);
+  }
+  // A feed keeps the output full, and pauses no publisher for that.
+  if (feeding_ != Feeding::none) return qos0_bytes() > limits_->max_queued_bytes / 2;
+  return output_.size() + qos0_bytes() > limits_->output_high_water_bytes;
+}
+
+bool Session::drops_qos0() const {
+  const std::size_t waiting = output_.size() + qos0_bytes();
+  if (!queue_ || waiting <= limits_->output_high_water_bytes) return false;
+  if (qos0_bytes() >= limits_->max_queued_bytes) return true;
+  // A burst may not take the second half of a share, which is for QoS 1 and 2.
+  const tenant::Budget::Account& account = queue_->account();
+  if (waiting > limits_->output_max_bytes && queue_->is_tight &&
+      (account.held() > account.room() || nears_share()))
+    return true;
+  if (limits_->waits_for_qos0) return slow() && behind(true);
+  return queue_->behind_ms != 0 && workspace_->now_ms >= queue_->behind_ms + kBurstMs;
+}
+
+/// Queued QoS 0 gives way before a publisher of QoS 1 or 2 would wait for its memory.
+void Session::shed_qos0() {
+  while (qos0_bytes() > 0 && waiting_bytes() > limits_->output_max_bytes && nears_share()) {
+    lose(kQos0Slow, *queue_->first(true)->publication);
+    queue_->pop(true);
+  }
+}
+
+/// True if a live message would pass what it must follow. QoS 0 passes only messages that wait for
+/// the send window, as on Mosquitto. Requires: queue_ is set.
+inline bool Session::must_queue(QoS qos) const {
+  if (queue_->empty()) return false;
+  return qos != QoS::at_most_once || qos0_bytes() > 0 || first_feed() != 0 ||
+         may_take_slot(Source::own);
 }
 
 /// A packet id for a message of the session's own, or 0 if it must wait.
@@ -142,33 +142,32 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
     lose(kNotAuthorized, forms.publication());
     return Outcome::dropped;
   }
+  const bool qos0 = qos == QoS::at_most_once;
   if ((queue_ && queue_->is_tight) || forms.publication().payload.size() > kAlwaysBytes) {
+    if (!qos0) shed_qos0();
     if (!is_within_share(forms.publication(), delivery, qos))
       return drop_for_room(forms.publication(), qos);
   }
-  const bool is_held = right == auth::Decision::unknown;
-  const std::size_t limit = limits_->output_max_bytes;
-  if (qos == QoS::at_most_once) {
-    const bool must_drop = (slow() && behind(true)) || output_.size() > limit;
-    if (must_drop) {
-      lose(kQos0Slow, forms.publication());
-      return Outcome::dropped;
+  if (queue_ || output_.size() > limits_->output_high_water_bytes ||
+      right != auth::Decision::allowed) [[unlikely]] {
+    if (qos0 && !delivery.owed &&
+        output_.size() + qos0_bytes() > limits_->output_high_water_bytes) {
+      SendQueue& queue = own_queue();
+      // The time does not count while the message waits only for a feed.
+      if (queue.behind_ms == 0 && !is_feed_next()) queue.behind_ms = workspace_->now_ms;
+      if (drops_qos0()) return drop_for_room(forms.publication(), qos);
     }
-    if (is_held || (queue_ && queue_->at_most_once > 0)) [[unlikely]]
+    if (right == auth::Decision::unknown || output_.size() > limits_->output_max_bytes ||
+        (queue_ && !delivery.owed && must_queue(qos)))
       return enqueue(forms, delivery, qos);
-    return send(forms, delivery, qos, 0) ? Outcome::sent : Outcome::dropped;
   }
-  // Queue the message if it cannot be sent now: a permission lookup is pending, earlier messages
-  // are queued, or the output buffer is full. A full send window is handled below.
-  if (is_held || (queue_ && !queue_->messages.empty()) || output_.size() > limit) {
-    return enqueue(forms, delivery, qos);
-  }
-  const std::uint16_t packet_id = take_own_slot(qos);
-  if (packet_id == 0) return enqueue(forms, delivery, qos);
+  const std::uint16_t packet_id = qos0 ? 0 : take_own_slot(qos);
+  if (!qos0 && packet_id == 0) return enqueue(forms, delivery, qos);
   if (!send(forms, delivery, qos, packet_id)) {
-    window_.release(packet_id);
+    if (!qos0) window_.release(packet_id);
     return Outcome::dropped;
   }
+  if (delivery.owed) fed_bytes_ = static_cast<std::uint32_t>(output_.size());
   return Outcome::sent;
 }
 
@@ -278,48 +277,44 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   mqtt::PublicationView& publication = forms.publication();
   const Limits& limits = *limits_;
   SKALD_ASSERT(!persistent_ || qos == QoS::at_most_once);
-  tenant::Budget::Account& account = own_queue().account;
-  const bool limited = !delivery.owed && slow_;
-  const std::size_t bytes =
-      publication.size_bytes() + sizeof(Queued) + delivery.subscription_ids.size_bytes();
-  if ((limited && queued() - queue_->retained >= limits.max_queued_messages) ||
-      queue_->bytes + bytes > limits.max_queued_bytes) {
+  SendQueue& queue = own_queue();
+  const std::size_t bytes = publication.size_bytes() + sizeof(SendQueue::Message) +
+                            delivery.subscription_ids.size_bytes();
+  const SendQueue::Size& with_id = queue.size(false);
+  if (qos != QoS::at_most_once && !delivery.owed &&
+      ((slow_ && with_id.messages >= limits.max_queued_messages) ||
+       with_id.bytes + bytes > limits.max_queued_bytes)) {
     lose(kQueueFull, publication);
     workspace_->most_affected.add(tenant_, client_id_);
     return Outcome::dropped;
   }
-  const mqtt::PublicationRef& shared = publication.share();
-  if (qos == QoS::at_most_once) ++queue_->at_most_once;
-  if (delivery.owed) {
-    ++queue_->retained;
-    queue_->retained_bytes += bytes;
-  }
-  queue_->bytes += bytes;
-  account.add(sizeof(Queued) + delivery.subscription_ids.size_bytes() +
-              workspace_->payloads.add(*shared));
-  queue_->is_tight = account.may_be_tight(waiting_bytes());
-  queue_->messages.push_back(
-      {.publication = shared,
+  queue.push(
+      {.publication = publication.share(),
        .subscription_ids = {delivery.subscription_ids.begin(), delivery.subscription_ids.end()},
+       .place = delivery.owed ? 0 : ++workspace_->last_place,
        .qos = qos,
-       .retain = delivery.retain,
-       .owed = delivery.owed});
+       .retain = delivery.retain});
+  queue.is_tight = queue.account().may_be_tight(waiting_bytes());
   ++counters_->deliveries_queued;
   if (is_traced()) [[unlikely]] {
     tell_tracer({.what = trace::What::queued,
                  .message = publication,
-                 .reason = awaits_rights_
-                               ? "the HTTP service is asked about the client's rights"
+                 .reason = awaits_rights_ ? "the HTTP service is asked about the client's rights"
+                           : first_feed() != 0
+                               ? "the client gets the retained messages of a subscription first"
                                : "the client has not taken or acknowledged earlier messages"});
   }
+  step_back_if_crowded();
   return Outcome::queued;
 }
 
-/// Sends from the queue while the window has room.
+/// Sends from the queue, up to its first feed, while the output and the window have room.
 void Session::pump(mqtt::TimeMs now_ms) {
   if (state_ != State::connected) return;
-  while (!queue_->messages.empty() && output_.size() <= limits_->output_max_bytes) {
-    Queued& next = queue_->messages.front();
+  bool is_shut = false;
+  while (output_.size() <= limits_->output_max_bytes && queue_->next(is_shut) != nullptr) {
+    const SendQueue::Message& next = *queue_->next(is_shut);
+    const bool has_id = next.qos != QoS::at_most_once;
     const mqtt::PublicationInfo& info = next.publication->info();
     if (info.expiry_ms != 0 && info.expiry_ms <= now_ms) {
       lose(kExpired, *next.publication);  // [MQTT-3.3.2-5]
@@ -328,9 +323,11 @@ void Session::pump(mqtt::TimeMs now_ms) {
       if (right == auth::Decision::unknown) return;
       lose(kNotAuthorized, *next.publication);
     } else {
-      const bool has_id = next.qos != QoS::at_most_once;
       const std::uint16_t packet_id = has_id ? take_own_slot(next.qos) : 0;
-      if (has_id && packet_id == 0) return;
+      if (has_id && packet_id == 0) {
+        is_shut = true;
+        continue;
+      }
       mqtt::PublicationView publication = mqtt::PublicationView::of(next.publication);
       workspace_->queue_forms.reset(publication, now_ms);
       const Delivery delivery{
@@ -339,8 +336,7 @@ void Session::pump(mqtt::TimeMs now_ms) {
         if (has_id) window_.release(packet_id);
       }
     }
-    give_back(next);
-    queue_->messages.pop_front();
+    queue_->pop(!has_id);
   }
 }
 
@@ -356,21 +352,18 @@ std::optional<std::uint32_t> Session::stalled_at() const {
     if ((out.free() > 0 && output_.empty()) || !out.behind()) return std::nullopt;
     return static_cast<std::uint32_t>(out.next());
   }
-  if (!queue_ || queue_->messages.empty() || !window_.is_shut()) return std::nullopt;
+  if (!queue_ || queue_->first(false) == nullptr || !window_.is_shut()) return std::nullopt;
   return window_.last_id();
 }
 
 const mqtt::PublicationRef& Session::first_waiting() const {
-  return queue_->messages.front().publication;
+  return queue_->first(false)->publication;
 }
 
 void Session::drop_queued() {
   SKALD_ASSERT(state_ == State::closed);
   if (!queue_) return;
-  for (const Queued& queued : queue_->messages) give_back(queued);
-  queue_->account.remove(queue_->output_bytes);
-  for (const mqtt::PublicationRef& one : queue_->output_payloads)
-    queue_->account.remove(workspace_->payloads.remove(*one));
+  queue_->give_back();
   queue_.reset();
 }
 

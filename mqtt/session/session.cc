@@ -133,8 +133,10 @@ Session::Step Session::receive(std::string_view in, mqtt::TimeMs now_ms) {
       break;
   }
   const PacketType type = found.frame.type();
-  if (publish_blocked_ && !may_overtake(type)) return {Event::blocked, 0};
+  if ((publish_blocked_ || waits_for_feed_) && !may_overtake(type)) return {Event::blocked, 0};
   if (subscribing_ && type == PacketType::publish) return {Event::blocked, 0};
+  if (feeding_ > Feeding::runs && begins_to_wait_for_feed(type)) [[unlikely]]
+    return {Event::blocked, 0};
   Step step = on_packet(found.frame, now_ms);
   step.consumed = found.frame.bytes.size();
   return step;
@@ -450,7 +452,7 @@ bool Session::remove_subscription(const std::string& filter) {
 void Session::shrink() {
   window_.shrink();
   if (in_flight() == 0 && output_.empty()) scheduler_.reset();
-  if (queue_ && queue_->messages.empty() && queue_->output_bytes == 0) queue_.reset();
+  if (queue_ && queue_->empty() && !queue_->counts_output()) queue_.reset();
   if (pending_acks_ && pending_acks_->empty()) pending_acks_.reset();
 }
 

@@ -34,6 +34,7 @@
 #include "mqtt/session/limits.h"
 #include "mqtt/session/output.h"
 #include "mqtt/session/packet_id_set.h"
+#include "mqtt/session/send_queue.h"
 #include "mqtt/session/send_scheduler.h"
 #include "mqtt/session/send_window.h"
 #include "mqtt/session/stored.h"
@@ -199,21 +200,19 @@ class Session {
   enum class Outcome : std::uint8_t { sent, queued, dropped };
   /// Delivers one publication to this client. See Delivery.
   Outcome deliver(WireForms& forms, const Delivery& delivery);
-  /// True if the next retained message of a new subscription has its turn. Pass it to deliver().
-  /// For QoS 1 and 2 of a persistent session, put a chunk of them into the inbox instead, and call
-  /// stored_retained() when that is committed.
-  bool takes_retained(codec::QoS qos, std::size_t bytes);
-  void stored_retained();
   /// Removes the bytes that the socket has taken from the output.
   void written(std::size_t bytes) {
     output_.consume(bytes);
+    if (fed_bytes_ > 0)
+      fed_bytes_ -= static_cast<std::uint32_t>(std::min<std::size_t>(fed_bytes_, bytes));
     if (scheduler_) scheduler_->drained(bytes);
   }
   /// True if the publishers of such deliveries should wait: for QoS 0 when much output waits for
   /// the socket, and otherwise when half of the queue is used.
   bool behind(bool qos0) const;
   bool behind() const {
-    return output_.size() > limits_->output_high_water_bytes || (queue_ && behind(false));
+    return output_.size() > limits_->output_high_water_bytes ||
+           (queue_ && (behind(false) || behind(true)));
   }
   /// While set, the client's permission is checked for each message (Workspace::receive_rights). A
   /// queued message is checked again when it leaves the queue.
@@ -224,8 +223,8 @@ class Session {
   /// While the output is held, messages wait at their sources, where their expiry counts down.
   void set_output_held(bool is_held) { is_output_held_ = is_held; }
   bool is_output_held() const { return is_output_held_; }
-  /// Nobody waits for a slow session. While it is behind, it drops QoS 0. Unless it is slow only
-  /// for `qos0`, it also drops the other messages that its queue has no room for.
+  /// Nobody waits for a slow session. Unless it is slow only for `qos0`, it drops the messages of
+  /// QoS 1 and 2 that its queue has no room for.
   void set_slow(bool slow, bool qos0 = false) {
     if (qos0) {
       slow_for_qos0_ = slow;
@@ -234,10 +233,12 @@ class Session {
     }
   }
   bool slow(bool qos0 = true) const { return slow_ || (qos0 && slow_for_qos0_); }
+  /// True if a message of QoS 0 would be dropped now, because too much waits, or for too long.
+  bool drops_qos0() const;
   /// Call when the socket has accepted data. Sends messages that were queued because the output was
   /// full, since no ack would trigger that. True if there is new output to flush.
   bool drained(mqtt::TimeMs now_ms) {
-    if (!queue_ || queue_->messages.empty()) return false;
+    if (queued() == 0) return false;
     const std::size_t before = output_.size();
     pump(now_ms);
     return output_.size() != before;
@@ -245,7 +246,8 @@ class Session {
   /// Charges the output that the socket has not taken to the tenant (Workspace::delivery_memory).
   /// Call it after each attempt to write, so that output which leaves at once costs no accounting.
   void count_output() {
-    if (!output_.empty() || (queue_ && queue_->output_bytes > 0)) recount_output();
+    if (!output_.empty() || (queue_ && (queue_->counts_output() || queue_->behind_ms != 0)))
+      recount_output();
   }
   /// Drops the queued messages. Call it after the session has closed.
   void drop_queued();
@@ -259,21 +261,55 @@ class Session {
   const mqtt::PublicationRef& first_waiting() const;
   /// The number of messages queued in memory, waiting for the socket or the send window. Messages
   /// in an inbox are not included.
-  std::size_t queued() const { return queue_ ? queue_->messages.size() : 0; }
-  std::size_t queued_bytes() const { return queue_ ? queue_->bytes : 0; }
+  std::size_t queued() const { return queue_ ? queue_->messages() : 0; }
+  std::size_t queued_bytes() const { return queue_ ? queue_->bytes() : 0; }
   /// The bytes in the queue and in the output. Payloads that other sessions share count in full.
   std::size_t waiting_bytes() const { return queued_bytes() + output_.size(); }
   /// Calls visit(const mqtt::Publication&, codec::QoS) for the first `max` queued messages.
   template <class Visit>
   void visit_queued(std::size_t max, Visit&& visit) const {
-    for (std::size_t i = 0; i < std::min(max, queued()); ++i) {
-      visit(*queue_->messages[i].publication, queue_->messages[i].qos);
-    }
+    if (queue_) queue_->visit(max, [&](const auto& one) { visit(*one.publication, one.qos); });
   }
   /// QoS 1 and 2 messages that were sent and that the client has not finished.
   std::size_t in_flight() const;
   /// Frees the tables that an idle session does not need.
   void shrink();
+
+  // -- retained messages for new subscriptions ---------------------------------------------------
+  // These may write output, so flush the session after them.
+
+  /// Gives a feed a place at the end of the queue. Later messages wait behind it.
+  Place place_feed();
+  /// The first place that a feed has in the queue; 0: none has one.
+  Place first_feed() const { return queue_ ? queue_->first_feed() : 0; }
+  /// True if a feed has a place, and no message is before it.
+  bool is_feed_next() const { return first_feed() != 0 && queue_->next() == nullptr; }
+  /// The feeds below `place` have ended, so the messages behind them may leave.
+  void end_feeds_before(Place place);
+  /// All feeds give up their places, though they have not ended.
+  void step_back_feeds();
+  /// Does so if too much waits behind them. deliver() calls this by itself.
+  void step_back_if_crowded();
+  /// True if the next retained message of the first feed has its turn. Pass it to deliver(), as
+  /// `owed`. For QoS 1 and 2 of a persistent session, put a chunk of them into the inbox instead,
+  /// and call stored_retained() when that is committed.
+  bool takes_retained(codec::QoS qos, std::size_t bytes);
+  void stored_retained();
+  /// True if the output has retained messages, which an UNSUBACK could overtake.
+  bool has_fed_output() const { return fed_bytes_ > 0; }
+  /// Whether the session has a feed, and which packets of the client wait for its end. Each value
+  /// includes those before it.
+  enum class Feeding : std::uint8_t { none, runs, holds_unsubscribe, holds_publish };
+  Feeding feeding() const { return feeding_; }
+  /// Returns true if a packet waits no longer.
+  bool set_feeding(Feeding feeding);
+  /// The client has closed its side, so none of its packets waits for a feed any more.
+  void input_ended() {
+    has_input_ended_ = true;
+    waits_for_feed_ = false;
+  }
+  /// True since such a packet has come. It counts as publish_blocked().
+  bool waits_for_feed() const { return waits_for_feed_; }
 
   // -- messages of other sources ------------------------------------------------------------------
 
@@ -401,7 +437,7 @@ class Session {
     subscribing_ = subscribing;
   }
   bool subscribing() const { return subscribing_; }
-  bool publish_blocked() const { return publish_blocked_ || subscribing_; }
+  bool publish_blocked() const { return publish_blocked_ || subscribing_ || waits_for_feed_; }
   /// The time at which publish_blocked() became true.
   mqtt::TimeMs blocked_ms() const { return blocked_ms_; }
   void set_blocked_ms(mqtt::TimeMs since_ms) { blocked_ms_ = since_ms; }
@@ -502,32 +538,6 @@ class Session {
   struct PendingAcks : std::deque<PendingAck> {
     std::map<std::uint16_t, codec::Ack> explained;  // the properties of some, by packet id
   };
-  struct Queued {
-    mqtt::PublicationRef publication;
-    std::vector<std::uint32_t> subscription_ids;
-    codec::QoS qos;
-    bool retain;
-    bool owed;  // see Delivery
-  };
-  /// Exists once something has had to wait for the client, be it only output.
-  struct Queue {
-    explicit Queue(tenant::Budget::Account& of_tenant) : account(of_tenant) {}
-
-    tenant::Budget::Account& account;
-    // Account::may_be_tight() as of the last charge. Until it is set, deliveries skip the budget.
-    bool is_tight = false;
-    // The part of the output that is charged to `account`: its own bytes, and its references.
-    std::size_t output_bytes = 0;
-    std::vector<mqtt::PublicationRef> output_payloads;
-    std::deque<Queued> messages;
-    std::size_t bytes = 0;
-    // The number of QoS 0 messages. They are queued only during a permission lookup, or behind
-    // other queued QoS 0 messages.
-    std::size_t at_most_once = 0;
-    // The retained messages for new subscriptions.
-    std::size_t retained = 0;
-    std::size_t retained_bytes = 0;
-  };
   struct Aliases {
     std::vector<std::string> in;                          // [alias - 1], empty: unset
     absl::flat_hash_map<std::string, std::uint16_t> out;  // topic -> alias
@@ -595,13 +605,24 @@ class Session {
   void count_delivery(const mqtt::PublicationView& publication, const Delivery& delivery,
                       codec::QoS qos, std::uint16_t packet_id);
   void lose(const Loss& why, const trace::Message& message);
-  Queue& own_queue();
+  /// A session may hold this much, however full its tenant is.
+  static constexpr std::size_t kAlwaysBytes = 16 * 1024;
+  SendQueue& own_queue() {
+    if (!queue_) {
+      queue_ = std::make_unique<SendQueue>(workspace_->delivery_memory.of(tenant_),
+                                           workspace_->payloads);
+    }
+    return *queue_;
+  }
+  std::size_t qos0_bytes() const { return queue_ ? queue_->size(true).bytes : 0; }
+  void shed_qos0();
+  bool must_queue(codec::QoS qos) const;
+  bool begins_to_wait_for_feed(codec::PacketType type);
   bool nears_share() const;
   bool is_within_share(const mqtt::PublicationView& publication, const Delivery& delivery,
                        codec::QoS qos);
   Outcome drop_for_room(const mqtt::PublicationView& publication, codec::QoS qos);
   void recount_output();
-  void give_back(const Queued& queued);
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
   void report_ack(const Claim& claim, codec::ReasonCode reason);
 
@@ -612,7 +633,6 @@ class Session {
   SendScheduler& scheduler();
   bool may_take_slot(Source source) const;
   bool may_write(Source source, std::size_t full_bytes);
-  bool queues_retained(std::size_t bytes) const;
   std::uint16_t take_own_slot(codec::QoS qos);
   void release_slot(std::uint16_t packet_id, mqtt::TimeMs now_ms);
   void pump(mqtt::TimeMs now_ms);
@@ -623,6 +643,8 @@ class Session {
   codec::Version version_ = codec::Version::v311;
   bool publish_blocked_ = false;
   bool subscribing_ = false;
+  bool waits_for_feed_ = false;
+  Feeding feeding_ = Feeding::none;
   bool rate_held_ = false;  // the client may burst because we paused it; see too_fast()
   bool slow_ = false;
   bool slow_for_qos0_ = false;
@@ -636,6 +658,7 @@ class Session {
   bool request_problem_information_ : 1 = true;
   bool ended_clean_ : 1 = false;
   bool has_published_ : 1 = false;
+  bool has_input_ended_ : 1 = false;
   End end_ = End::none;
   std::uint16_t keep_alive_s_ = 0;
   std::uint16_t open_in_ = 0;  // QoS 1 and 2 publishes of the client not yet finished
@@ -643,10 +666,11 @@ class Session {
   std::uint32_t maximum_packet_size_ = codec::kMaxVarint + 5;
   std::uint32_t sent_ = 0;
   std::uint32_t needed_ = 2;
+  std::uint32_t fed_bytes_ = 0;  // of the output, up to the end of its last retained message
   Workspace* workspace_;
   Counters* counters_;
   const Limits* limits_;  // the loop's limits until use_limits(), then the tenant's
-  std::unique_ptr<Queue> queue_;
+  std::unique_ptr<SendQueue> queue_;
   Output output_;
   SendWindow window_;
   std::unique_ptr<SendScheduler> scheduler_;

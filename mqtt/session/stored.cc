@@ -117,6 +117,10 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     persistent_->has_urgent_finish = true;
     return finish_unsent(seq, inbox::Receipt::Outcome::expired);
   }
+  // A live message from the inbox cannot wait for a feed, and must not pass older ones that do.
+  if (qos0_bytes() > 0 && !delivery.retain &&
+      queue_->first(true)->publication->info().stamp_ms <= info.stamp_ms)
+    step_back_feeds();
   if (!may_write(Source::own, stored_output_bytes()) || !out.has_room(seq) ||
       (scheduler_ && !may_take_slot(Source::own)))
     return Stored::no_room;

@@ -4,13 +4,6 @@
 
 namespace skald::session {
 
-namespace {
-
-/// Up to this many retained messages wait among the own messages of a transient session.
-constexpr std::size_t kQueuedRetainedMax = 128;
-
-}  // namespace
-
 SendScheduler& Session::scheduler() {
   if (!scheduler_) scheduler_ = std::make_unique<SendScheduler>();
   return *scheduler_;
@@ -21,7 +14,8 @@ bool Session::may_take_slot(Source source) const {
   if (persistent_) {
     window = {persistent_->out.open(), persistent_->out.free(), persistent_->out.behind()};
   } else {
-    window = {window_.open(), window_.free(), queue_ && !queue_->messages.empty()};
+    window = {window_.open(), window_.free(),
+              queue_ && (queue_->has_next_with_id() || queue_->feed_waits)};
   }
   window.own_wait &= !awaits_rights_;
   return scheduler_ ? scheduler_->may_take_slot(source, window) : window.free > 0;
@@ -30,8 +24,10 @@ bool Session::may_take_slot(Source source) const {
 /// True if the output has at most `full_bytes`, or the source has its turn.
 bool Session::may_write(Source source, std::size_t full_bytes) {
   if (is_output_held_) return false;
-  return output_.size() <= full_bytes ||
-         scheduler().may_write(source, output_.size(), quantum_bytes());
+  // Messages from an inbox follow the QoS 0 that is queued, unless that waits for a feed.
+  const std::size_t ahead =
+      output_.size() + (source == Source::own && first_feed() == 0 ? qos0_bytes() : 0);
+  return ahead <= full_bytes || scheduler().may_write(source, ahead, quantum_bytes());
 }
 
 bool Session::request_turn(Source source, codec::QoS qos) {
@@ -48,32 +44,6 @@ bool Session::is_full_for(codec::QoS qos) const {
          (qos != codec::QoS::at_most_once &&
           (persistent_ ? persistent_->out.free() == 0 : window_.is_shut()));
 }
-
-bool Session::takes_retained(codec::QoS qos, std::size_t bytes) {
-  const bool needs_slot = qos != codec::QoS::at_most_once;
-  if (awaits_rights_ || (queue_ && nears_share())) return false;
-  if (persistent_ && needs_slot) return persistent_->out.next() > persistent_->retained_up_to;
-  if (output_.size() > limits_->output_max_bytes || (!needs_slot && slow() && behind(true)) ||
-      !may_write(Source::retained, limits_->output_high_water_bytes))
-    return false;
-  if (needs_slot && (queued() > 0 || !may_take_slot(Source::own)) && !queues_retained(bytes))
-    return false;
-  if (scheduler_) scheduler_->wrote(Source::retained, bytes);
-  return true;
-}
-
-/// A retained message that cannot leave at once stays with its feed, which skips it if it is
-/// replaced. Only if other messages wait, too, does it need a place in the queue to get its turn.
-bool Session::queues_retained(std::size_t bytes) const {
-  const std::size_t retained = queue_ ? queue_->retained : 0;
-  if (queued() == retained && !(scheduler_ && scheduler_->has_waiting())) return false;
-  // The last quarter of the queue is for live messages that are under way, which cannot wait.
-  if (queued_bytes() + bytes + sizeof(Queued) > limits_->max_queued_bytes / 4 * 3) return false;
-  return retained == 0 ||
-         (retained < kQueuedRetainedMax && queue_->retained_bytes < quantum_bytes());
-}
-
-void Session::stored_retained() { persistent_->retained_up_to = last_stored(); }
 
 inbox::Seq Session::last_stored() const { return persistent_ ? persistent_->out.last_known() : 0; }
 

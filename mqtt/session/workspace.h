@@ -37,6 +37,7 @@ struct Counters {
   std::uint64_t publishes_refused = 0;   // publishes that failed Session::judge()
   std::uint64_t deliveries = 0;          // PUBLISH packets written
   std::uint64_t deliveries_queued = 0;   // messages put into a session's in-memory queue
+  std::uint64_t feeds_stepped_back = 0;  // times that live messages passed a retained feed
   std::uint64_t unknown_packet_ids = 0;  // acks that match no publish in flight
   mqtt::Drops dropped;
 };
@@ -97,6 +98,7 @@ struct Workspace {
   tenant::Budget delivery_memory;   // bytes in the sessions' queues and in their unread output
   tenant::SharedPayloads payloads;  // the messages that count in `delivery_memory`
   WireForms queue_forms;            // for messages sent from a session's queue
+  std::uint64_t last_place = 0;     // the last Place in any session's queue
   std::string properties_scratch;
   std::string encode_scratch;
   mqtt::TimeMs now_ms = 0;  // the loop's time, for the pauses of publishers

@@ -140,6 +140,7 @@ void Connection::process_aside() {
 /// If earlier packets are still pending, delay the end of the connection until they are processed.
 /// This matters most for a DISCONNECT.
 void Connection::ended() {
+  session_.input_ended();
   bool waits = phase_ == Phase::open && must_wait();
   // Do not finish the login of a client that has gone after sending nothing but CONNECT.
   const bool will_waits = awaits_rights_ && session_.state() == Session::State::connecting;

@@ -161,9 +161,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   // The number of times that this client id was taken over in quick succession
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
-  // The number of unanswered SUBSCRIBEs, plus one while the retained messages for a new
-  // subscription have yet to start.
-  std::uint32_t subscribing = 0;
+  std::uint32_t subscribing = 0;  // the number of unanswered SUBSCRIBEs
   inbox::Incarnation incarnation = 0;
 
  private:

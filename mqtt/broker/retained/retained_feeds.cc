@@ -6,6 +6,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/queue/envelope.h"
+#include "mqtt/session/stall_watch.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
@@ -36,6 +37,16 @@ constexpr mqtt::TimeMs kChangedMs = 5000;
 /// The maximum number of topics that wait to be checked again (see Changed). Beyond it, a session
 /// may miss a message.
 constexpr std::size_t kChangedMax = 10'000;
+
+/// Feeds step back if they have not moved for this long, for lack of a route, the lease, a payload,
+/// a commit or their tenant's rate. They wait for their client until that is stalled.
+constexpr mqtt::TimeMs kFeedStandsMs = 1000;
+constexpr mqtt::TimeMs kFeedStalledMs =
+    session::StallWatch::kTurns * session::StallWatch::kPeriodMs;
+/// The longest time for which a packet of a client waits for its feeds.
+constexpr mqtt::TimeMs kPacketWaitMs = 5000;
+/// The longest time for which a feed keeps replaced messages in memory.
+constexpr mqtt::TimeMs kPinnedMs = 1000;
 
 /// True if this retained message must not be sent to the subscription.
 bool is_left_out(const Session& session, const mqtt::PublicationInfo& info,
@@ -115,7 +126,38 @@ bool RetainedFeeds::is_wanted(const Session& session, const std::string& filter)
          found->second.options.retain_handling != codec::RetainHandling::do_not_send;
 }
 
-void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) {
+/// A marker that a persistent session sends itself goes through its inbox, where no feed has a
+/// place. So its publishes wait, except those of bridges, two of which could wait for each other.
+RetainedFeeds::Owed& RetainedFeeds::owe(Session& session) {
+  Connection& client = Connection::of(session);
+  begin_to_serve(client);
+  const bool holds_publish = session.persistent() && !session.bridge() && !client.peer().own;
+  if (!session.waits_for_feed()) {
+    set_feeding(session, holds_publish ? Session::Feeding::holds_publish
+                                       : Session::Feeding::holds_unsubscribe);
+  }
+  Owed& owed = owed_[session.number];
+  if (session.first_feed() == 0) owed.moved_ms = loop_.now_ms;
+  return owed;
+}
+
+void RetainedFeeds::set_feeding(Session& session, Session::Feeding feeding) {
+  if (session.set_feeding(feeding)) loop_.dispatch.back_pressure().resume(session);
+}
+
+session::Place RetainedFeeds::reserve(Session& session) {
+  Owed& owed = owe(session);
+  return owed.reserved.emplace_back(session.place_feed());
+}
+
+void RetainedFeeds::give_up(Session& session, session::Place reserved) {
+  const auto owed = owed_.find(session.number);
+  if (owed == owed_.end() || std::erase(owed->second.reserved, reserved) == 0) return;
+  ready(session.number);
+}
+
+void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted,
+                          session::Place& place) {
   if (!is_wanted(session, wanted.filter)) return order_.cancel(session.number, wanted.filter);
   // Without the retain lease, this node's copy of the retained messages may be stale, so retry on a
   // tick. With the lease, the snapshot taken below has every publish acknowledged so far, and later
@@ -146,14 +188,13 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted) 
   }
   retain::Feed::Wanted limited = wanted;
   limited.limit = session.limits().retain_match_limit;
-  begin_to_serve(Connection::of(session));
-  Owed& owed = owed_[id];
-  owed.feed.add(std::move(limited), retained_);
-  owed.has_read_first = false;
-  if (!std::exchange(owed.holds, true)) {
-    ++Connection::of(session).subscribing;
-    session.set_subscribing(true);
-  }
+  Owed& owed = owe(session);
+  if (session.first_feed() == 0 || place < session.first_feed()) place = session.place_feed();
+  // Live messages from an inbox do not wait for the feed, so an old value could follow them.
+  const bool pins = !session.persistent();
+  if (pins && owed.pinned_ms == 0) owed.pinned_ms = loop_.now_ms;
+  owed.feed.add(std::move(limited), retained_, place, pins);
+  owed.given = kFeedPerRound / 2;  // the first read is for a whole turn
   ready(id);
 }
 
@@ -172,6 +213,7 @@ bool RetainedFeeds::may_owe(std::string_view tenant, std::string_view filter) {
 }
 
 void RetainedFeeds::resume(Connection& connection) {
+  session::Place place = 0;
   for (const auto& [filter, subscription] : connection.persistent->subscriptions) {
     if (!subscription.feed_owed || !SKALD_GUARD(Guard::kFeedGoesOn)) continue;
     const std::uint64_t since_us = subscription.incarnation >> inbox::kIncarnationBits;
@@ -182,7 +224,7 @@ void RetainedFeeds::resume(Connection& connection) {
                                       .until_ms = since_us / 1000 + kFeedGraceMs,
                                       .replaces = true};
     subscribed(connection.session_id, wanted);
-    start(connection.session(), wanted);
+    start(connection.session(), wanted, place);
   }
 }
 
@@ -197,18 +239,12 @@ void RetainedFeeds::tell_fed(Session& session, const std::string& filter) {
                            subscription->second.incarnation});
 }
 
-/// Resumes the publishes that wait behind the SUBSCRIBE, unless another SUBSCRIBE is unfinished.
-void RetainedFeeds::let_go(Owed& owed, Session& session) {
-  if (!std::exchange(owed.holds, false)) return;
-  if (--Connection::of(session).subscribing > 0) return;
-  session.set_subscribing(false);
-  loop_.dispatch.back_pressure().resume(session);
-}
-
 void RetainedFeeds::cancel(std::uint64_t session, std::string_view filter) {
   order_.cancel(session, filter);
   const auto owed = owed_.find(session);
-  if (owed != owed_.end()) owed->second.feed.cancel(filter);
+  if (owed == owed_.end()) return;
+  owed->second.feed.cancel(filter);
+  ready(session);
 }
 
 void RetainedFeeds::tick() {
@@ -218,8 +254,49 @@ void RetainedFeeds::tick() {
   release_snapshot();
   for (const std::uint64_t session : std::exchange(waiting_, {})) ready(session);
   for (const auto& [number, wanted] : std::exchange(early_, {})) {
-    if (Session* session = loop_.dispatch.find(number)) start(*session, wanted);
+    session::Place place = 0;
+    if (Session* session = loop_.dispatch.find(number)) start(*session, wanted, place);
   }
+  std::vector<std::uint64_t> due;
+  for (const auto& [number, owed] : owed_) {
+    if (owed.look_ms <= loop_.now_ms) due.push_back(number);
+  }
+  std::ranges::sort(due);
+  for (const std::uint64_t number : due) look_at(*loop_.dispatch.find(number), owed_.at(number));
+}
+
+/// Ends the waits for a feed that have lasted too long.
+void RetainedFeeds::look_at(Session& session, Owed& owed) {
+  const mqtt::TimeMs now_ms = loop_.now_ms;
+  owed.look_ms = now_ms + kFeedStandsMs / 4;
+  if (owed.pinned_ms != 0 && now_ms >= owed.pinned_ms + kPinnedMs) {
+    owed.feed.unpin();
+    owed.pinned_ms = 0;
+  }
+  if (session.waits_for_feed() && now_ms >= session.blocked_ms() + kPacketWaitMs)
+    set_feeding(session, Session::Feeding::runs);
+  if (!session.is_feed_next()) owed.moved_ms = now_ms;
+  const bool stands =
+      now_ms >= owed.moved_ms + (owed.waits_for_client ? kFeedStalledMs : kFeedStandsMs);
+  if (session.first_feed() == 0 || !(stands || Connection::of(session).stall.is_stalled())) return;
+  session.step_back_feeds();
+  loop_.dispatch.mark_dirty(session);
+}
+
+void RetainedFeeds::send(Connection& client) {
+  Owed& owed = owed_.at(client.session_id);
+  owed.feed.empty() ? settle(client.session(), owed) : ready(client.session_id);
+}
+
+/// Frees what waits behind the feeds that have ended. May erase `owed`.
+void RetainedFeeds::settle(Session& session, Owed& owed) {
+  const std::size_t before = session.output().size();
+  session.end_feeds_before(
+      std::min(owed.feed.place(), owed.reserved.empty() ? UINT64_MAX : owed.reserved.front()));
+  if (session.output().size() != before) loop_.dispatch.mark_dirty(session);
+  if (!owed.feed.empty() || !owed.reserved.empty()) return;
+  if (!session.has_fed_output()) return drop(Connection::of(session));
+  set_feeding(session, std::min(session.feeding(), Session::Feeding::holds_unsubscribe));
 }
 
 void RetainedFeeds::ready(std::uint64_t session) {
@@ -243,7 +320,8 @@ void RetainedFeeds::round() {
   // a message that the session has already received live.
   if (!loop_.node.shared.leases().has_retained()) {
     for (const std::uint64_t id : std::exchange(ready_, {})) {
-      if (const auto owed = owed_.find(id); owed != owed_.end()) owed->second.ready = false;
+      if (const auto owed = owed_.find(id); owed != owed_.end())
+        owed->second.ready = owed->second.waits_for_client = false;
       waiting_.push_back(id);
     }
     return;
@@ -265,20 +343,41 @@ void RetainedFeeds::serve(std::uint64_t id) {
     retained_ = std::move(retained);
   Owed& owed = owed_.at(id);
   Session& session = *loop_.dispatch.find(id);
-  // The first turn must not end for lack of a payload, because the client's publishes follow it.
-  if (!std::exchange(owed.has_read_first, true)) read_ahead(session, owed, kFeedPerRound);
-  if (owed.is_reading) return;
+  const std::size_t before = session.output().size();
+  session.step_back_if_crowded();
+  // Reservations that have stepped back are void, and so is a pin: live messages have passed it.
+  const session::Place first = session.first_feed() == 0 ? UINT64_MAX : session.first_feed();
+  std::erase_if(owed.reserved, [first](session::Place one) { return one < first; });
+  if (owed.feed.place() < first && std::exchange(owed.pinned_ms, 0) != 0) owed.feed.unpin();
+  owed.feed.stop_at(owed.reserved.empty() ? UINT64_MAX : owed.reserved.front());
+  owed.waits_for_client = false;
   const bool more = feed(session, owed);
   owed.feed.rest();
-  let_go(owed, session);
+  // A flush with nothing new to write would at once ask for more retained messages.
+  if (session.output().size() != before) loop_.dispatch.mark_dirty(session);
   for (const std::string& filter : owed.feed.take_finished()) {
     if (session.persistent()) tell_fed(session, filter);
   }
-  if (owed.feed.empty()) {
-    drop(Connection::of(session));
-  } else if (more) {
+  if (more && !owed.feed.is_stopped()) {
+    owed.moved_ms = loop_.now_ms;
     ready(id);
   }
+  settle(session, owed);
+}
+
+/// True if the session cannot take the feed's next message now.
+bool RetainedFeeds::waits_for_turn(Session& session, Owed& owed, codec::QoS qos,
+                                   std::size_t bytes) {
+  session.end_feeds_before(owed.feed.place());
+  if (session.takes_retained(qos, bytes)) return false;
+  // An inbox may have a long backlog, for which no message of QoS 0 should wait.
+  owed.waits_for_client = !session.persistent() || qos == codec::QoS::at_most_once;
+  if (owed.waits_for_client && session.first_feed() == 0 &&
+      !Connection::of(session).stall.is_stalled()) {
+    session.place_feed();  // it has stepped back, and needs a turn among the live messages
+    owed.moved_ms = loop_.now_ms;
+  }
+  return true;
 }
 
 /// Asks for the payloads that the next `messages` lack, if any.
@@ -314,7 +413,6 @@ void RetainedFeeds::on_read(const RetainedRead& read) {
   const auto owed = owed_.find(read.session);
   if (owed == owed_.end()) return;
   owed->second.is_reading = false;
-  if (read.messages.empty()) let_go(owed->second, *loop_.dispatch.find(read.session));
   if (read.messages.empty() || !loop_.node.shared.leases().has_retained()) {
     waiting_.push_back(read.session);
   } else {
@@ -333,7 +431,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   for (std::size_t i = 0; i < kFeedPerRound; ++i) {
     const retain::Entry* entry = feed.next(retained_, session.tenant(), loop_.now_ms, steps);
     watch_changed(session, feed);
-    if (entry == nullptr) return !feed.empty() && token == 0;
+    if (entry == nullptr) return token == 0;
     const retain::Feed::Wanted& wanted = feed.head();
     if (is_left_out(session, (*entry)->info(), wanted)) continue;
     if (!session.may_receive((*entry)->topic())) {
@@ -350,7 +448,7 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       return false;
     }
     const codec::QoS qos = std::min(wanted.qos, (*message)->info().qos);
-    if (!session.takes_retained(qos, (*message)->size_bytes())) {
+    if (waits_for_turn(session, owed, qos, (*message)->size_bytes())) {
       feed.put_back();
       return false;
     }
@@ -362,13 +460,14 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
       return false;
     }
     if (!session.persistent() || qos == codec::QoS::at_most_once) {
-      give(session, *message, wanted);
+      give(session, *message, wanted, true);
     } else if (!queue(connection, *message, wanted, token)) {
       feed.put_back();
       waiting_.push_back(session.number);  // continue when the tenant has room
       return false;
     }
     ++owed.given;
+    owed.moved_ms = loop_.now_ms;
   }
   return token == 0;
 }
@@ -429,7 +528,7 @@ RetainedFeeds::Recheck RetainedFeeds::feed_changed(Session& session, const retai
 }
 
 void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
-                         const retain::Feed::Wanted& wanted) {
+                         const retain::Feed::Wanted& wanted, bool owes) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(message);
   // A sink must know which of its messages are later than a retained birth.
   std::string envelope;
@@ -444,9 +543,7 @@ void RetainedFeeds::give(Session& session, const mqtt::PublicationRef& message,
   session.deliver(forms_, {.granted = wanted.qos,
                            .retain = true,  // [MQTT-3.3.1-8]
                            .subscription_ids = {&id, id == 0 ? 0U : 1U},
-                           .owed = true});
-  // Mark the session for flushing only after delivering. A flush with nothing to write would at
-  // once ask for more retained messages.
+                           .owed = owes});
   loop_.dispatch.mark_dirty(session);
 }
 
@@ -498,6 +595,7 @@ void RetainedFeeds::completed(const FeedWait& wait, const inbox::Completion&) {
 
 void RetainedFeeds::drop(Connection& client) {
   cease_to_serve(client);
+  set_feeding(client.session(), Session::Feeding::none);
   owed_.erase(client.session_id);
   release_snapshot();
 }

@@ -3,7 +3,8 @@
 // A part of the loop's broker. A *feed* (retain::Feed) tracks the retained messages that one
 // session has yet to get. This class serves the feeds in turn. It hands the messages directly to
 // the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
-// Large payloads come from the retain store, in batches.
+// Large payloads come from the retain store, in batches. Each SUBSCRIBE has a place in the session's
+// queue, behind which later live messages wait (mqtt/session/send_queue.h).
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -50,9 +51,13 @@ class RetainedFeeds final : public MessageSource {
     const bool is_fed = retain && info.retain_number == 0 && info.retain;
     return is_fed ? !is_overtaken(session, message) : takes_live(session, message);
   }
+  /// Keeps a place in the queue for a SUBSCRIBE whose SUBACK must wait. Later, call give_up().
+  session::Place reserve(session::Session& session);
   /// Starts sending the retained messages for a subscription. Call just before its SUBACK is
-  /// written.
-  void start(session::Session& session, const retain::Feed::Wanted& wanted);
+  /// written. `place` is the one of its SUBSCRIBE; it is set if there is none.
+  void start(session::Session& session, const retain::Feed::Wanted& wanted, session::Place& place);
+  /// No further subscription will start at this place.
+  void give_up(session::Session& session, session::Place reserved);
   /// When a session reconnects, restarts any unfinished delivery of retained messages. Messages
   /// published after the SUBSCRIBE are skipped, because the session has received or queued them
   /// already.
@@ -63,10 +68,10 @@ class RetainedFeeds final : public MessageSource {
   void forget(std::uint64_t session) { order_.drop(session); }
   void drop(Connection& client) override;
   /// Only lists the client for the next round(), because the search for messages takes time.
-  void send(Connection& client) override { ready(client.session_id); }
-  /// Delivers `message` at once with RETAIN set, regardless of the session's pending feeds.
+  void send(Connection& client) override;
+  /// Delivers `message` with RETAIN set: behind the session's feeds, unless one of them `owes` it.
   void give(session::Session& session, const mqtt::PublicationRef& message,
-            const retain::Feed::Wanted& wanted);
+            const retain::Feed::Wanted& wanted, bool owes = false);
 
   /// Sends the next batch of retained messages to a few sessions. Call when Ready::feed is set.
   void round();
@@ -86,14 +91,14 @@ class RetainedFeeds final : public MessageSource {
   bool is_overtaken(const session::Session& session, const mqtt::PublicationView& fed) const;
   struct Owed {
     retain::Feed feed;
-    bool ready = false;  // true while the session is listed in ready_
-    /// True while the client's publishes are paused because we have not yet begun to send its
-    /// retained messages. Without the pause, a message that it publishes right after SUBSCRIBE
-    /// would reach it before the older retained one.
-    bool holds = false;
-    bool is_reading = false;      ///< it waits for payloads
-    bool has_read_first = false;  ///< for the turn that ends `holds`
-    std::size_t given = 0;        ///< messages since the last read
+    std::vector<session::Place> reserved;  ///< ascending
+    bool ready = false;                    ///< it is listed in ready_
+    bool is_reading = false;               ///< it waits for payloads
+    bool waits_for_client = false;         ///< which has not taken or acknowledged what it got
+    std::size_t given = 0;                 ///< messages since the last read
+    mqtt::TimeMs moved_ms = 0;             ///< when it last made progress, or took a place
+    mqtt::TimeMs pinned_ms = 0;            ///< since when `feed` pins a snapshot; 0: it does not
+    mqtt::TimeMs look_ms = 0;              ///< when look_at() is due
   };
 
   /// A topic to check again later, for one of two reasons:
@@ -122,7 +127,11 @@ class RetainedFeeds final : public MessageSource {
   void read_ahead(const session::Session& session, Owed& owed, std::size_t messages);
   void read(std::uint64_t session, std::vector<retain::Entry> entries);
   bool feed(session::Session& session, Owed& owed);
-  void let_go(Owed& owed, session::Session& session);
+  Owed& owe(session::Session& session);
+  bool waits_for_turn(session::Session& session, Owed& owed, codec::QoS qos, std::size_t bytes);
+  void settle(session::Session& session, Owed& owed);
+  void look_at(session::Session& session, Owed& owed);
+  void set_feeding(session::Session& session, session::Session::Feeding feeding);
   bool queue(Connection& connection, const mqtt::PublicationRef& message,
              const retain::Feed::Wanted& wanted, std::uint64_t& token);
 

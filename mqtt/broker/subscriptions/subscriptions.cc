@@ -122,7 +122,22 @@ void Subscriptions::subscribe(Connection& from) {
   if (loop_.node.client_log.wants_details()) {
     for (const codec::Subscribe::Entry& entry : packet.entries) name(entry.filter, pending.filters);
   }
+  if (pending.waiting > 0) reserve_feed(session, packet, pending);
   finish_packet(session, key, std::move(pending));
+}
+
+/// Live messages may come before the SUBACK. They must not come before the retained ones.
+void Subscriptions::reserve_feed(Session& session, const codec::Subscribe& packet,
+                                 PendingAck& pending) {
+  if (session.state() != Session::State::connected) return;
+  for (std::size_t i = 0; i < packet.entries.size() && pending.place == 0; ++i) {
+    const auto& [filter, options] = packet.entries[i];
+    if (!codec::is_error(pending.reasons[i]) && !topic::is_shared(filter) &&
+        !topic::is_stream(filter) && !is_sys(filter) &&
+        options.retain_handling != codec::RetainHandling::do_not_send &&
+        parts_.feeds.may_owe(session.tenant(), filter))
+      pending.place = parts_.feeds.reserve(session);
+  }
 }
 
 void Subscriptions::unsubscribe(Connection& from) {
@@ -209,9 +224,11 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
     if (is_refused) parts_.feeds.cancel(session.number, wants.wanted.filter);
     return is_refused;
   });
+  session::Place place = pending.place;
   for (const WantsRetained& wants : pending.wants) {
-    if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted);
+    if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted, place);
   }
+  if (pending.place != 0) parts_.feeds.give_up(session, pending.place);
   loop_.stats.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
   if (pending.to_operator) {
     pending.to_operator(pending.reasons.front());

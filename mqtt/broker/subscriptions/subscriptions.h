@@ -86,7 +86,8 @@ class Subscriptions {
     bool unsubscribe = false;
     std::vector<codec::ReasonCode> reasons{};
     std::vector<WantsRetained> wants{};
-    std::string filters{};  // the packet's filters, comma-separated, if detailed logging is on
+    session::Place place = 0;  // of its retained messages in the session's queue, if it must wait
+    std::string filters{};     // the packet's filters, comma-separated, if detailed logging is on
     // The number of things that the ack still waits for: one for each unfinished filter, or one for
     // the retain lease.
     std::size_t waiting = 0;
@@ -119,6 +120,7 @@ class Subscriptions {
   void subscribe(Connection& from);
   void unsubscribe(Connection& from);
   PendingAck pending_ack(const Connection& from, std::uint16_t packet_id, bool unsubscribe);
+  void reserve_feed(session::Session& session, const codec::Subscribe& packet, PendingAck& pending);
   void finish_packet(session::Session& session, std::uint64_t key, PendingAck pending);
   void start_reader(const StreamReaders::Wanted& wanted, const Token& token);
   void acknowledge(session::Session& session, PendingAck pending);
