@@ -283,6 +283,17 @@ const std::vector<Case> kBadCases = {
 111 suback c=1 s=2 rc=1
 112 deliver c=1 m=1 t=r q=1 r=1 p=1
 )")},
+    {"a live message before a retained one", "I4", setup(R"(
+100 pub c=2 m=1 t=r/1 q=1 r=1
+101 puback c=2 m=1
+102 connect c=3 id=viewer clean=1
+103 connack c=3
+110 sub c=3 s=1 f=r/# q=0
+111 pub c=2 m=2 t=r/2
+112 deliver c=3 m=2 t=r/2
+113 suback c=3 s=1 rc=0
+114 deliver c=3 m=1 t=r/1 r=1
+)")},
     {"a retained message lost by a kill", "I4", setup(R"(
 100 pub c=2 m=1 t=r q=1 r=1
 101 puback c=2 m=1

@@ -12,6 +12,7 @@ Report check(const History& history, const Options& options) {
   check_deliveries(model, report);
   check_order(model, report);
   check_retained(model, report);
+  check_retained_first(model, report);
   check_connections(model, report);
   check_wills(model, report);
   check_shared(model, report);

@@ -212,14 +212,15 @@ void walk_sessions(Model& model, Report& report);
 /// deliveries (I13).
 void play_receivers(Model& model, Report& report);
 
-void check_obligations(const Model& model, Report& report);  // I1, I1b, I1c
-void check_deliveries(const Model& model, Report& report);   // I7, I10, I11, I12
-void check_order(const Model& model, Report& report);        // I2, I3
-void check_retained(const Model& model, Report& report);     // I4, I5
-void check_connections(const Model& model, Report& report);  // I6
-void check_wills(const Model& model, Report& report);        // I8
-void check_shared(const Model& model, Report& report);       // I9
-void check_presence(const Model& model, Report& report);     // I14
-void check_room(const Model& model, Report& report);         // I15, I16
+void check_obligations(const Model& model, Report& report);     // I1, I1b, I1c
+void check_deliveries(const Model& model, Report& report);      // I7, I10, I11, I12
+void check_order(const Model& model, Report& report);           // I2, I3
+void check_retained(const Model& model, Report& report);        // I4, I5
+void check_connections(const Model& model, Report& report);     // I6
+void check_wills(const Model& model, Report& report);           // I8
+void check_shared(const Model& model, Report& report);          // I9
+void check_presence(const Model& model, Report& report);        // I14
+void check_retained_first(const Model& model, Report& report);  // I4
+void check_room(const Model& model, Report& report);            // I15, I16
 
 }  // namespace skald::checker

@@ -12,5 +12,6 @@ test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.c
     'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('matrix', executable('matrix_test',
-  files('matrix_test.cc', 'matrix_world.cc', 'room_test.cc', 'turns_test.cc'),
+  files('matrix_test.cc', 'matrix_world.cc', 'room_test.cc', 'turns_test.cc',
+    'retained_first_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)

@@ -51,6 +51,13 @@ class PlainClient final : public sim::MqttClientEnd {
     packet.entries = {{filter, {.qos = qos}}};
     send(packet);
   }
+  void unsubscribe(const std::string& filter) {
+    codec::Unsubscribe packet;
+    packet.packet_id = ++last_id_;
+    packet.filters = {filter};
+    send(packet);
+  }
+  void set_reading(bool reading) { node_.set_reading(socket_, reading); }
   /// Acknowledges the oldest messages that are open.
   void acknowledge(std::size_t most = SIZE_MAX) {
     for (; most > 0 && !open_.empty(); --most, open_.pop_front())
@@ -66,7 +73,7 @@ class PlainClient final : public sim::MqttClientEnd {
 
   bool hangs = false;  ///< only acknowledge() answers messages
   bool is_closed = false;
-  std::vector<std::string> topics;  ///< of the messages, in the order of their arrival
+  std::vector<std::string> topics;  ///< of the messages, or "UNSUBACK", as they have arrived
   std::vector<codec::Ack> acks;
 
  private:
@@ -78,6 +85,8 @@ class PlainClient final : public sim::MqttClientEnd {
         if (message->packet_id != 0) open_.push_back(message->packet_id);
       } else if (const auto* ack = std::get_if<codec::Ack>(&std::get<0>(one))) {
         acks.push_back(*ack);
+      } else if (std::holds_alternative<codec::Unsuback>(std::get<0>(one))) {
+        topics.push_back("UNSUBACK");
       }
     }
     SKALD_ASSERT(inbox_.fault().empty() && open_.size() <= options_.window);

@@ -203,6 +203,7 @@ BOOST_AUTO_TEST_CASE(expiry_in_the_queue) {
 
 BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
   Workspace workspace;
+  workspace.now_ms = 1;
   workspace.limits.output_high_water_bytes = 1000;
   workspace.limits.output_max_bytes = 3000;
   Peer peer(workspace, Version::v311);
@@ -213,13 +214,15 @@ BOOST_AUTO_TEST_CASE(slow_receivers_and_qos0) {
   // The receiver has fallen behind, but the message is not dropped. The broker applies
   // back-pressure to the publishers instead.
   BOOST_TEST((peer.deliver(publish, {}) == Outcome::sent));
-  peer.session.set_slow(true);
-  BOOST_TEST((peer.deliver(publish, {}) == Outcome::dropped));
-  peer.session.set_slow(false);
   for (int i = 0; i < 10; ++i) peer.deliver(publish, {});
   BOOST_TEST(peer.session.output().size() < 3500U);
-  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::qos0_slow] > 3U);
-  BOOST_TEST(!peer.received().empty());
+  BOOST_TEST(peer.session.queued() == 6U);
+  workspace.now_ms += 10'000;
+  BOOST_TEST((peer.deliver(publish, {}) == Outcome::dropped));
+  BOOST_TEST(workspace.counters.dropped[mqtt::Drop::qos0_slow] == 1U);
+  BOOST_TEST(peer.received().size() == 8U);
+  BOOST_TEST(peer.session.drained(peer.now_ms));
+  BOOST_TEST(peer.received().size() == 6U);
   BOOST_TEST(!peer.session.behind());
 }
 
@@ -231,7 +234,7 @@ BOOST_AUTO_TEST_CASE(queue_moves_when_the_socket_does) {
   workspace.limits.output_max_bytes = 3000;
   Peer peer(workspace, Version::v311);
   peer.connect();
-  for (int i = 0; i < 20; ++i) peer.deliver({.payload = std::string(400, 'p')}, {});
+  for (int i = 0; i < 8; ++i) peer.deliver({.payload = std::string(400, 'p')}, {});
   BOOST_TEST((peer.deliver(numbered(1), {.granted = kQoS1}) == Outcome::queued));
   BOOST_TEST((peer.deliver(numbered(2), {.granted = kQoS1}) == Outcome::queued));
   peer.received();

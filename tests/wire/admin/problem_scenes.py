@@ -370,12 +370,18 @@ def scene_of_lost_messages():
         equal(send(writer, "news", count=10), [0] * 10, "all are acknowledged")
         node.client("tiny", properties=prop(0x27, 200)).ask(subscribe(1, "large"))
         writer.send(publish("large", bytes(1000)))
+        for i in range(2):
+            writer.ask(publish(f"tree/{i}", bytes(50_000), 1, 1, retain=True))
+        dumper = node.client("dumper", properties=prop(0x21, 1))
+        dumper.ask(subscribe(1, ("tree/#", 1)))
+        dumper.next()
+        send(writer, "tree/live")
         for _ in range(8):
             node.client("twin")
             node.client("broken").ask(publish("no/#"))
         witness.sees(messages_dropped="absent: .*max_queued_messages", messages_skipped="tiny",
                      dead_letters='failed: .*"jobs"', client_id_shared="twin",
-                     clients_closed='.*"broken"')
+                     clients_closed='.*"broken"', retained_overtaken="dumper")
         witness.sees_none()
 
 

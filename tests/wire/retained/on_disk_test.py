@@ -72,7 +72,8 @@ def test_they_come_before_what_the_client_publishes_after_its_subscribe():
 @OWN
 @memory(400)
 def test_they_take_no_memory_even_if_replaced_while_a_client_does_not_read():
-    with folder() as data, Node(env={"node.data_dir": data}) as node:
+    no_burst = {"mqtt.max_queued_bytes": MB}  # the live copies would wait for the client
+    with folder() as data, Node(env={"node.data_dir": data, **no_burst}) as node:
         empty = node.memory()
         store(node, [200_000] * 500)
         node.subscriber(("#", 0))

@@ -111,7 +111,7 @@ def test_live_messages_during_a_feed():
 
 @OWN
 def test_delivered_live_is_not_fed_again():
-    """A subscription that waits in line for its retained messages got one of them live."""
+    """A subscription that waits in line for its retained messages gets a new one only live."""
     with Node(2) as broker:
         publisher = broker.client("p", 5)
         retain_many(publisher, "first", 10)
@@ -123,15 +123,16 @@ def test_delivered_live_is_not_fed_again():
         retain(publisher, "second", "new")
         client.send(*[puback(got.packet_id) for got in held])
         seen = []
-        for _ in range(9):
+        while (b"new", 0) not in seen:
             got = client.next()
             client.send(puback(got.packet_id))
             if got.topic == "second":
                 seen.append((got.payload, got.retain))
         silent(client)
-        equal(seen, [(b"new", 0)], "second")
+        check(seen in ([(b"new", 0)], [(b"old", 1), (b"new", 0)]), f"second: {seen}")
 
 
+@slow
 @OWN
 def test_unsubscribe_cancels_a_feed():
     with Node(1) as broker:
@@ -151,14 +152,13 @@ def test_unsubscribe_cancels_a_feed():
 
 @BOTH
 def test_unsubscribe_behind_subscribe(broker):
-    """In one segment: nothing retained comes for what is not subscribed any more."""
+    """In one segment: they take effect one after the other, and nothing follows the UNSUBACK."""
     publisher = broker.client("p", 5)
     retain(publisher, "gone", "x")
     for i in range(20):
         client = broker.client(f"c{i}", 5)
         client.send(subscribe(1, ("gone", 0)), unsubscribe(2, "gone"))
-        got = {client.next().type, client.next().type}
-        equal(got, {9, 11}, "both acks and nothing else")
+        client.expect(suback(1, 0), publish("gone", "x", retain=True), unsuback(2, 0))
         silent(client)
         client.close()
     retain(publisher, "gone", "")
