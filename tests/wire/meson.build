@@ -36,7 +36,7 @@ wire_tests = {
             'retries_test', 'delayed_test', 'receipts_test', 'journal_test', 'erase_test',
             'send_many_test', 'operator_logins_test', 'drops_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
-              'workers_test', 'clouds_test'],
+              'workers_test', 'clouds_test', 'applications_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test', 'changes_test'],
   'bridges': ['bridge_test', 'bridge_interop_test'],
   'distance': ['network_test', 'thin_links_test', 'far_nodes_test', 'lost_site_test'],
