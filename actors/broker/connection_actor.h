@@ -47,6 +47,8 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   void await_room() override;
   void watch(bool reading) override;
   void probe() override { transport_.probe_when_idle(); }
+  bool separate_segments() override { return transport_.separate_segments(); }
+  std::size_t segment_bytes() const override { return transport_.segment_bytes(); }
   void introduce(broker::Peer& client, std::optional<std::string>& user) override;
   std::optional<broker::ClientCertificate> certificate() const override;
   bool is_revoked() const override;

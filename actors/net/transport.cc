@@ -35,18 +35,18 @@ Io Transport::read(char* at, std::size_t size) {
 
 Io Transport::write(const iovec* pieces, std::size_t count) {
   if (layer_ != nullptr) return layer_->write(pieces, count);
-  constexpr int kFlags = MSG_DONTWAIT | MSG_NOSIGNAL;
+  const int flags = MSG_DONTWAIT | MSG_NOSIGNAL | (segment_bytes_ != 0 ? MSG_EOR : 0);
   ssize_t n = 0;
   std::size_t total = 0;
   if (count == 1) {
     total = pieces->iov_len;
-    n = send(fd_, pieces->iov_base, total, kFlags);
+    n = send(fd_, pieces->iov_base, total, flags);
   } else {
     for (std::size_t i = 0; i < count; ++i) total += pieces[i].iov_len;
     msghdr message{};
     message.msg_iov = const_cast<iovec*>(pieces);
     message.msg_iovlen = count;
-    n = sendmsg(fd_, &message, kFlags);
+    n = sendmsg(fd_, &message, flags);
   }
   if (n < 0) return {status_of_error(), 0};
   const auto sent = static_cast<std::size_t>(n);
@@ -62,6 +62,15 @@ bool Transport::has_ended() const {
 void Transport::acknowledge() { set_option(fd_, IPPROTO_TCP, TCP_QUICKACK, 1); }
 
 void Transport::probe_when_idle() { set_option(fd_, SOL_SOCKET, SO_KEEPALIVE, 1); }
+
+bool Transport::separate_segments() {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (layer_ == nullptr && getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+      (info.tcpi_options & TCPI_OPT_WSCALE) == 0)
+    segment_bytes_ = info.tcpi_snd_mss;
+  return segment_bytes_ != 0;
+}
 
 void Transport::end_output() {
   say_goodbye();

@@ -90,6 +90,11 @@ class Transport {
   void acknowledge();
   /// Enables TCP keepalive, for cases where nothing else would detect a vanished client.
   void probe_when_idle();
+  /// If the client speaks plain TCP without window scaling, as lwIP does by default, keeps the
+  /// kernel from merging any later writes, and returns true.
+  bool separate_segments();
+  /// The maximum segment size; 0 unless separate_segments() has returned true.
+  std::size_t segment_bytes() const { return segment_bytes_; }
   /// Shuts down the sending side. The client may still send.
   void end_output();
   /// Closes the socket and frees the layer. The destructor does not close the socket, because it
@@ -99,6 +104,7 @@ class Transport {
  private:
   std::unique_ptr<Layer> layer_;
   int fd_;
+  std::uint32_t segment_bytes_ = 0;
 };
 
 }  // namespace skald::actors::net

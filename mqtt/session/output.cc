@@ -44,10 +44,10 @@ void Output::append_control(std::string_view packets) {
   pending_ += packets.size();
 }
 
-/// Returns the end of the first packet that is not yet fully sent.
-/// Requires: the buffer contains such a packet.
-Output::PacketEnd Output::packet_end() const {
-  const char* at = buffer_.bytes.get() + packet_;
+/// Returns the end of the packet that begins at `start` in the buffer.
+/// Requires: no unsent packet before it has a referenced payload.
+Output::PacketEnd Output::packet_end(std::uint32_t start) const {
+  const char* at = buffer_.bytes.get() + start;
   std::size_t length = 0;
   std::uint32_t shift = 0;
   std::uint32_t i = 1;
@@ -57,15 +57,15 @@ Output::PacketEnd Output::packet_end() const {
     if ((byte & 0x80U) == 0) break;
   }
   const std::size_t size = i + 1 + length;
-  if (references_ && !references_->empty() && references_->front().position < packet_ + size) {
+  if (references_ && !references_->empty() && references_->front().position < start + size) {
     return {references_->front().position, size, true};
   }
-  return {static_cast<std::uint32_t>(packet_ + size), size, false};
+  return {static_cast<std::uint32_t>(start + size), size, false};
 }
 
 /// The packet boundary in the buffer at which urgent packets are inserted.
 std::uint32_t Output::urgent_position() const {
-  const std::uint32_t boundary = packet_sent_ == 0 ? packet_ : packet_end().buffer;
+  const std::uint32_t boundary = packet_sent_ == 0 ? packet_ : packet_end(packet_).buffer;
   return std::max(boundary, control_end_);
 }
 
@@ -100,6 +100,19 @@ std::size_t Output::pieces(Piece* pieces, std::size_t max) const {
   return count;
 }
 
+std::size_t Output::whole_packets(std::size_t most) const {
+  if (is_urgent_next()) return std::min(most, urgent_size());
+  const std::uint32_t stop = urgent_ ? urgent_position() : end_;
+  PacketEnd end = packet_end(packet_);
+  std::size_t size = end.size - packet_sent_;
+  while (!end.referenced && end.buffer < stop) {
+    end = packet_end(end.buffer);
+    if (size + end.size > most) break;
+    size += end.size;
+  }
+  return std::min(most, size);
+}
+
 std::size_t Output::consume_urgent(std::size_t n) {
   const std::size_t taken = std::min(n, urgent_->bytes.size() - urgent_->sent);
   urgent_->sent += taken;
@@ -108,7 +121,7 @@ std::size_t Output::consume_urgent(std::size_t n) {
 }
 
 std::size_t Output::consume_packet(std::size_t n) {
-  const PacketEnd end = packet_end();
+  const PacketEnd end = packet_end(packet_);
   const std::size_t taken = std::min(n, end.size - packet_sent_);
   packet_sent_ += static_cast<std::uint32_t>(taken);
   if (packet_sent_ == end.size) {
@@ -126,10 +139,7 @@ void Output::consume(std::size_t n) {
     clear();
     return;
   }
-  while (n > 0) {
-    const bool urgent_next = urgent_ && packet_sent_ == 0 && packet_ >= control_end_;
-    n -= urgent_next ? consume_urgent(n) : consume_packet(n);
-  }
+  while (n > 0) n -= is_urgent_next() ? consume_urgent(n) : consume_packet(n);
 }
 
 void Output::clear() {

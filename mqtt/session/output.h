@@ -88,6 +88,9 @@ class Output {
 
   /// Fills `pieces` with the first pending bytes in order; returns how many are set.
   std::size_t pieces(Piece* pieces, std::size_t max) const;
+  /// The number of bytes to send next so that they end with a packet, and are at most `most`. Only
+  /// a longer packet, or a run of control packets that overtakes, is cut. Requires: !empty().
+  std::size_t whole_packets(std::size_t most) const;
   /// Removes the first `n` pending bytes, which the socket has taken. Requires: n <= size().
   void consume(std::size_t n);
   /// Drops everything.
@@ -114,7 +117,8 @@ class Output {
 
   void grow(std::size_t n);
   void rebase(std::uint32_t by);
-  PacketEnd packet_end() const;
+  PacketEnd packet_end(std::uint32_t start) const;
+  bool is_urgent_next() const { return urgent_ && packet_sent_ == 0 && packet_ >= control_end_; }
   std::uint32_t urgent_position() const;
   std::size_t consume_urgent(std::size_t n);
   std::size_t consume_packet(std::size_t n);

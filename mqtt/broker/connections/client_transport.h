@@ -39,6 +39,11 @@ class ClientTransport {
   virtual void watch(bool reading) = 0;
   /// Lets the network probe for a vanished client. Used when the client has turned keep alive off.
   virtual void probe() = 0;
+  /// Detects a small TCP stack. If the client has one, each write() of up to segment_bytes() is
+  /// from now on a TCP segment of its own, and the result is true.
+  virtual bool separate_segments() { return false; }
+  /// Requires: separate_segments() has returned true.
+  virtual std::size_t segment_bytes() const { return 0; }
   /// Called when CONNECT has arrived. If there is a proxy, fills in the client address that it has
   /// reported. If the listener takes user names from certificates and the client has one, fills in
   /// that name, which may be empty.

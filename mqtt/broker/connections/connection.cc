@@ -25,10 +25,8 @@ constexpr std::uint64_t kLingerMs = 2000;
 constexpr std::size_t kAsideMax = 64 * 1024;
 constexpr std::size_t kPiecesMax = 64;
 
-/// Trims the pieces to the bytes that `rate` allows in one write. Returns the number of pieces to
-/// send.
-std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::uint64_t rate) {
-  std::size_t left = Pace::at_once(Connection::kReadSize, rate);
+/// Trims the pieces to `left` bytes. Returns the number of pieces to send.
+std::size_t cut_off(session::Output::Piece* pieces, std::size_t count, std::size_t left) {
   for (std::size_t i = 0; i < count; ++i) {
     if (pieces[i].size < left) {
       left -= pieces[i].size;
@@ -259,6 +257,9 @@ void Connection::granted(const inbox::SessionState* state) {
   if (session_.state() != Session::State::connecting) return;
   host_.accept_session(*this, state);
   if (session_.keep_alive_s() == 0) transport_.probe();
+  // The client of lwIP, which speaks only MQTT 3, disconnects when a segment ends within a topic.
+  // Begin at once, because the kernel also merges small writes while the client's window is full.
+  whole_packets_ = !session_.is_v5() && transport_.separate_segments();
   watch_over(loop().now_ms);
   loop().dispatch.mark_dirty(session_);
   if (!processing_) serve_waiting();  // otherwise process() continues after the CONNECT
@@ -409,8 +410,11 @@ ClientTransport::Written Connection::write_some(std::uint64_t rate) {
   session::Output& output = session_.output();
   session::Output::Piece pieces[kPiecesMax];
   std::size_t count = output.pieces(pieces, kPiecesMax);
-  if (rate != 0) [[unlikely]]
-    count = cut_off(pieces, count, rate);
+  if ((rate != 0 || whole_packets_) && count > 0) [[unlikely]] {
+    std::size_t most = Pace::at_once(kReadSize, rate);
+    if (whole_packets_) most = output.whole_packets(std::min(most, transport_.segment_bytes()));
+    count = cut_off(pieces, count, most);
+  }
   const ClientTransport::Written written = transport_.write(pieces, count);
   owed_ = written.full;
   if (written.size > 0) {

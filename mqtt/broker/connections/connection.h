@@ -228,6 +228,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service
   bool was_probe_ : 1 = false;       // see was_probe()
   bool processing_ : 1 = false;      // process() is running, so a flush must not end the connection
+  bool whole_packets_ : 1 = false;   // each write is one segment, which must end with a packet
   std::uint32_t aside_counted_ = 0;  // this connection's share of LoopState::input_aside
   // Position in input_ up to which Session::receive_past_block() has scanned.
   std::size_t scan_ = 0;

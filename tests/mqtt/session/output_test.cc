@@ -229,6 +229,28 @@ BOOST_AUTO_TEST_CASE(random_against_model) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(whole_packets_end_with_a_packet_unless_that_is_longer) {
+  BufferPool pool;
+  Output output(pool);
+  std::vector<std::size_t> sizes;
+  const auto send = [&](std::size_t times) {
+    for (sizes.clear(); times > 0 && !output.empty(); --times)
+      output.consume(sizes.emplace_back(output.whole_packets(100)));
+  };
+  for (const std::size_t size : {50U, 50U, 40U, 40U, 120U, 30U})
+    output.append(packet_of(size - 2, 1));
+  append_referenced(output, packet_of(18, 2), 10);
+  output.append(packet_of(8, 3));
+  send(SIZE_MAX);
+  BOOST_TEST(sizes == (std::vector<std::size_t>{100, 80, 100, 70, 10}));
+  // An ack overtakes the backlog as soon as the packet that has begun is complete.
+  for (int i = 0; i < 1000; ++i) output.append(packet_of(28, 4));
+  output.consume(10);
+  output.append_control(packet_of(2, 5));
+  send(3);
+  BOOST_TEST(sizes == (std::vector<std::size_t>{20, 4, 90}));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

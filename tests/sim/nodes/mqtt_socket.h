@@ -44,6 +44,8 @@ class MqttSocket final : public broker::ClientTransport {
   void await_room() override { awaits_room_ = true; }
   void watch(bool reading) override;
   void probe() override {}
+  bool separate_segments() override { return around_.number % 2 == 0; }
+  std::size_t segment_bytes() const override { return 536; }
   void introduce(broker::Peer&, std::optional<std::string>& user) override { user = user_; }
   bool has_ended() const override { return closed_ && sent_.empty(); }
   void end_output() override { close_to_client(); }
