@@ -28,6 +28,12 @@ constexpr std::uint64_t kRateSavedUs = 1'000'000;
 // exceeds the default slow-receiver timeout, so it covers the whole pause.
 constexpr std::uint64_t kRateHeldUs = 10'000'000;
 
+QoS qos_of(const codec::Frame& publish) { return static_cast<QoS>(publish.flags() >> 1 & 3); }
+
+std::uint32_t size_of(const codec::PublishView& publish) {
+  return static_cast<std::uint32_t>(publish.frame.size());
+}
+
 }  // namespace
 
 Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms) {
@@ -47,6 +53,8 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
   if (publish.qos == QoS::exactly_once && !received_.insert(publish.packet_id)) {
     return on_repeated_publish(publish, now_ms);
   }
+  if (publish.dup && repeats_oldest(publish)) [[unlikely]]
+    return {Event::handled, 0};
   if (publish.qos != QoS::at_most_once && !count_publish()) return {Event::closed, 0};
   if (const ReasonCode refusal = judge(publish); refusal != ReasonCode::success) {
     ++counters_->publishes_refused;
@@ -233,11 +241,45 @@ bool Session::awaits_ack(std::uint16_t packet_id) const {
                      [packet_id](const PendingAck& ack) { return ack.packet_id == packet_id; });
 }
 
+/// True if this DUP repeats the oldest publish whose PUBACK is deferred, as esp-mqtt does after a
+/// second or two. A packet id names a new message only after its PUBACK [MQTT-4.3.2-5]. Both get
+/// one PUBACK, because a second one could acknowledge the next message with that id.
+bool Session::repeats_oldest(const codec::PublishView& publish) const {
+  if (publish.qos != QoS::at_least_once || !pending_acks_) return false;
+  const auto oldest = std::ranges::find_if(
+      *pending_acks_, [](const PendingAck& ack) { return ack.qos != QoS::at_most_once; });
+  return oldest != pending_acks_->end() && oldest->qos == publish.qos &&
+         oldest->packet_id == publish.packet_id && oldest->size == size_of(publish);
+}
+
+/// The same for a PUBLISH that arrives behind the packets `waiting`. It must be judged now, because
+/// the original may have its PUBACK by the time that they are done. `oldest` keeps the position of
+/// the search in `waiting` between calls, and must start at 0.
+bool Session::repeats_while_blocked(const codec::Frame& frame, std::string_view waiting,
+                                    std::size_t& oldest) const {
+  constexpr std::uint8_t kDup = 8;
+  if ((frame.flags() & kDup) == 0 || qos_of(frame) != QoS::at_least_once) return false;
+  codec::PublishView publish;
+  std::string scratch;
+  codec::DecodeError error;
+  if (!codec::decode_publish(frame, version_, publish, scratch, error)) return false;
+  // A packet that sets a topic alias must take effect at its place.
+  if (publish.topic_alias != 0 && !publish.topic.empty()) return false;
+  if (repeats_oldest(publish)) return true;
+  while (oldest < waiting.size()) {
+    const codec::Frame first = codec::next_frame(waiting.substr(oldest), waiting.size()).frame;
+    if (first.type() == PacketType::publish && qos_of(first) != QoS::at_most_once)
+      return (first.first | kDup) == frame.first && first.body == frame.body;
+    oldest += first.bytes.size();
+  }
+  return false;
+}
+
 void Session::acknowledge(ReasonCode reason) {
   const codec::PublishView& publish = workspace_->publish;
   if (publish.qos == QoS::at_most_once || state_ != State::connected) return;
   if (pending_acks_ && !pending_acks_->empty()) {
-    pending_acks_->push_back({publish.packet_id, publish.qos, true, reason});
+    pending_acks_->push_back({publish.packet_id, publish.qos, true, reason, size_of(publish)});
     return;
   }
   finish_publish(publish.packet_id, publish.qos, reason);
@@ -246,7 +288,8 @@ void Session::acknowledge(ReasonCode reason) {
 std::uint32_t Session::defer_acknowledge() {
   const codec::PublishView& publish = workspace_->publish;
   if (!pending_acks_) pending_acks_ = std::make_unique<PendingAcks>();
-  pending_acks_->push_back({publish.packet_id, publish.qos, false, ReasonCode::success});
+  pending_acks_->push_back(
+      {publish.packet_id, publish.qos, false, ReasonCode::success, size_of(publish)});
   return pending_acks_base_ + static_cast<std::uint32_t>(pending_acks_->size()) - 1;
 }
 

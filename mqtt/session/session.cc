@@ -183,6 +183,7 @@ Session::Event Session::receive_past_block(std::string& buffered, std::size_t& s
     at += size;
   };
   Event event = Event::blocked;
+  std::size_t oldest = 0;
   while (state_ == State::connected) {
     const std::string_view rest = std::string_view(buffered).substr(at);
     const codec::FrameResult found = codec::next_frame(rest, limits_->max_packet_size);
@@ -196,6 +197,11 @@ Session::Event Session::receive_past_block(std::string& buffered, std::size_t& s
     const std::size_t size = found.frame.bytes.size();
     if (only_pings ? type == PacketType::pingreq : may_overtake(type)) {
       on_packet(found.frame, now_ms);
+      at += size;
+    } else if (type == PacketType::publish &&
+               repeats_while_blocked(found.frame, {buffered.data(), scan}, oldest)) {
+      ++counters_->packets_received;
+      ++counters_->publishes_received;
       at += size;
     } else if (type == PacketType::publish || type == PacketType::subscribe ||
                type == PacketType::unsubscribe || may_overtake(type)) {

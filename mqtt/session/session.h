@@ -106,6 +106,7 @@ class Session {
   /// While a PUBLISH at the head of `buffered` is blocked, handles and removes the acks and pings
   /// behind it. Otherwise a client that publishes to itself could deadlock. `scan` keeps the search
   /// position between calls, and must start at 0. If `only_pings` is set, acks stay in the buffer.
+  /// Also removes a DUP of the oldest publish that has no PUBACK yet.
   Event receive_past_block(std::string& buffered, std::size_t& scan, mqtt::TimeMs now_ms,
                            bool only_pings = false);
   /// The result of topics_of(): the topic or filters named by the PUBLISH or SUBSCRIBE at the head
@@ -534,6 +535,7 @@ class Session {
     codec::QoS qos;
     bool done;
     codec::ReasonCode reason;
+    std::uint32_t size;  // of its PUBLISH
   };
   struct PendingAcks : std::deque<PendingAck> {
     std::map<std::uint16_t, codec::Ack> explained;  // the properties of some, by packet id
@@ -550,6 +552,9 @@ class Session {
   bool count_publish();
   bool resolve_topic(codec::PublishView& publish);
   bool awaits_ack(std::uint16_t packet_id) const;
+  bool repeats_oldest(const codec::PublishView& publish) const;
+  bool repeats_while_blocked(const codec::Frame& frame, std::string_view waiting,
+                             std::size_t& oldest) const;
   codec::ReasonCode judge(const codec::PublishView& publish) const;
   codec::ReasonCode judge_topic(std::string_view topic) const;
   void on_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason,

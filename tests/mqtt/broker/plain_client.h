@@ -39,6 +39,12 @@ class PlainClient final : public sim::MqttClientEnd {
   void send(const codec::ControlPacket& packet) {
     node_.write(socket_, session::testing::bytes_of(packet, options_.version));
   }
+  /// Sends the packets in one write.
+  void write(const std::vector<session::testing::Publish>& packets) {
+    std::string bytes;
+    for (const auto& one : packets) bytes += bytes_of(one, options_.version);
+    node_.write(socket_, std::move(bytes));
+  }
   void publish(const std::string& topic, const std::string& payload, QoS qos = QoS::at_least_once,
                bool retain = false) {
     const session::testing::Publish packet{
@@ -74,6 +80,7 @@ class PlainClient final : public sim::MqttClientEnd {
   bool hangs = false;  ///< only acknowledge() answers messages
   bool is_closed = false;
   std::vector<std::string> topics;  ///< of the messages, or "UNSUBACK", as they have arrived
+  std::vector<std::string> payloads;
   std::vector<codec::Ack> acks;
 
  private:
@@ -82,6 +89,7 @@ class PlainClient final : public sim::MqttClientEnd {
     for (const session::testing::Received& one : inbox_.take()) {
       if (const auto* message = std::get_if<session::testing::Message>(&one)) {
         topics.push_back(message->topic);
+        payloads.push_back(message->payload);
         if (message->packet_id != 0) open_.push_back(message->packet_id);
       } else if (const auto* ack = std::get_if<codec::Ack>(&std::get<0>(one))) {
         acks.push_back(*ack);

@@ -327,6 +327,39 @@ BOOST_AUTO_TEST_CASE(acks_behind_what_has_to_wait) {
   BOOST_TEST(!peer.session.awaits_acks());
 }
 
+/// The first publish is dispatched, and its ack is deferred. The others wait in the input.
+BOOST_AUTO_TEST_CASE(only_a_dup_of_an_oldest_unacknowledged_publish_leaves_the_blocked_input) {
+  for (const Version version : kVersions) {
+    Workspace workspace;
+    Peer peer(workspace, version);
+    peer.connect();
+    peer.on_event = [&peer](Session::Event) { peer.session.defer_acknowledge(); };
+    peer.send(Publish{.qos = kQoS0});
+    peer.send(Publish{.qos = kQoS1, .packet_id = 1});
+    peer.session.set_publish_blocked(true);
+    const std::pair<Publish, bool> stays[] = {
+        {{.qos = kQoS0}, true},
+        {{.qos = kQoS1, .packet_id = 2, .dup = true}, true},  // from an earlier connection
+        {{.qos = kQoS1, .packet_id = 1, .dup = true}, false},
+        {{.qos = kQoS1, .packet_id = 2, .dup = true}, false},
+        {{.qos = kQoS1, .packet_id = 1}, true},
+        {{.qos = kQoS1, .packet_id = 2}, true},
+        {{.qos = kQoS2, .packet_id = 1, .dup = true}, true},
+        {{.qos = kQoS1, .packet_id = 3, .dup = true}, true},
+        {{.payload = "longer", .qos = kQoS1, .packet_id = 1, .dup = true}, true},
+        {{.payload = "y", .qos = kQoS1, .packet_id = 2, .dup = true}, true}};
+    std::string buffered, expected;
+    for (const auto& [publish, is_kept] : stays) {
+      buffered += bytes_of(publish, version);
+      if (is_kept) expected += bytes_of(publish, version);
+    }
+    std::size_t scan = 0;
+    peer.session.receive_past_block(buffered, scan, peer.now_ms);
+    BOOST_TEST((buffered == expected && scan == expected.size()));
+    BOOST_TEST(peer.received().empty());
+  }
+}
+
 /// MsgPubPerSec allows a burst of one second's worth, then a steady rate. Publishes that piled up
 /// while the broker blocked the client do not violate the limit.
 BOOST_AUTO_TEST_CASE(publishes_per_second) {
