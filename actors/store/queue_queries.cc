@@ -151,6 +151,7 @@ std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& lis
     std::uint64_t due_ms = one.state->delays() ? backlog.segments().due_ms(offset) : 0;
     if (history != nullptr)
       std::tie(row.tries, due_ms) = std::tie(history->tries, history->until_ms);
+    if (due_ms == queue::DueOrder::kUntilItsTurn) due_ms = 0;
     row.due_ms = Clock::wall_time().of(due_ms);
     if (!one.state->delays()) continue;
     row.topic = topic::destination_of(message->topic());

@@ -355,18 +355,21 @@ void assign(Header& header, Backlog& backlog, Consumers& consumers, Served serve
 
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {
   Segments& segments = backlog.segments();
-  if (backlog.returned().empty() && segments.next_sweep_ms() > now_ms) return;
+  const auto next_again = [&backlog] {
+    return backlog.returned().empty() ? backlog.due_order().next() : *backlog.returned().begin();
+  };
+  if (next_again() == kNoOffset && segments.next_sweep_ms() > now_ms) return;
   Consumer& consumer = own_consumer(header, consumers, Stage::releases);
   const auto room = [&consumer] { return consumer.credit - consumer.claims.size(); };
-  while (room() > 0 && !backlog.returned().empty()) {
-    const Offset offset = *backlog.returned().begin();
+  for (Offset offset = next_again(); room() > 0 && offset != kNoOffset; offset = next_again()) {
     backlog.take(offset);
     add_claim(header, consumer, offset);
   }
-  // Cancelled messages take no room, so count the steps, too.
-  for (std::size_t left = consumer.credit;
-       left > 0 && room() > 0 && segments.next_sweep_ms() <= now_ms; --left) {
-    for (const Offset offset : segments.take_due(room())) add_claim(header, consumer, offset);
+  // Messages that are cancelled or set aside take no room, so count the steps, too.
+  for (std::size_t steps = 0;
+       steps < consumer.credit && room() > 0 && segments.next_sweep_ms() <= now_ms; ++steps) {
+    for (const Offset offset : segments.take_due(room()))
+      backlog.fell_due(offset) ? add_claim(header, consumer, offset) : void(++steps);
   }
 }
 

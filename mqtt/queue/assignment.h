@@ -36,7 +36,7 @@ enum class Served : std::uint8_t {
 void assign(Header& header, Backlog& backlog, Consumers& consumers, Served served);
 
 /// Takes the place of assign() in the queue of delayed messages: gives those that are due to the
-/// consumer of Stage::releases, the earliest first.
+/// consumer of Stage::releases, the earliest first, and each in its turn (due_order.h).
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms);
 /// Requires: the message is not waiting.
 void add_claim(Header& header, Consumer& consumer, Offset offset, std::uint8_t hash = 0);

@@ -34,6 +34,15 @@ std::vector<Offset> Backlog::first_waiting(std::size_t count, Offset from) const
   return found;
 }
 
+bool Backlog::fell_due(Offset offset) {
+  const bool waits = due_order_.is_behind(segments_.place_of(offset));
+  line_up(offset, waits);
+  if (!waits) return true;
+  give_back(offset);
+  set_aside(offset, Returned::Awaits::time, DueOrder::kUntilItsTurn);
+  return false;
+}
+
 void Backlog::park(Offset offset) {
   returned_.erase(offset);
   segments_.set_parked(offset, true);
@@ -80,6 +89,7 @@ void Backlog::take(Offset offset) {
   aside_.remove(offset, history, segments_.hash_of(offset));
   history.awaits = Returned::Awaits::nothing;
   history.until_ms = 0;
+  line_up(offset, false);
   changed_.insert(offset);
 }
 
@@ -89,6 +99,7 @@ void Backlog::finish(Offset offset, Counter reason) {
     histories_.erase(offset);
     changed_.insert(offset);
   }
+  due_order_.remove(segments_.place_of(offset), offset);
   segments_.set_parked(offset, false);
   segments_.release(offset);
   ++(header_.counters.*reason);
@@ -139,11 +150,18 @@ bool Backlog::load(Offset offset, Returned history) {
   const Returned& loaded = histories_.emplace(offset, std::move(history)).first->second;
   if (segments_.is_parked(offset)) return true;
   if (!segments_.keep(offset)) return false;
+  line_up(offset, loaded.until_ms == DueOrder::kUntilItsTurn);
   if (loaded.awaits == Returned::Awaits::nothing) {
     returned_.insert(offset);
   } else {
     aside_.add(offset, loaded, segments_.hash_of(offset));
   }
+  return true;
+}
+
+bool Backlog::load_claimed(Offset offset) {
+  if (returned_.erase(offset) == 0 && !segments_.keep(offset)) return false;
+  line_up(offset, false);
   return true;
 }
 

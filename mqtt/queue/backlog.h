@@ -29,6 +29,7 @@ class Backlog {
   /// Returned messages that have not been claimed again.
   const absl::btree_set<Offset>& returned() const { return returned_; }
   const SetAside& aside() const { return aside_; }
+  const DueOrder& due_order() const { return due_order_; }
   std::size_t histories() const { return histories_.size(); }
   /// Returns the record of the message's earlier delivery attempts, or null if there is nothing
   /// to remember. A returned message always has one.
@@ -49,6 +50,9 @@ class Backlog {
   /// Puts a claimed message back into the backlog. Returns the message's history, which the caller
   /// may update.
   Returned& give_back(Offset offset);
+  /// Takes a delayed message that Segments::take_due() has returned. Returns false if it must not
+  /// be claimed yet, and is set aside until its turn.
+  bool fell_due(Offset offset);
   /// Parks a claimed or returned message.
   void park(Offset offset);
   /// Requires: the message is returned.
@@ -75,16 +79,19 @@ class Backlog {
   // See Segments::write() and Segments::load().
   void write(std::string_view prefix, Writes& writes, std::size_t writes_max, std::uint32_t level);
   bool load(Offset offset, Returned history);
-  bool load_claimed(Offset offset) {
-    return returned_.erase(offset) == 1 || segments_.keep(offset);
-  }
+  bool load_claimed(Offset offset);
 
  private:
+  void line_up(Offset offset, bool waits) {
+    due_order_.set(segments_.place_of(offset), offset, waits);
+  }
+
   Header& header_;
   Segments segments_;
   std::map<Offset, Returned> histories_;
   absl::btree_set<Offset> returned_;
   SetAside aside_;
+  DueOrder due_order_;
   absl::btree_set<Offset> changed_;  // offsets whose history has changed since the last write()
 };
 

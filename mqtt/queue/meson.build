@@ -1,5 +1,5 @@
-queue_sources = files('assignment.cc', 'backlog.cc', 'block.cc', 'envelope.cc', 'intake.cc',
-  'machine.cc', 'passes.cc', 'queue.cc', 'recent_numbers.cc', 'segments.cc')
+queue_sources = files('assignment.cc', 'backlog.cc', 'block.cc', 'due_order.cc', 'envelope.cc',
+  'intake.cc', 'machine.cc', 'passes.cc', 'queue.cc', 'recent_numbers.cc', 'segments.cc')
 queue_dependencies = [publication, topic, absl_btree]
 queue_lib = static_library('skald_queue', queue_sources, include_directories: root,
   implicit_include_directories: false, dependencies: queue_dependencies)

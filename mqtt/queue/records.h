@@ -130,6 +130,8 @@ struct Segment {
   std::vector<std::uint32_t> expiries{};
   /// Only for delayed messages, which leave in any order: the size of each, or 0 if it is gone.
   std::vector<std::uint32_t> sizes{};
+  /// Only for delayed messages: the DueOrder::Place of each, up to the last that has one.
+  std::vector<std::uint64_t> places{};
 
   // The following fields exist only in memory.
   std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
@@ -140,6 +142,7 @@ struct Segment {
   void fields(auto& f) {
     f(bytes, first_ms, last_ms, marks);
     if (f.since(2)) f(expiries, sizes);
+    if (!sizes.empty() && f.since(4)) f(places);
   }
 };
 

@@ -104,6 +104,10 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
     if (!delays_) flags = kFresh;
     if (delays_ && segment.sizes.size() + 1 == count_of(segment))
       segment.sizes.push_back(head.bytes);
+    if (head.line != 0 && !segment.sizes.empty()) {
+      segment.places.resize(count_of(segment));
+      segment.places.back() = DueOrder::place_of(head);
+    }
     ++segment.fresh;
     ++segment.present;
     if (head.expiry_ms == 0) continue;
@@ -170,6 +174,12 @@ std::vector<Offset> Segments::take_due(std::size_t most) {
   set_earliest(at, earliest_of(segment));
   changed_.insert(first);
   return due;
+}
+
+DueOrder::Place Segments::place_of(Offset offset) const {
+  if (!delays_) return 0;
+  const auto& [first, segment] = *find(offset);
+  return offset - first < segment.places.size() ? segment.places[offset - first] : 0;
 }
 
 std::uint64_t Segments::due_ms(Offset offset) const {

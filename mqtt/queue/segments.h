@@ -17,6 +17,7 @@
 #include <span>
 #include <string_view>
 
+#include "mqtt/queue/due_order.h"
 #include "mqtt/queue/records.h"
 
 namespace skald::queue {
@@ -73,6 +74,7 @@ class Segments {
   // Each of these requires a message that is present.
   codec::QoS qos_of(Offset offset) const;
   std::uint8_t hash_of(Offset offset) const;
+  DueOrder::Place place_of(Offset offset) const;
   /// The first offset of the message's block.
   Offset block_of(Offset offset) const;
   /// The approximate time at which the message was appended.

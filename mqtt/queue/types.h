@@ -120,6 +120,9 @@ struct Append {
     std::uint8_t hash = 0;  ///< hash byte of the topic
     /// 0: never. For a delayed message, the time at which it is due. Append::fields() lists it.
     mqtt::TimeMs expiry_ms = 0;
+    /// Delayed messages with the same line keep their order (due_order.h); 0: it has none.
+    /// Append::fields() lists it.
+    std::uint32_t line = 0;
 
     void fields(auto& f) { f(bytes, qos, hash); }
   };
@@ -165,6 +168,8 @@ struct Append {
     f(refused, expires);
     if (!expires) return;
     for (Head& head : heads) f(head.expiry_ms);
+    if (!f.since(4)) return;
+    for (Head& head : heads) f(head.line);
   }
 };
 

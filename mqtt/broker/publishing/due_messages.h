@@ -3,8 +3,8 @@
 // a session without a connection as their publisher (Session::stand_in()).
 //
 // A message that is refused for now, or whose author is banned or disabled, returns to its queue
-// for a pause, so it holds up no other. One that can never pass, or whose author is deleted, is
-// dropped and counted.
+// for a pause, so it holds up only its own line (mqtt/queue/due_order.h). One that can never pass,
+// or whose author is deleted, is dropped and counted.
 //
 // A part of the loop's broker. It loses nothing by forgetting a message, whose claim stays open.
 #pragma once

@@ -8,6 +8,7 @@
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
+#include "mqtt/topic/delayed.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::broker {
@@ -304,9 +305,13 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   queue::add_message(pipeline.append, copy);
   if (!is_delayed) return;
   const std::uint64_t unix_ms = loop_.node.shared.wall_time().of(info.stamp_ms);
+  const topic::Delayed delayed = topic::parse_delayed(copy.topic);
+  queue::Append::Head& head = pipeline.append.heads.back();
   // Stamps are rounded down, and no message may come early.
-  pipeline.append.heads.back().expiry_ms =
-      info.stamp_ms + 1 + topic::parse_delayed(copy.topic).delay_ms(unix_ms);
+  head.expiry_ms = info.stamp_ms + 1 + delayed.delay_ms(unix_ms);
+  // Each user has its own lines, so that the messages of a banned one hold up no others.
+  const std::uint64_t hash = mqtt::persistent_epoch(publish.author.user, delayed.topic).node.value;
+  head.line = std::max(static_cast<std::uint32_t>(hash >> 32), 1U);
 }
 
 /// Copies the publication, adding an envelope with its id, time and publisher.

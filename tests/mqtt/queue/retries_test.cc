@@ -142,20 +142,21 @@ BOOST_AUTO_TEST_SUITE_END()
 struct Delayed : OneQueue {
   Delayed() { id = kDelayedId; }
 
-  void delay(const std::vector<std::uint64_t>& each_ms) {
+  void delay(const std::vector<std::uint64_t>& each_ms, std::uint32_t line = 0) {
     Append block;
     for (const std::uint64_t ms : each_ms) {
       add_numbered(block, ms, codec::QoS::at_least_once, 0);
       block.heads.back().expiry_ms = now_ms + ms;
+      block.heads.back().line = line;
     }
     BOOST_REQUIRE(run(block).left_out.empty());
   }
   /// Returns the offsets that are being released, and settles them.
-  std::string release() {
+  std::string release(Outcome outcome = Outcome::done) {
     if (state().consumers().empty()) return "";
     const ConsumerId own = state().consumers().begin()->first;
     const std::string offsets = held(own);
-    settle_all(own);
+    settle_all(own, outcome);
     return offsets;
   }
 };
@@ -175,6 +176,36 @@ BOOST_AUTO_TEST_CASE(messages_leave_at_their_time_and_not_before) {
   BOOST_CHECK(run(Remove{2}).result == Result::done);
   wait(86'400'000);
   BOOST_TEST((release() == "" && state().header().counters.settled == 3U));
+}
+
+BOOST_AUTO_TEST_CASE(a_line_waits_for_its_earlier_seconds_also_after_a_restart) {
+  delay({4000, 1000, 3000, 3000}, 7);
+  delay({3000}, 8);
+  wait(1000);
+  BOOST_TEST(release(Outcome::rejected) == "1");
+  wait(1000);
+  BOOST_TEST(release(Outcome::rejected) == "1");
+  BOOST_REQUIRE(rebuild());
+  wait(1000);
+  BOOST_TEST(release() == "4");
+  wait(1000);
+  for (const char* due : {"1", "2 3", "0", ""}) {
+    BOOST_REQUIRE(rebuild());
+    BOOST_TEST(release() == due);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_line_goes_on_after_a_drop_and_ends_with_a_purge) {
+  delay({1000, 2000, 3000, 4000}, 7);
+  wait(4000);
+  BOOST_TEST(release(Outcome::rejected) == "0");
+  BOOST_CHECK(run(Remove{0}).result == Result::done);
+  BOOST_TEST(release(Outcome::rejected) == "1");
+  BOOST_TEST(run(Purge{}).amount == 3U);
+  delay({1000}, 7);
+  wait(1000);
+  BOOST_TEST(release() == "4");
+  BOOST_TEST(state().backlog().waiting() == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(many_that_are_due_leave_through_a_window_and_numbers_never_repeat) {
