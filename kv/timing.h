@@ -127,6 +127,13 @@ inline constexpr std::uint64_t kReviewReadsMs = 200;
 /// the node waits up to kAwaitHandOverUs for its stores.
 inline constexpr std::uint64_t kHandOverMs = 2000;
 inline constexpr std::uint64_t kAwaitHandOverUs = 5'000'000;
+/// After that, the store stays for the messages that are still sent to the former leader. It stays
+/// longer if a store has no replica of the range, and so learns of the new leader by gossip.
+inline constexpr std::uint64_t kStayMs = 200;
+inline constexpr std::uint64_t kStayForGossipMs = 1000;
+/// A session takes QoS 0 from the former leader of its range for this long after the first message
+/// of the new one.
+inline constexpr std::uint64_t kLeaderChangeMs = 2000;
 /// A store flushes its data after kQuietMs without a command, so that a restart has no log to
 /// replay. A busy store flushes at least every kFlushAfterMs.
 inline constexpr std::uint64_t kQuietMs = 3000;
@@ -327,8 +334,11 @@ static_assert(kIdleSilenceUs < kSilentUs && kIdleSilenceUs < kStalledPeerUs &&
               "an idle node is not taken for a silent one");
 static_assert(kStalledPeerUs < kRequestTimeoutUs && kRequestTimeoutUs < kPassedOnMs * 1000,
               "a store notices a stalled node before a router does, and forgets requests last");
-static_assert(2 * kElectionUs < kHandOverMs * 1000 && kHandOverMs * 1000 < kAwaitHandOverUs,
+static_assert(2 * kElectionUs < kHandOverMs * 1000 &&
+                  (kHandOverMs + kStayForGossipMs) * 1000 < kAwaitHandOverUs,
               "a hand-over outlasts an election, and the node waits for its stores");
+static_assert(2 * kGossipRoundUs <= kStayForGossipMs * 1000 && kStayForGossipMs < kLeaderChangeMs,
+              "a former leader passes messages on until all nodes know the new one");
 static_assert(kSnapshotRetryUs < kSnapshotIdleUs && kSnapshotIdleUs < kSnapshotGiveUpUs,
               "a sender repeats before the receiver drops a snapshot");
 static_assert(kPingBulkUs < kConnectionSilenceUs, "a quiet connection is pinged before it ends");

@@ -31,6 +31,7 @@ namespace skald::mqtt {
   X(by_client, none, false)                    \
   X(no_member, none, false)                    \
   X(link_full, none, false)                    \
+  X(leader_changed, none, false)               \
   X(unreadable, none, false)                   \
   X(in_doubt, none, false)                     \
   X(max_deliveries, none, false)               \

@@ -1,5 +1,6 @@
 #include "kv/host/hand_over.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "kv/host/guards.h"
@@ -37,20 +38,35 @@ HandOver::HandOver(const range::StoreHost* host, std::uint64_t now_ms)
   }
 }
 
-bool HandOver::step(range::StoreHost* host, const Environment& environment, std::uint64_t now_ms) {
+static std::uint64_t stay_ms(const range::Range& range, const landscape::Landscape* others) {
+  const auto has_none = [&](const auto& one) {
+    return range.descriptor().on(one.first) == nullptr;
+  };
+  return others != nullptr && std::ranges::any_of(others->stores(), has_none)
+             ? timing::kStayForGossipMs
+             : timing::kStayMs;
+}
+
+bool HandOver::step(range::StoreHost* host, const landscape::Landscape* others,
+                    const Environment& environment, std::uint64_t now_ms) {
   if (host == nullptr) return true;
   const auto round_trip_us = [&environment](range::StoreId to) {
     return environment.link(node_of(to)).round_trip_us;
   };
   std::erase_if(left_, [&](RangeId id) {
     const range::Range* range = host->find(id);
-    if (range == nullptr || (!range->leads() && range->raft().leader())) return true;
+    if (range == nullptr) return true;
+    if (!range->leads() && range->raft().leader()) {
+      stays_until_ms_ = std::max(stays_until_ms_, now_ms + stay_ms(*range, others));
+      return true;
+    }
     if (const auto next = range->successor(round_trip_us);
         next && SKALD_GUARD(Guard::kHandOverAsks)) {
       host->manage(id, {0, range->epoch(), range::TransferTo{*next}});
     }
     return !SKALD_GUARD(Guard::kHandOverWaits);
   });
+  if (now_ms < stays_until_ms_) return false;
   return left_.empty() || (now_ms >= until_ms_ && SKALD_GUARD(Guard::kHandOverEnds));
 }
 

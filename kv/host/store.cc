@@ -229,7 +229,8 @@ void Store::hand_over() {
 }
 
 void Store::continue_hand_over() {
-  if (!hand_over_ || !hand_over_->step(host_.get(), environment_, now_ms_)) return;
+  if (!hand_over_ || !hand_over_->step(host_.get(), placement_.others(), environment_, now_ms_))
+    return;
   hand_over_.reset();
   ready_.handed_over = true;
 }

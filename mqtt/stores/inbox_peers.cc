@@ -143,8 +143,13 @@ void InboxPeers::pass_on(const broker::PassOn& pass) {
 }
 
 void InboxPeers::pass_on_here(const inbox::Unlogged& item) {
-  range::Range* range = placement_.led_here(inbox::inbox_prefix(item.target.name));
-  stores::pass_on(item, range, service_.epoch(), out_);
+  const std::string key = inbox::inbox_prefix(item.target.name);
+  for (const auto& [id, replica] : store_.replicas()) {
+    if (replica->has_machine() && !replica->is_replaying() &&
+        replica->range().descriptor().boundary.contains(key))
+      return static_cast<InboxReplica&>(*replica).pass_on(item);
+  }
+  service_.drops().add(item.target.name.tenant, mqtt::Drop::leader_changed);
 }
 
 /// If this report is lost on its way to another node, the intents are repeated, which is harmless.

@@ -16,13 +16,12 @@
 
 namespace skald::stores {
 
-namespace {
-
-inbox::Deliver::Leader as_leader(const range::Range& range) {
-  return {range.descriptor().id.value, range.raft().term(), range.epoch().boundary_ver};
+/// The sender of a QoS 0 delivery. A former leader names its own term, so that the connection can
+/// tell which messages may have been overtaken (mqtt/broker/sessions/leader_changes.h).
+inbox::Deliver::Leader InboxReplica::last_led() {
+  if (range().leads()) last_led_term_ = range().raft().term();
+  return {id().value, last_led_term_, range().epoch().boundary_ver};
 }
-
-}  // namespace
 
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
@@ -42,6 +41,7 @@ void InboxReplica::applied() {
   // applies are those of earlier terms, such as a replayed log, and have been counted before.
   mqtt::DropsByTenant drops = machine.take_drops();
   const raft::Term term = range().leads_up_to_date() ? range().raft().term() : 0;
+  last_led_term_ = std::max(last_led_term_, term);
   if (std::exchange(led_term_, term) == term && term != 0) service_.drops().take_from(drops);
 }
 
@@ -296,8 +296,10 @@ void InboxReplica::effect(std::string_view ticket) {
   const LivenessEpoch epoch = service_.epoch();
   for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
-      if (deliver->seq == 0 && !range().leads_up_to_date()) continue;
-      if (deliver->seq == 0) deliver->leader = as_leader(range());
+      if (deliver->seq == 0) {
+        if (!range().leads_up_to_date() && inbox::is_direct(deliver->publication->info())) continue;
+        deliver->leader = last_led();
+      }
       const inbox::Owner owner = deliver->owner;
       out_.address(owner, epoch, [&](auto& to) { to.deliveries.push_back(std::move(*deliver)); });
     } else if (auto* evict = std::get_if<inbox::Evict>(&effect)) {
@@ -323,6 +325,19 @@ void InboxReplica::effect(std::string_view ticket) {
       remove_routes(std::move(std::get<inbox::RemoveRoutes>(effect)));
     }
   }
+}
+
+void InboxReplica::pass_on(const inbox::Unlogged& item) {
+  const auto owner = inbox_of(range()).owner(item.target.name, item.target.route);
+  if (!owner) return;
+  out_.address(*owner, service_.epoch(), [&](auto& to) {
+    to.deliveries.push_back({.owner = *owner,
+                             .publication = item.publication,
+                             .qos = codec::QoS::at_most_once,
+                             .retain = item.target.retain,
+                             .subscription_ids = item.target.subscription_ids,
+                             .leader = last_led()});
+  });
 }
 
 broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted,
@@ -361,21 +376,6 @@ broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, rang
   fetched.next = page->last + 1;
   fetched.at_tail = true;
   return fetched;
-}
-
-void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
-             InboxReplica::Out& out) {
-  if (range == nullptr) return;
-  const auto owner = inbox_of(*range).owner(item.target.name, item.target.route);
-  if (!owner) return;
-  out.address(*owner, epoch, [&](auto& to) {
-    to.deliveries.push_back({.owner = *owner,
-                             .publication = item.publication,
-                             .qos = codec::QoS::at_most_once,
-                             .retain = item.target.retain,
-                             .subscription_ids = item.target.subscription_ids,
-                             .leader = as_leader(*range)});
-  });
 }
 
 }  // namespace skald::stores

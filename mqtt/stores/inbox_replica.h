@@ -76,6 +76,10 @@ class InboxReplica final : public host::Replica {
   queue::BlockReader blocks();
   /// Sends a consumer the messages that its queue has assigned to it, if the consumer still exists.
   void tell(const queue::Claimed& claimed, queue::BlockReader& blocks);
+  /// Forwards a QoS 0 message to the session's connection, bypassing the Raft log. The replica need
+  /// not lead: while the leadership moves, the former leader and the next know the connection, too.
+  /// Requires: has_machine().
+  void pass_on(const inbox::Unlogged& item);
   /// See BackupPause. Requires: this replica is the leader.
   std::uint64_t pause_for_backup() {
     return pause_.mark(range().raft().term(), service_.node().now_us());
@@ -98,6 +102,7 @@ class InboxReplica final : public host::Replica {
   void uncompress(std::string_view key, std::string& value) const override;
   void gone() override { usage_.take_back(); }
 
+  inbox::Deliver::Leader last_led();
   std::uint64_t next_sweep_us();
   void propose_some(bool due, bool with_events = false);
   void add_trim(inbox::Command& command);
@@ -119,6 +124,7 @@ class InboxReplica final : public host::Replica {
   std::vector<inbox::Operation> found_;  // by those two, for the next proposals
   bool leads_ = false;                   // whether this replica led at the last repeat()
   raft::Term led_term_ = 0;              // in which it led at the last applied(); 0: it did not
+  raft::Term last_led_term_ = 0;         // the latest in which it is known to have led
   std::set<NodeId> lost_;                // nodes whose sessions may have missed deliveries
   std::uint64_t evicted_us_ = 0;         // when evictions and transfers were last repeated
   /// Ids of finished intents. Those in `done_` have yet to be reported to the range in an
@@ -137,8 +143,5 @@ class InboxReplica final : public host::Replica {
 broker::SessionStateFound find_state(const broker::SessionStateWanted& wanted, range::Range* range);
 broker::MessagesFetched fetch_messages(const broker::FetchMessages& wanted, range::Range* range,
                                        host::Store& store);
-/// Forwards a QoS 0 message to the session's connection, bypassing the Raft log.
-void pass_on(const inbox::Unlogged& item, range::Range* range, LivenessEpoch epoch,
-             InboxReplica::Out& out);
 
 }  // namespace skald::stores

@@ -92,6 +92,8 @@ static StatList stats_of(BrokerParts& parts) {
        parts.connections.unleased()},
       {"skald_lease_held_wills", "due wills that wait because this node has no serve lease",
        parts.lease.wills()},
+      {"skald_leader_change_entries", "sessions and publishers watched after a change of leader",
+       parts.sessions.leader_changes().size()},
       {"skald_stream_readers", "subscriptions of connected clients to streams",
        parts.readers.size()},
       {"skald_stream_fetches", "open reads of streams; most wait at the end of a partition",

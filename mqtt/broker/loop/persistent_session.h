@@ -39,7 +39,7 @@ struct PersistentSession {
   std::string user;  // the user who owns the session; empty if anonymous
   inbox::Incarnation birth = 0;
   inbox::Incarnation routed_after = 0;  // see inbox::SessionState
-  inbox::Deliver::Leader leader;        // the inbox leader that sent the last QoS 0 message
+  inbox::Deliver::Leader leader;        // the newest inbox leader that has sent QoS 0
   session::Stuck stuck;                 // the message on which earlier connections got stuck
   bool asks_why_stalled = false;        // the next fetch result goes to StalledClients
   /// Queued subscription changes, by filter. Each filter has only one change in flight, because a

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/problems/kinds.h"
+#include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/queues/consumers.h"
@@ -93,14 +94,16 @@ void PersistentSessions::heard_of(const inbox::Waiting& waiting) {
 
 void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver& delivery) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(delivery.publication);
-  inbox::Deliver::Leader& last = Connection::of(session).persistent->leader;
-  if (delivery.leader.is_before(last) && SKALD_GUARD(Guard::kOldStays)) {  // [MQTT-4.6.0-5]
-    loop_.stats.dropped(mqtt::Drop::qos0_slow, session.tenant(), session.client_id(),
-                        codec::QoS::at_most_once, session::kQos0Slow.words);
+  const mqtt::TimeMs until_ms =
+      loop_.now_ms + timing::kLeaderChangeMs * loop_.node.options.cluster.time_scale;
+  if (!leader_changes_.admits(delivery, Connection::of(session).persistent->leader, until_ms) &&
+      SKALD_GUARD(Guard::kOldStays)) {
+    const char* const why = "QoS 0, and later messages have overtaken it at a change of leader";
+    loop_.stats.dropped(mqtt::Drop::leader_changed, session.tenant(), session.client_id(),
+                        codec::QoS::at_most_once, why);
     return loop_.tell_tracer(trace::What::dropped, session.tenant(), *delivery.publication,
-                             session.client_id(), "QoS 0, and later messages have overtaken it");
+                             session.client_id(), why);
   }
-  last = delivery.leader;
   forms_.reset(publication, loop_.now_ms);
   session.deliver(forms_, {.granted = codec::QoS::at_most_once,
                            .retain = delivery.retain,
@@ -308,6 +311,7 @@ void PersistentSessions::tell(Connection& connection) {
 // -- ticks and disconnects
 
 void PersistentSessions::tick() {
+  leader_changes_.tick(loop_.now_ms);
   std::erase_if(ahead_, [this](const auto& one) { return one.second.has_expired(loop_.now_ms); });
   for (Connection* session : std::exchange(lazy_, {})) {
     session->lazy = false;

@@ -16,6 +16,7 @@
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/retained_feeds.h"
+#include "mqtt/broker/sessions/leader_changes.h"
 #include "mqtt/broker/sessions/read_ahead.h"
 #include "mqtt/session/session.h"
 
@@ -49,6 +50,7 @@ class PersistentSessions {
   /// Removes all pointers to the connection.
   void drop(Connection& connection);
   void tick();
+  const LeaderChanges& leader_changes() const { return leader_changes_; }
 
   void completed(const ReceivedWait& wait, const inbox::Completion& completion);
   void completed(const ReleaseWait& wait, const inbox::Completion& completion);
@@ -71,6 +73,7 @@ class PersistentSessions {
   std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick
   std::vector<Connection*> behind_;  // connections that try to read their queues on the next tick
   session::WireForms forms_;
+  LeaderChanges leader_changes_;
   tenant::Pool memory_{loop_.transit_memory};
   std::map<std::uint64_t, ReadAhead> ahead_;  // by session; only in a cluster
 };

@@ -9,7 +9,7 @@ test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.c
     'broker_test.cc', 'byte_script_test.cc', 'drain_test.cc', 'groups_test.cc',
     'lease_barrier_test.cc', 'retained_order_test.cc',
     'restored_sessions_test.cc', 'stories_test.cc', 'traffic_test.cc',
-    'delayed_test.cc', 'duplicates_test.cc',
+    'delayed_test.cc', 'duplicates_test.cc', 'restart_test.cc',
     'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('matrix', executable('matrix_test',
