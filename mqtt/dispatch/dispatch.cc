@@ -367,7 +367,8 @@ PublishResult Dispatch::publish(const MatchEntry& entry, mqtt::PublicationView& 
   if (!inboxes_or_groups) return {.matched = true, .awaits_nodes = awaits_nodes};
   const std::size_t unlogged = unlogged_.size();
   if (entry.routes.inboxes) deliver_to_inboxes(entry.routes.inboxes, publication);
-  for (const SharedTarget& target : entry.groups) deliver_shared(target, publication, publisher);
+  for (const SharedTarget& target : entry.groups)
+    deliver_shared(target, entry.routes.inboxes.get(), publication, publisher);
   if (entry.groups_left_out != 0) [[unlikely]] {
     fan_out_->left_out(publication.tenant, entry.groups_left_out);
     tell_tracer(publication, trace::What::dropped, {}, "for groups beyond MaxGroupFanout");

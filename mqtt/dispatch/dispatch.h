@@ -306,8 +306,8 @@ class Dispatch {
   bool was_handed_out(const mqtt::PublicationInfo& info);
   void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
   void deliver_to(session::Session& session, const session::Delivery& delivery);
-  void deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
-                      const session::Session* publisher);
+  void deliver_shared(const SharedTarget& target, const dist::InboxMatches* inboxes,
+                      mqtt::PublicationView& publication, const session::Session* publisher);
   bool is_ready(const dist::SessionMember& member, std::uint64_t group) const;
   void hand_to_member(const wire::Member& member);
   void deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,

@@ -95,7 +95,9 @@ void Dispatch::fill_delayed(MatchEntry& entry, std::string_view tenant) {
   entry.groups.push_back({queue::kDelayedId, &group, group_hash(tenant, queue::kDelayedId)});
 }
 
-void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView& publication,
+/// `inboxes` are the persistent sessions that get the message by their own subscriptions, or null.
+void Dispatch::deliver_shared(const SharedTarget& target, const dist::InboxMatches* inboxes,
+                              mqtt::PublicationView& publication,
                               const session::Session* publisher) {
   const mqtt::PublicationInfo& info = publication.info;
   const dist::Group& group = *target.group;
@@ -112,6 +114,12 @@ void Dispatch::deliver_shared(const SharedTarget& target, mqtt::PublicationView&
   const auto ready = [&](std::size_t i) { return is_ready(group.members[i], target.hash); };
   const dist::SessionMember& chosen =
       group.members[chooser_.choose(target.hash, group.members.size(), ready, turn)];
+  // If the member gets the topic through its inbox, too, the group's copy takes the same way.
+  // Otherwise it would overtake earlier messages. Only hand_to_member() recognises a duplicate.
+  if (inboxes != nullptr && chosen.inbox != 0 && !may_come_again(info)) {
+    if (auto own = inboxes->of_member(publication.tenant, queue::name_in(target.id), chosen))
+      return void(list_deliveries(own, publication));
+  }
   const wire::Member member{chosen.session, target.hash, chosen.loop};
   if (chosen.epoch.node != options_.epoch.node) {
     const dist::NodeReceiver node{chosen.epoch};

@@ -32,6 +32,25 @@ std::shared_ptr<const InboxMatches> InboxMatches::named(std::string inbox,
   return one;
 }
 
+std::shared_ptr<const InboxMatches> InboxMatches::of_member(std::string_view tenant,
+                                                            std::string_view group,
+                                                            const SessionMember& member) const {
+  const auto own = std::ranges::find_if(inboxes, [&](const Inbox& one) {
+    return mqtt::persistent_epoch(tenant, one.inbox).node.value == member.inbox;
+  });
+  if (own == inboxes.end()) return nullptr;
+  auto one = std::make_shared<InboxMatches>();
+  one->name_ = own->inbox;
+  if (member.subscription_id != 0) one->ids_.push_back(member.subscription_id);
+  one->inboxes.push_back({.inbox = one->name_,
+                          .incarnation = own->incarnation,
+                          .retain_as_published = member.retain_as_published,
+                          .ids = static_cast<std::uint32_t>(one->ids_.size())});
+  one->of_qos0_ = 1;
+  one->shared_group = group;
+  return one;
+}
+
 bool InboxMatches::reaches(codec::QoS qos, const NoLocal* own) const {
   const auto is_0 = [](const Inbox& inbox) { return inbox.qos == codec::QoS::at_most_once; };
   std::size_t all = inboxes.size();

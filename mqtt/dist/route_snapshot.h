@@ -103,6 +103,10 @@ class InboxMatches {
   /// `subscription_id` is sent to the client, unless it is 0.
   static std::shared_ptr<const InboxMatches> named(std::string inbox,
                                                    std::uint32_t subscription_id);
+  /// Builds a result for the QoS 0 copy of a member of `group`. Null if the member's inbox is not
+  /// among `inboxes`.
+  std::shared_ptr<const InboxMatches> of_member(std::string_view tenant, std::string_view group,
+                                                const SessionMember& member) const;
 
   /// Builds the matches for a subset of a topic's inboxes, when there are too many to serve at once
   /// (see is_fleet()).
@@ -118,6 +122,7 @@ class InboxMatches {
 
   std::vector<Inbox> inboxes;  // each once, in no useful order
   std::vector<NoLocal> no_local;
+  std::string shared_group;  // set only by of_member()
 
   /// The inbox's subscription identifiers, sorted. There may be duplicates, because a client may
   /// use one identifier for many filters.

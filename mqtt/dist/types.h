@@ -71,12 +71,18 @@ struct SessionMember {
   codec::QoS qos = codec::QoS::at_most_once;  // granted QoS, shown to operators
   /// The member may read only some topics of the filter, and only its own loop knows which.
   bool is_partial = false;
+  /// For a persistent session, the hash of its name (mqtt::persistent_epoch); otherwise 0. With
+  /// this and the two options, the publisher's loop can send the member's copy through its inbox.
+  std::uint64_t inbox = 0;
+  std::uint32_t subscription_id = 0;
+  bool retain_as_published = false;
 
   auto operator<=>(const SessionMember&) const = default;
   void fields(auto& f) {
     f(incarnation, qos);
     f.fixed(loop);
     if (f.since(2)) f(is_partial);
+    if (f.since(4)) f(inbox, subscription_id, retain_as_published);
   }
 };
 

@@ -18,7 +18,8 @@ constexpr std::size_t kNumberBytes = 10;  // the longest varint
 std::size_t weight_of(const Name& name) { return name.tenant.size() + name.client_id.size(); }
 
 std::size_t weight_of(const Insert::Target& target) {
-  return kOperationBytes + weight_of(target.name) + kNumberBytes * target.subscription_ids.size();
+  return kOperationBytes + weight_of(target.name) + target.shared_group.size() +
+         kNumberBytes * target.subscription_ids.size();
 }
 
 std::size_t weight_of(const queue::Operation& operation) {

@@ -218,7 +218,7 @@ struct Insert {
     codec::QoS qos = codec::QoS::at_least_once;
     bool retain = false;  // the RETAIN flag to send
     std::vector<std::uint32_t> subscription_ids;
-    // Only for a HandOver: the name and the filter of the shared group.
+    // Set for the copy of a shared group. Only a HandOver has the filter.
     std::string shared_group;
     std::string shared_filter;
 

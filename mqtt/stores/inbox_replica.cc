@@ -329,6 +329,8 @@ void InboxReplica::effect(std::string_view ticket) {
 
 void InboxReplica::pass_on(const inbox::Unlogged& item) {
   const auto owner = inbox_of(range()).owner(item.target.name, item.target.route);
+  const bool is_of_group = !item.target.shared_group.empty();
+  if (!owner && is_of_group) service_.drops().add(item.target.name.tenant, mqtt::Drop::no_member);
   if (!owner) return;
   out_.address(*owner, service_.epoch(), [&](auto& to) {
     to.deliveries.push_back({.owner = *owner,
@@ -336,6 +338,7 @@ void InboxReplica::pass_on(const inbox::Unlogged& item) {
                              .qos = codec::QoS::at_most_once,
                              .retain = item.target.retain,
                              .subscription_ids = item.target.subscription_ids,
+                             .is_fed = is_of_group,
                              .leader = last_led()});
   });
 }

@@ -23,6 +23,7 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
     target.qos = one.qos;
     target.retain = one.retain;
     target.subscription_ids.assign(one.subscription_ids.begin(), one.subscription_ids.end());
+    target.shared_group = delivery.matches().shared_group;
   });
   return targets;
 }

@@ -211,12 +211,16 @@ void Consumers::route_member(Consumer& consumer, RouteRequest::Kind kind, QueueC
   } else {
     loop_.dispatch.remove_member(hash, session);
   }
+  const std::uint64_t inbox = session.persistent() ? session.publisher().epoch.node.value : 0;
   const dist::SessionMember member{loop_.node.epoch,
                                    session.number,
                                    consumer.number(),
                                    loop_.index,
                                    subscription.granted.options.qos,
-                                   consumer.is_partial};
+                                   consumer.is_partial,
+                                   inbox,
+                                   subscription.granted.id,
+                                   subscription.granted.options.retain_as_published};
   calls_.change_route({.kind = kind,
                        .tenant = session.tenant(),
                        .filter = std::string(parsed.filter),

@@ -4,7 +4,7 @@
 #include <numeric>
 #include <set>
 
-#include "tests/mqtt/broker/world.h"
+#include "tests/mqtt/broker/plain_client.h"
 
 namespace skald::broker::groups_test {
 namespace {
@@ -64,6 +64,28 @@ BOOST_AUTO_TEST_CASE(the_first_member_that_returns_gets_all_that_has_waited) {
   BOOST_TEST(world.count("puback") == 7);
   BOOST_TEST(world.delivered(world.connect(*members[0])) == 7U);
   BOOST_TEST(world.delivered(world.connect(*members[1])) == 0U);
+}
+
+/// The members get each message by their own subscription, which takes the way through their
+/// inboxes. The copy for the group must not take a shorter one.
+BOOST_AUTO_TEST_CASE(qos_0_keeps_its_order_at_a_persistent_member_that_also_subscribes_by_itself) {
+  for (const sim::MqttNodeOptions& options : {sim::MqttNodeOptions{}, kThree}) {
+    World world(options);
+    PlainClient one(world.node, {.id = "one", .expiry_s = kHour});
+    PlainClient other(*world.cluster.nodes.back(), {.id = "other", .expiry_s = kHour, .loop = 1});
+    for (PlainClient* member : {&one, &other}) {
+      member->subscribe("$share/g/a");
+      member->subscribe("a");
+    }
+    world.pass(kSecond);
+    one.write({{"a", "1"}, {"a", "2"}, {"a", "3"}, {"a", "4"}});
+    world.pass(kSecond);
+    for (const PlainClient* member : {&one, &other}) {
+      const std::string got =
+          std::accumulate(member->payloads.begin(), member->payloads.end(), std::string());
+      BOOST_TEST((got == "112334" || got == "122344"), got);
+    }
+  }
 }
 
 /// Each node numbers its sessions independently, so the three members have the same session number.
