@@ -100,6 +100,16 @@ def one_answer(difference, _record):
 
 
 @rule
+def own_retained(difference, record):
+    if len(difference.ours) >= len(difference.theirs) or not difference.message.retain:
+        return False
+    view, topic = difference.view, difference.topic
+    writes = record.last_writes(topic, view.step - 1) + record.writes(topic, view.step, view.step)
+    return (any(one.client == view.name for one in writes) and any(
+        one.step == view.step and view.option(one, "no_local") for one in view.filters(topic)))
+
+
+@rule
 def live_between(difference, record):
     if difference.kind != "order" or not difference.view.persistent:
         return False

@@ -137,6 +137,11 @@ class Planted(unittest.TestCase):
         self.check("one-answer", TREE + "subscribe s t/+ qos=1", theirs, "a#0/r a#1/r")
         self.check("CHANGED", TREE + "subscribe s t/# qos=1", theirs, "a#0/r a#1/r")
 
+    def test_no_local(self):
+        for writer, wanted in (("s", "own-retained"), ("a", "MISSING")):
+            text = f"client s mqtt=5; publish {writer} t retain; settle; subscribe s t no_local"
+            self.check(wanted, text, f"{writer}#0/r", "")
+
     def test_qos_0_overtakes(self):
         text = LISTENS + "publish a t qos=1; publish a t"
         self.check("ORDER", text, "a#0 a#1/0", "a#1/0 a#0")
