@@ -100,6 +100,16 @@ def one_answer(difference, _record):
 
 
 @rule
+def retained_ahead(difference, record):
+    if difference.kind != "order" or difference.overtaker.topic != difference.topic:
+        return False
+    view, late = difference.view, difference.overtaken
+    return (difference.overtaker.retain and view.races(late.topic, view.first)
+            and not view.is_stored(late) and len(view.filters(late.topic)) > 1
+            and view.is_foreign(record.by_name[late.name], view.connection))
+
+
+@rule
 def own_retained(difference, record):
     if len(difference.ours) >= len(difference.theirs) or not difference.message.retain:
         return False

@@ -57,6 +57,8 @@ class Client:
         if old and self.declared.get("id"):
             await self.drop()
         elif old:
+            # A takeover discards the unread input of the old connection, at any broker.
+            await old.publish(f"{self.space}-nobody", "", 1)
             await old.acked()
             old.closing = True
             self.note_end("takeover")

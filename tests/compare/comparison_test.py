@@ -137,6 +137,12 @@ class Planted(unittest.TestCase):
         self.check("one-answer", TREE + "subscribe s t/+ qos=1", theirs, "a#0/r a#1/r")
         self.check("CHANGED", TREE + "subscribe s t/# qos=1", theirs, "a#0/r a#1/r")
 
+    def test_a_retained_value_may_only_overtake_for_a_second_subscription(self):
+        text = "subscribe s t qos=1; publish a t qos=1 retain count=2"
+        outcomes = "a#0 a#1 a#1/r", "a#1/r a#0 a#1", ("a#1", "a#1")
+        self.check("ORDER", text, *outcomes)
+        self.check("retained-ahead", LISTENS + text, *outcomes)
+
     def test_no_local(self):
         for writer, wanted in (("s", "own-retained"), ("a", "MISSING")):
             text = f"client s mqtt=5; publish {writer} t retain; settle; subscribe s t no_local"
