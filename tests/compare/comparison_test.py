@@ -139,9 +139,9 @@ class Planted(unittest.TestCase):
 
     def test_a_retained_value_may_only_overtake_for_a_second_subscription(self):
         text = "subscribe s t qos=1; publish a t qos=1 retain count=2"
-        outcomes = "a#0 a#1 a#1/r", "a#1/r a#0 a#1", ("a#1", "a#1")
-        self.check("ORDER", text, *outcomes)
-        self.check("retained-ahead", LISTENS + text, *outcomes)
+        ours = "a#1/r a#0 a#1", ("a#1", "a#1")
+        self.check("ORDER", text, "a#1/r", *ours)
+        self.check("retained-ahead", LISTENS + text, "a#0 a#1 a#1/r", *ours)
 
     def test_no_local(self):
         for writer, wanted in (("s", "own-retained"), ("a", "MISSING")):

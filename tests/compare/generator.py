@@ -27,6 +27,7 @@ class Generator:
         self.qos_weights = [self.pick(1, 4, 8), self.pick(1, 4, 8), self.pick(0, 0, 2)]
         self.clients = {name: self.declare(name) for name in "abcdefg"[:self.random.randint(3, 7)]}
         self.filters = {name: [] for name in self.clients}
+        self.flags = {}  # by client and filter
         self.client, self.topic = "a", self.pick(*TOPICS)
         usual = {self.subscribe: 4, self.unsubscribe: 1, self.value: 4, self.burst: 2, self.tree: 1,
                  self.stream: 1, self.marker: 2, self.read_slowly: 1, self.leave: 2, self.wait: 1}
@@ -112,6 +113,9 @@ class Generator:
         if self.clients[self.client].get("mqtt") == 5 and self.chance(0.3):
             options = self.pick({"no_local": True}, {"as_published": True}, {"retained": "new"},
                                 {"retained": "never"}, {"identifier": self.random.randint(1, 99)})
+        # Mosquitto keeps these two as the first SUBSCRIBE has set them, so it is no oracle there.
+        flags = {key: options.pop(key, False) for key in ("no_local", "as_published")}
+        options.update(self.flags.setdefault((self.client, chosen), flags))
         self.add("subscribe", chosen, qos=self.qos(), **options, acked=self.chance(0.4))
         self.filters[self.client].append(chosen)
 
