@@ -104,6 +104,8 @@ void for_each_pair(Test test) {
       const auto busy = static_cast<Source>(i / session::kSources),
                  other = static_cast<Source>(i % session::kSources);
       if (busy == other) continue;
+      // A feed is one entry of the session's queue, and it ends (retained_first_test.cc).
+      if (busy == Source::retained && other == Source::own && expiry_s == 0) continue;
       BOOST_TEST_INFO_SCOPE(name_of(other)
                             << " beside " << name_of(busy) << ", expiry " << expiry_s);
       test(busy, other, expiry_s, is_queued(busy) && is_queued(other) ? kBacklog : 0);
