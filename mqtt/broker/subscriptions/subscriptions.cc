@@ -174,7 +174,7 @@ void Subscriptions::finish_packet(Session& session, std::uint64_t key, PendingAc
     return;
   }
   ++Connection::of(session).owed.asked;
-  if (!pending.unsubscribe) {
+  if (pending.holds_publishes()) {
     ++Connection::of(session).subscribing;
     session.set_subscribing(true);
   }
@@ -585,10 +585,10 @@ void Subscriptions::settle(std::uint64_t key) {
   const bool kept = complete.persistent != nullptr;
   if (Session* session = complete.is_fenced ? nullptr : loop_.dispatch.find(number)) {
     ++Connection::of(*session).owed.answered;
-    const bool subscribed = !complete.unsubscribe;
+    const bool has_held = complete.holds_publishes();
     acknowledge(*session, std::move(complete));
     loop_.dispatch.mark_dirty(*session);
-    if (subscribed && --Connection::of(*session).subscribing == 0) {
+    if (has_held && --Connection::of(*session).subscribing == 0) {
       session->set_subscribing(false);
       loop_.dispatch.back_pressure().resume(*session);
     }

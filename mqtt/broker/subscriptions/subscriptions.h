@@ -106,6 +106,10 @@ class Subscriptions {
     std::map<std::string, std::string> topics{};  // queue::Membership::topics, by stored filter
     std::string stream_start{};                   // see StreamReaders::kStartProperty
     std::string why{};  // the Reason String for a refused subscription to a stream
+
+    /// True if the client's later publishes wait for the ack. They must find a new route, and must
+    /// not find the old route of a persistent session.
+    bool holds_publishes() const { return !unsubscribe || persistent != nullptr; }
   };
   /// The context of a pending change of a route or a queue membership. It identifies one filter of
   /// a SUBSCRIBE or UNSUBSCRIBE, and has the data to undo a subscription that is refused.
