@@ -190,6 +190,15 @@ std::shared_ptr<const retain::RetainSnapshot> LoopActor::newer_retained(std::uin
   return node_.retained.newer(version);
 }
 
+void LoopActor::set_retained_writes(std::uint16_t loop, broker::RetainedWrites writes) {
+  node_.retained_writes[loop].taken.store(writes.taken, std::memory_order_release);
+  node_.retained_writes[loop].done.store(writes.done, std::memory_order_release);
+}
+
+broker::RetainedWrites LoopActor::retained_writes(std::uint16_t loop) const {
+  return {node_.retained_writes[loop].taken, node_.retained_writes[loop].done};
+}
+
 session::Stuck LoopActor::stuck_of(const inbox::Name& name, inbox::Incarnation birth) {
   return node_.stuck.of(name, birth);
 }

@@ -59,6 +59,8 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
 
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  void set_retained_writes(std::uint16_t loop, broker::RetainedWrites writes) override;
+  broker::RetainedWrites retained_writes(std::uint16_t loop) const override;
   records::TableRef newer_records(std::uint64_t& version) override {
     return node_.records.newer(version);
   }

@@ -95,6 +95,7 @@ class Node {
     state_.records.publish(std::make_shared<const records::Table>());
     state_.receivers.seed(state_.seed);
     state_.connections = std::vector<std::atomic<std::uint64_t>>(capacity_.loops);
+    state_.retained_writes = std::vector<SharedRetainedWrites>(capacity_.loops);
     state_.queue_memory_bytes = capacity_.queue_bytes_max;
     state_.hash_threads = capacity_.hashers;
     state_.connections_max = capacity_.connections_max;

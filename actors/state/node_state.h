@@ -182,6 +182,7 @@ struct NodeState {
   Published<std::map<NodeId, EpochNumber>> ended_epochs;
   SharedInMemorySessions in_memory_sessions;  // only used without a cluster
   SharedRetained retained;
+  std::vector<SharedRetainedWrites> retained_writes;  // by loop
   /// Open connections per loop. The acceptor picks the loop with the fewest.
   std::vector<std::atomic<std::uint64_t>> connections;
   std::uint64_t open_connections() const {

@@ -68,4 +68,11 @@ class SharedRetained {
   std::shared_ptr<const retain::Messages> messages_;  // guarded by mutex_
 };
 
+/// The broker::RetainedWrites of one loop, in a cache line of their own. Only that loop sets them.
+/// A thread that reads `done` sees the retained messages of these writes.
+struct alignas(64) SharedRetainedWrites {
+  std::atomic<std::uint64_t> taken{0};
+  std::atomic<std::uint64_t> done{0};
+};
+
 }  // namespace skald::actors

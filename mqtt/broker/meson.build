@@ -19,7 +19,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'direct/direct_messages.cc', 'direct/receipt_calls.cc', 'direct/fleet_commands.cc',
   'sessions/persistent_sessions.cc', 'sessions/read_ahead.cc', 'restore/restored_sessions.cc',
   'retained/retained_feeds.cc', 'retained/retained_order.cc',
-  'retained/retained_cache.cc',
+  'retained/retained_cache.cc', 'retained/retained_repeats.cc',
   'subscriptions/route_keeper.cc', 'publishing/stored_limits.cc',
   'connections/overdue_answers.cc', 'subscriptions/subscription_changes.cc',
   'subscriptions/subscriptions.cc', 'subscriptions/sys_feed.cc', 'connections/tenant_limits.cc',

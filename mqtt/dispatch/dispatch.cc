@@ -383,24 +383,26 @@ PublishResult Dispatch::publish(const MatchEntry& entry, mqtt::PublicationView& 
 void Dispatch::deliver_local(const MatchEntry& entry, mqtt::PublicationView& publication,
                              const Session* publisher) {
   const std::size_t receivers = entry.receivers.size();
-  if (receivers != 0 && may_come_again(publication.info) && was_handed_out(publication.info)) {
-    return;
-  }
-  if (last_tenant_.fan_out.rated && receivers != 0) [[unlikely]] {
+  if (receivers == 0) return;
+  if (may_come_again(publication.info) && was_handed_out(publication.info)) return;
+  if (last_tenant_.fan_out.rated) [[unlikely]] {
     if (!fan_out_->may_hand_out(publication, receivers)) return;
   }
+  const bool is_watched = watcher_ != nullptr && watcher_->watches(publication);
   for (const LocalReceiver& receiver : entry.receivers) {
     if (publication.info.retain_number != 0 && takes_retained_) [[unlikely]] {
       if (!takes_retained_(*receiver.session, publication)) continue;
     }
-    if (receiver.no_local && receiver.session == publisher) {
-      deliver_to_no_local(publication, *receiver.session);
-      continue;
-    }
-    deliver_to(*receiver.session,
-               {.granted = receiver.qos,
-                .retain = receiver.retain_as_published && publication.info.retain,
-                .subscription_ids = {entry.ids.data() + receiver.first_id, receiver.ids}});
+    const bool is_given =
+        receiver.no_local && receiver.session == publisher
+            ? deliver_to_no_local(publication, *receiver.session)
+            : deliver_to(
+                  *receiver.session,
+                  {.granted = receiver.qos,
+                   .retain = receiver.retain_as_published && publication.info.retain,
+                   .subscription_ids = {entry.ids.data() + receiver.first_id, receiver.ids}});
+    if (is_watched && is_given) [[unlikely]]
+      watcher_->given(*receiver.session, publication);
   }
 }
 
@@ -420,27 +422,27 @@ bool Dispatch::comes_again(const mqtt::PublicationInfo& info, const Session& to,
 
 /// Delivers to the publisher's own subscriptions that are not No Local [MQTT-3.8.3-3]. This is
 /// rare, so it matches again without the cache.
-void Dispatch::deliver_to_no_local(mqtt::PublicationView& publication, Session& publisher) {
+bool Dispatch::deliver_to_no_local(mqtt::PublicationView& publication, Session& publisher) {
   MatchEntry own;
   find_receivers(own, publication.tenant, publication.topic);
   std::erase_if(found_, [&publisher](const LocalSubscription& subscription) {
     return subscription.session != &publisher || subscription.options.no_local;
   });
   merge_local(own);
-  for (const LocalReceiver& receiver : own.receivers) {
-    deliver_to(publisher, {.granted = receiver.qos,
-                           .retain = receiver.retain_as_published && publication.info.retain,
-                           .subscription_ids = {own.ids.data() + receiver.first_id, receiver.ids}});
-  }
   if (own.receivers.empty()) {
     tell_tracer(publication, trace::What::dropped, publisher.client_id(), kNoLocal);
+    return false;
   }
+  const LocalReceiver& receiver = own.receivers.front();
+  return deliver_to(publisher, {.granted = receiver.qos,
+                                .retain = receiver.retain_as_published && publication.info.retain,
+                                .subscription_ids = own.ids});
 }
 
-void Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
-  session.deliver(forms_, delivery);
+bool Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
+  const bool is_given = session.deliver(forms_, delivery) != Session::Outcome::dropped;
   mark_dirty(session);
-  if (session.output().size() <= options_.flush_from_bytes && !session.behind()) return;
+  if (session.output().size() <= options_.flush_from_bytes && !session.behind()) return is_given;
   if (!std::exchange(session.pressed, true)) {
     session.pressed_by[0] = session.pressed_by[1] = false;
     pressed_.push_back(&session);
@@ -448,6 +450,7 @@ void Dispatch::deliver_to(Session& session, const session::Delivery& delivery) {
   session
       .pressed_by[std::min(forms_.publication().info.qos, delivery.granted) == QoS::at_most_once] =
       true;
+  return is_given;
 }
 
 std::vector<Session*> Dispatch::take_pressed() {

@@ -24,6 +24,7 @@
 #include "config/base/ids.h"
 #include "mqtt/dispatch/back_pressure.h"
 #include "mqtt/dispatch/chooser.h"
+#include "mqtt/dispatch/delivery_watcher.h"
 #include "mqtt/dispatch/fan_out.h"
 #include "mqtt/dispatch/handed_out.h"
 #include "mqtt/dispatch/inbox_delivery.h"
@@ -102,6 +103,7 @@ class Dispatch {
   /// Sets the permission check for deliveries to persistent sessions; null allows everything. Call
   /// it again whenever permissions change.
   void authorize_inboxes(InboxRights* rights);
+  void report_deliveries(DeliveryWatcher* watcher) { watcher_ = watcher; }
 
   // -- sessions of this loop ----------------------------------------------------------------------
 
@@ -304,8 +306,9 @@ class Dispatch {
   /// True if this publication was delivered before. Also records it, to detect later duplicates.
   /// Requires: may_come_again().
   bool was_handed_out(const mqtt::PublicationInfo& info);
-  void deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
-  void deliver_to(session::Session& session, const session::Delivery& delivery);
+  // Both return true if the session has written or queued the publication.
+  bool deliver_to_no_local(mqtt::PublicationView& publication, session::Session& publisher);
+  bool deliver_to(session::Session& session, const session::Delivery& delivery);
   void deliver_shared(const SharedTarget& target, const dist::InboxMatches* inboxes,
                       mqtt::PublicationView& publication, const session::Session* publisher);
   bool is_ready(const dist::SessionMember& member, std::uint64_t group) const;
@@ -347,6 +350,7 @@ class Dispatch {
   session::WireForms forms_;
   FanOutLimits* fan_out_ = nullptr;
   InboxRights* inbox_rights_ = nullptr;
+  DeliveryWatcher* watcher_ = nullptr;
   absl::flat_hash_map<std::uint64_t, session::Session*> sessions_;
   std::vector<session::Session*> dirty_;
   std::vector<session::Session*> pressed_;

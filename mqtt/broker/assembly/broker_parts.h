@@ -40,6 +40,7 @@
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/queues/sink_calls.h"
 #include "mqtt/broker/retained/retained_feeds.h"
+#include "mqtt/broker/retained/retained_repeats.h"
 #include "mqtt/broker/sessions/attachments.h"
 #include "mqtt/broker/sessions/persistent_sessions.h"
 #include "mqtt/broker/streams/declared_streams.h"
@@ -73,6 +74,7 @@ struct BrokerParts {
   SysFeed sys{loop};
   InboxCalls inbox{loop};
   RetainedFeeds feeds{loop, inbox};
+  RetainedRepeats repeats{loop, feeds.order()};
   Departures departures{loop, inbox};
   Attachments attachments{loop, inbox, departures};
   DirectMessages direct{loop, inbox};
@@ -81,7 +83,7 @@ struct BrokerParts {
   QueueCalls queues{loop, inbox};
   Consumers consumers{loop, queues, departures};
   SinkCalls sink_calls{loop, queues, consumers, feeds};
-  PersistentSessions sessions{loop, inbox, feeds, direct, consumers};
+  PersistentSessions sessions{loop, inbox, feeds, repeats, direct, consumers};
   OpenPublishes open{loop, departures, sessions};
   NodeDeliveries nodes{loop, open};
   RemoteHolds remote_holds{loop};

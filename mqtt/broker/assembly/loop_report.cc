@@ -34,6 +34,20 @@ static StatList dispatch_stats(LoopState& loop) {
   };
 }
 
+static StatList repeat_stats(const RetainedRepeats& repeats) {
+  return {
+      {"skald_retained_repeats_total",
+       "retained messages sent again, because a subscriber's last one on the topic was not kept",
+       repeats.repeated()},
+      {"skald_retained_repeats_waiting",
+       "last messages of subscribers that wait to be compared with the retained ones",
+       repeats.size()},
+      {"skald_retained_repeats_skipped_total",
+       "times that a subscriber may have kept a stale retained value, because too many waited",
+       repeats.skipped()},
+  };
+}
+
 static StatList stats_of(BrokerParts& parts) {
   StatList all = {
       {"skald_match_cache_bytes", "memory of the match caches",
@@ -102,6 +116,7 @@ static StatList stats_of(BrokerParts& parts) {
        parts.fetches.buffer_bytes()},
   };
   for (const Stat& stat : dispatch_stats(parts.loop)) all.push_back(stat);
+  for (const Stat& stat : repeat_stats(parts.repeats)) all.push_back(stat);
   return all;
 }
 

@@ -57,6 +57,7 @@ void Rounds::tick(std::uint64_t now_us) {
   parts_.fleet_commands.tick();
   parts_.histories.tick();
   parts_.sources.tick();
+  parts_.repeats.tick();
   parts_.sink_calls.tick();
   parts_.attachments.tick();
   parts_.stalled.tick();
@@ -88,6 +89,7 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   if (parts_.idle_mode.take_owed_tick()) tick(now_us);
   rules_.review_if_due();
   if (parts_.edits.go_on()) parts_.idle_mode.end();
+  parts_.attachments.follow_writes();
   parts_.inserts.send_slices();
   for (auto& [id, change] : parts_.held.take_due()) {
     Session* session = loop_.dispatch.find(id);
@@ -119,7 +121,8 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
     return holds ? std::max<std::uint64_t>(us, 1) : UINT64_MAX;
   };
   const std::uint64_t us =
-      std::min(due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us));
+      std::min({due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us),
+                due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs)});
   return us == UINT64_MAX ? 0 : us;
 }
 

@@ -67,6 +67,13 @@ struct Leases {
   }
 };
 
+/// Counts the retained publishes of QoS 0 that one loop has had from its clients
+/// (retained/earlier_writes.h).
+struct RetainedWrites {
+  std::uint64_t taken = 0;
+  std::uint64_t done = 0;  ///< stored or refused
+};
+
 /// The node-wide state that changes while a loop runs.
 class Shared {
  public:
@@ -75,6 +82,9 @@ class Shared {
   /// Returns the newest retained messages and updates `version`. Returns null if `version` is
   /// current.
   virtual std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) = 0;
+  /// Each loop sets its own counts, and reads those of all.
+  virtual void set_retained_writes(std::uint16_t loop, RetainedWrites writes) = 0;
+  virtual RetainedWrites retained_writes(std::uint16_t loop) const = 0;
   /// Like newer_retained(), for the operators' records.
   virtual records::TableRef newer_records(std::uint64_t& /*version*/) { return nullptr; }
   virtual Leases leases() const { return {}; }

@@ -58,7 +58,7 @@ namespace skald::broker {
   X(251, StopAwaitsChannels, "a stop waits for publishes to other nodes", "I1")                   \
   X(252, HeldAcrossNodes, "a receiver that is behind holds publishers of other nodes", "P8")      \
   X(253, HoldsLapse, "no publisher waits for a receiver whose node is gone", "liveness")          \
-  X(254, LateFedAgain, "a topic that comes live behind its feed is fed again", "I4")              \
+  X(254, KeptValueRepeated, "the retained value is repeated after a stale one", "I4")             \
   X(255, SubackLeased, "SUBACK waits for the lease of the retain range", "I4")                    \
   X(256, IntentsRepeated, "a new liveness epoch repeats the open intents", "I8")                  \
   X(257, AttachWindow, "the attach of a client that has given up is not sent", "P8")              \

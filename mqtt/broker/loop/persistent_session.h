@@ -40,6 +40,7 @@ struct PersistentSession {
   inbox::Incarnation birth = 0;
   inbox::Incarnation routed_after = 0;  // see inbox::SessionState
   inbox::Deliver::Leader leader;        // the newest inbox leader that has sent QoS 0
+  std::uint64_t retain_number = 0;      // the highest that this connection has been sent
   session::Stuck stuck;                 // the message on which earlier connections got stuck
   bool asks_why_stalled = false;        // the next fetch result goes to StalledClients
   /// Queued subscription changes, by filter. Each filter has only one change in flight, because a

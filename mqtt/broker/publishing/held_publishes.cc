@@ -31,12 +31,23 @@ HeldPublishes::HeldPublishes(LoopState& loop, const Parts& parts)
   for (const auto& range : loop.node.retain_ranges) {
     router_.learn(range);
   }
+  loop_.node.shared.set_retained_writes(loop_.index, writes_);  // replaces an earlier epoch's
+}
+
+/// Increments `counter`, a field of writes_, for a retained publish of a client that gets no ack.
+void HeldPublishes::count_write(const Publish& publish, std::uint64_t& counter) {
+  if (!publish.retains || publish.session == 0 ||
+      publish.publication.info.qos != codec::QoS::at_most_once)
+    return;
+  ++counter;
+  loop_.node.shared.set_retained_writes(loop_.index, writes_);
 }
 
 // -- holding publishes
 
 void HeldPublishes::hold(Publish&& publish, Session* publisher) {
   publish.keep();
+  count_write(publish, writes_.taken);
   if (publish.retains) {
     if (publisher != nullptr) loop_.commits.count(publish.session);
     loop_.commits.add(publish.publication.size_bytes());
@@ -181,6 +192,7 @@ void HeldPublishes::release_one(const dispatch::RetainHold::Held& held) {
   Publish& publish = entry.mapped().publish;
   mqtt::PublicationView& publication = publish.publication;
   parts_.appends.forget_expected(held.number);
+  count_write(publish, writes_.done);
   if (held.refused) {  // the publisher's session has been taken over
     std::get<DeferredAck>(publish.completion).ticket.reset();
     return parts_.open.settle(publish.completion, {});

@@ -81,6 +81,7 @@ class HeldPublishes {
     dispatch::PausePtr pause{};
   };
 
+  void count_write(const Publish& publish, std::uint64_t& counter);
   void store();
   void release(const std::vector<dispatch::RetainHold::Held>& ready);
   void refuse(Entry& entry, RefusalRef why);
@@ -91,6 +92,7 @@ class HeldPublishes {
   dispatch::RetainHold hold_;
   route::Router router_;  // sends commands to the retain range
   std::uint64_t last_store_ = 0;
+  RetainedWrites writes_;
   bool epoch_ended_ = false;  // the retain range has reported the end of our liveness epoch
   absl::node_hash_map<std::uint64_t, Entry> entries_;  // by RetainHold::Held::number
   // The SUBSCRIBE or UNSUBSCRIBE that waits behind a session's held publishes, by session number.

@@ -92,12 +92,7 @@ bool RetainedFeeds::judge(const Session& session, const mqtt::PublicationView& l
           ? count_matching(Connection::of(session).persistent->subscriptions, live.topic)
       : session.subscriptions() != nullptr ? count_matching(*session.subscriptions(), live.topic)
                                            : 0;
-  RetainedOrder::Verdict verdict = order_.judge(session.number, live, matching);
-  for (retain::Feed::Changed& one : verdict.to_feed_again) {
-    if (changed_.size() >= kChangedMax || !SKALD_GUARD(Guard::kLateFedAgain)) break;
-    changed_.push_back({loop_.now_ms + kChangedMs, session.number, std::move(one)});
-  }
-  return verdict.is_taken;
+  return order_.judge(session.number, live, matching);
 }
 
 /// True if the retained message `fed` is outdated, because the session has already received a newer

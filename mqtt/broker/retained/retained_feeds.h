@@ -101,10 +101,8 @@ class RetainedFeeds final : public MessageSource {
     mqtt::TimeMs look_ms = 0;              ///< when look_at() is due
   };
 
-  /// A topic to check again later, for one of two reasons:
-  /// * It has changed since the session subscribed. The new message arrives live, unless its
-  ///   publisher's node died between storing and dispatching it.
-  /// * An older message has arrived live after the feed's snapshot was taken.
+  /// A topic to check again later, because it has changed since the session subscribed. The new
+  /// message arrives live, unless its publisher's node died between storing and dispatching it.
   struct Changed {
     mqtt::TimeMs due_ms = 0;
     std::uint64_t session = 0;

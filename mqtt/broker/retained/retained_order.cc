@@ -46,9 +46,8 @@ void RetainedOrder::drop(std::uint64_t session) {
   for (const auto& [filter, one] : gone.mapped().subscriptions) topics_ -= one.live.size();
 }
 
-RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
-                                            const mqtt::PublicationView& live,
-                                            std::size_t matching) {
+bool RetainedOrder::judge(std::uint64_t session, const mqtt::PublicationView& live,
+                          std::size_t matching) {
   const mqtt::PublicationInfo& info = live.info;
   std::vector<Subscription*> recent;
   std::size_t leave_out = 0;
@@ -57,8 +56,7 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
     recent.push_back(&one);
     leave_out += !one.wanted.replaces && info.retain_number <= one.fed_up_to ? 1 : 0;
   });
-  if (leave_out > 0 && leave_out == matching && SKALD_GUARD(Guard::kFedNotLive)) return {false};
-  Verdict verdict;
+  if (leave_out > 0 && leave_out == matching && SKALD_GUARD(Guard::kFedNotLive)) return false;
   const std::string topic(live.topic);
   for (Subscription* one : recent) {
     if (topics_ >= kTopicsMax && !one->live.contains(topic)) continue;
@@ -66,18 +64,19 @@ RetainedOrder::Verdict RetainedOrder::judge(std::uint64_t session,
     topics_ += is_new ? 1 : 0;
     had->second.publisher = info.publisher;
     had->second.sequence = info.sequence;
-    had->second.overtakes_feed = info.retain_number > one->fed_up_to;
-    // A live message is late if it is older than the subscription's snapshot of retained messages.
-    // Messages that are older by kWindowMs or more are exempt: they were queued ahead of the
-    // retained messages, so they arrive in order. Retain numbers are roughly timestamps in
-    // microseconds.
-    const bool is_late = one->fed_up_to != kNotYet && info.retain_number < one->fed_up_to &&
-                         one->fed_up_to - info.retain_number < kWindowMs * 1000;
-    if (is_late && !std::exchange(had->second.is_fed_again, true)) {
-      verdict.to_feed_again.push_back({one->wanted, topic});
-    }
+    had->second.overtakes_feed |= info.retain_number > one->fed_up_to;
   }
-  return verdict;
+  return true;
+}
+
+std::uint64_t RetainedOrder::fed_up_to(std::uint64_t session, std::string_view topic) const {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return 0;
+  std::uint64_t number = 0;
+  topic::for_each_matching(found->second.subscriptions, topic, [&number](const auto& entry) {
+    if (entry.second.fed_up_to != kNotYet) number = std::max(number, entry.second.fed_up_to);
+  });
+  return number;
 }
 
 bool RetainedOrder::is_overtaken(std::uint64_t session, std::string_view topic) const {

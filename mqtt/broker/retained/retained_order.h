@@ -9,7 +9,7 @@
 //
 // An existing subscription must not miss any publish. So a late live copy is still delivered if the
 // new subscription replaces an old one [MQTT-3.8.4-4], or if an older subscription also matches.
-// The topic's current retained message is then sent again, so that the newest value comes last.
+// RetainedRepeats then sees to it that the newest value comes last.
 //
 // A persistent session gets retained messages through its queue. If another node inserts a newer
 // publish on the same topic first, the session skips the outdated retained message.
@@ -52,14 +52,14 @@ class RetainedOrder {
   void drop(std::uint64_t session);
   bool watches(std::uint64_t session) const { return sessions_.contains(session); }
 
-  struct Verdict {
-    bool is_taken = true;
-    std::vector<retain::Feed::Changed> to_feed_again{};
-  };
   /// Decides whether the session gets a live publish that was also retained. `matching` is the
   /// number of the session's subscriptions that match it.
   /// Requires: watches(session).
-  Verdict judge(std::uint64_t session, const mqtt::PublicationView& live, std::size_t matching);
+  bool judge(std::uint64_t session, const mqtt::PublicationView& live, std::size_t matching);
+  /// The number of the newest snapshot from which the session was lately fed this topic; 0: none.
+  std::uint64_t fed_up_to(std::uint64_t session, std::string_view topic) const;
+  /// The number of the last snapshot that any session was fed from.
+  std::uint64_t number() const { return number_; }
   /// True if the topic's retained message is outdated for this session, because all its new
   /// matching subscriptions have already received a newer live message.
   bool is_overtaken(std::uint64_t session, std::string_view topic) const;
@@ -80,7 +80,6 @@ class RetainedOrder {
   struct Live {
     mqtt::Publisher publisher;
     std::uint64_t sequence = 0;
-    bool is_fed_again = false;
     bool overtakes_feed = false;
   };
   struct Subscription {

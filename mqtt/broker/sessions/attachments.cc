@@ -75,6 +75,7 @@ void Attachments::attach(Connection& connection) {
                      Attaching{.connection = &connection,
                                .arrival = inbox::Arrival(loop_.now_ms),
                                .since_ms = loop_.now_ms,
+                               .writes = EarlierWrites(loop_.node, loop_.now_ms),
                                .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kTimeoutMs, id);
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
@@ -293,7 +294,9 @@ void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {
 /// Call this once the connection owns its client id. Sends CONNACK, after fetching the session's
 /// state if there is one to resume.
 void Attachments::enter(std::uint64_t session) {
-  const Attaching& attaching = attaching_.at(session);
+  Attaching& attaching = attaching_.at(session);
+  if (!attaching.writes.are_over(loop_.node, loop_.now_ms))
+    return behind_writes_.push_back(session);
   Connection& connection = *attaching.connection;
   if (attaching.result.session_present) {
     loop_.ready.inbox.emplace_back(
@@ -311,6 +314,16 @@ void Attachments::enter(std::uint64_t session) {
   fresh.birth = attaching.result.birth;
   fresh.head = 1;
   grant(session, &fresh);
+}
+
+void Attachments::follow_writes() {
+  while (!behind_writes_.empty()) {
+    const auto found = attaching_.find(behind_writes_.front());
+    if (found != attaching_.end() && !found->second.writes.are_over(loop_.node, loop_.now_ms))
+      return;
+    behind_writes_.pop_front();
+    if (found != attaching_.end()) go_on(found->first, inbox::Arrival::Next::enter);
+  }
 }
 
 void Attachments::grant(std::uint64_t session, const inbox::SessionState* state) {

@@ -17,6 +17,7 @@
 #include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
+#include "mqtt/broker/retained/earlier_writes.h"
 #include "mqtt/inbox/arrival.h"
 #include "mqtt/inbox/client.h"
 
@@ -58,6 +59,10 @@ class Attachments {
   /// Sends the queued attaches for which Admission has room now. Call this at the end of a round.
   /// For `is_busy`, see Admission::kBusyWindow.
   void admit(bool is_busy);
+  /// Lets in the clients whose EarlierWrites are over. Call it in each round, and begin one within
+  /// EarlierWrites::kLookUs while awaits_writes().
+  void follow_writes();
+  bool awaits_writes() const { return !behind_writes_.empty(); }
   const Admission& admission() const { return admission_; }
 
   std::size_t size() const { return attaching_.size(); }
@@ -68,6 +73,7 @@ class Attachments {
     inbox::OperationResult result{};
     inbox::Arrival arrival;
     mqtt::TimeMs since_ms = 0;
+    EarlierWrites writes{};
     // The incarnation of a session that this client may replace, although another user owns it.
     // 0 if there is none.
     inbox::Incarnation take_from = 0;
@@ -101,7 +107,8 @@ class Attachments {
   std::map<std::uint64_t, Attaching> attaching_;  // by session
   Admission admission_;
   std::vector<LivenessEpoch> lapsed_;
-  std::vector<std::uint64_t> ask_again_;  // sessions whose state the next tick requests again
+  std::vector<std::uint64_t> ask_again_;     // sessions whose state the next tick requests again
+  std::deque<std::uint64_t> behind_writes_;  // sessions that wait only for their EarlierWrites
   /// The deadline (Arrival::kTimeoutMs) of each attaching session, oldest first.
   std::deque<std::pair<mqtt::TimeMs, std::uint64_t>> deadlines_;
 };

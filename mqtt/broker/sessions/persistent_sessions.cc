@@ -79,6 +79,7 @@ void PersistentSessions::deliver(const inbox::Deliver& delivery) {
                                .is_superseded = is_superseded},
                               delivery.seq);
   if (stored == session::Stored::sent) direct_.sent(*connection, *delivery.publication);
+  if (stored == session::Stored::sent && !is_of_group) repeats_.sent(*session, publication);
   collect(*connection);
   loop_.dispatch.mark_dirty(*session);
 }
@@ -105,9 +106,12 @@ void PersistentSessions::deliver_unlogged(Session& session, const inbox::Deliver
                              session.client_id(), why);
   }
   forms_.reset(publication, loop_.now_ms);
-  session.deliver(forms_, {.granted = codec::QoS::at_most_once,
-                           .retain = delivery.retain,
-                           .subscription_ids = delivery.subscription_ids});
+  const Session::Outcome outcome =
+      session.deliver(forms_, {.granted = codec::QoS::at_most_once,
+                               .retain = delivery.retain,
+                               .subscription_ids = delivery.subscription_ids});
+  const bool is_of_group = delivery.is_fed;
+  if (outcome != Session::Outcome::dropped && !is_of_group) repeats_.sent(session, publication);
   loop_.dispatch.mark_dirty(session);
 }
 
@@ -136,7 +140,8 @@ inbox::Seq PersistentSessions::send_fetched(Connection& connection, const Messag
     }
     if (stored != session::Stored::sent) continue;
     direct_.sent(connection, *message.publication);
-    if (!message.shared_group.empty()) consumers_.sent_from_inbox(connection, message);
+    message.shared_group.empty() ? repeats_.sent(*session, publication)
+                                 : consumers_.sent_from_inbox(connection, message);
   }
   session->fetch_done(fetched.failed ? 0 : fetched.next, fetched.at_tail);
   return next;

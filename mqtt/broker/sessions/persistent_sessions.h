@@ -16,6 +16,7 @@
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/retained_feeds.h"
+#include "mqtt/broker/retained/retained_repeats.h"
 #include "mqtt/broker/sessions/leader_changes.h"
 #include "mqtt/broker/sessions/read_ahead.h"
 #include "mqtt/session/session.h"
@@ -28,8 +29,13 @@ class Consumers;
 class PersistentSessions {
  public:
   PersistentSessions(LoopState& loop, InboxCalls& inbox, RetainedFeeds& feeds,
-                     DirectMessages& direct, Consumers& consumers)
-      : loop_(loop), inbox_(inbox), feeds_(feeds), direct_(direct), consumers_(consumers) {}
+                     RetainedRepeats& repeats, DirectMessages& direct, Consumers& consumers)
+      : loop_(loop),
+        inbox_(inbox),
+        feeds_(feeds),
+        repeats_(repeats),
+        direct_(direct),
+        consumers_(consumers) {}
 
   void deliver(const inbox::Deliver& delivery);
   void heard_of(const inbox::Waiting& waiting);
@@ -68,6 +74,7 @@ class PersistentSessions {
   LoopState& loop_;
   InboxCalls& inbox_;
   RetainedFeeds& feeds_;
+  RetainedRepeats& repeats_;
   DirectMessages& direct_;
   Consumers& consumers_;
   std::vector<Connection*> lazy_;  // connections whose reports go to their inboxes on the next tick

@@ -14,6 +14,8 @@ namespace {
 
 struct Leased final : Shared {
   std::string_view intern(std::string_view tenant) override { return tenant; }
+  void set_retained_writes(std::uint16_t, RetainedWrites) override {}
+  RetainedWrites retained_writes(std::uint16_t) const override { return {}; }
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t&) override {
     return nullptr;
   }

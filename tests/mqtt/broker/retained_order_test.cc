@@ -34,7 +34,7 @@ BOOST_AUTO_TEST_CASE(finding_nothing_is_remembered_only_while_live_copies_may_co
   BOOST_TEST(is_remembered(101, 6 + kWindowMs));
 }
 
-BOOST_AUTO_TEST_CASE(a_late_copy_is_fed_again_though_an_overlapping_subscribe_found_nothing) {
+BOOST_AUTO_TEST_CASE(a_feed_is_remembered_though_an_overlapping_subscribe_found_nothing) {
   const retain::Feed::Wanted first{.filter = "a"}, second{.filter = "a", .replaces = true};
   order.subscribed(1, first, 0);
   order.subscribed(1, second, 0);
@@ -44,7 +44,20 @@ BOOST_AUTO_TEST_CASE(a_late_copy_is_fed_again_though_an_overlapping_subscribe_fo
   late.topic = "a";
   late.info.retain_number = 100;
   BOOST_REQUIRE(order.watches(1));
-  BOOST_TEST(order.judge(1, late, 1).to_feed_again.size() == 1U);
+  BOOST_TEST(order.judge(1, late, 1));
+  BOOST_TEST(order.fed_up_to(1, "a") == 101U);
+  BOOST_TEST(order.fed_up_to(1, "b") == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_late_copy_does_not_bring_back_a_fed_message_that_was_overtaken) {
+  order.begin(1, {.filter = "a", .replaces = true}, 100, true, 0);
+  mqtt::PublicationView live;
+  live.topic = "a";
+  for (const std::uint64_t number : {101, 99}) {
+    live.info.retain_number = number;
+    BOOST_TEST(order.judge(1, live, 1));
+    BOOST_TEST(order.is_overtaken(1, "a"));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_session_is_forgotten_with_its_last_subscription) {

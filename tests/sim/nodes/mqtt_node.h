@@ -303,6 +303,12 @@ class MqttNode final : private broker::Shared {
   // broker::Shared
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  void set_retained_writes(std::uint16_t loop, broker::RetainedWrites writes) override {
+    retained_writes_[loop] = writes;
+  }
+  broker::RetainedWrites retained_writes(std::uint16_t loop) const override {
+    return retained_writes_.at(loop);
+  }
   records::TableRef newer_records(std::uint64_t& version) override {
     return std::exchange(version, records_version_) == records_version_ ? nullptr : records_;
   }
@@ -437,6 +443,7 @@ class MqttNode final : private broker::Shared {
   bool is_disk_low_ = false;  // it had reached its reserve at the last measurement
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
+  std::map<std::uint16_t, broker::RetainedWrites> retained_writes_;  // by loop
   class ClientLog;
   std::unique_ptr<tenant::StorageBudgets> budgets_;
 };

@@ -1,0 +1,30 @@
+// Learns in which order the transient sessions of a loop get the publishes on retained topics.
+//
+// Dispatch asks once for each such publish, and reports its receivers only if the watcher wants
+// that. The loop's broker implements this interface. The object must stay alive while Dispatch uses
+// it.
+#pragma once
+
+#include "mqtt/publication.h"
+#include "mqtt/session/session.h"
+
+namespace skald::dispatch {
+
+class DeliveryWatcher {
+ public:
+  /// Call before a publish is delivered. True if given() must follow for each of its receivers.
+  bool watches(const mqtt::PublicationView& publication) {
+    return (publication.info.retain_number != 0 || sees_all_) && begin(publication);
+  }
+  /// The session has written or queued the publish of the last watches().
+  virtual void given(const session::Session& session, const mqtt::PublicationView& publication) = 0;
+
+ protected:
+  ~DeliveryWatcher() = default;
+  /// Decides for watches().
+  virtual bool begin(const mqtt::PublicationView& publication) = 0;
+
+  bool sees_all_ = false;  ///< begin() also gets the publishes that were not retained
+};
+
+}  // namespace skald::dispatch
