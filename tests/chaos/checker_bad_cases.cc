@@ -8,6 +8,32 @@ namespace skald::checker {
 namespace {
 
 const std::vector<Case> kBadCases = {
+    {"a subscriber ends with the value that was not kept", "I4", race("")},
+    {"the kept value is repeated at QoS 2", "I2", race("200 deliver c=1 m=2 t=a/b q=2 p=3")},
+    {"a subscriber ends with a value that was cleared", "I4", setup(R"(
+6 connect c=3 id=rival
+7 connack c=3
+50 pub c=2 m=1 t=a/b q=1 r=1 p=1
+51 puback c=2 m=1
+52 deliver c=1 m=1 t=a/b q=1 p=1
+100 pub c=2 m=2 t=a/b q=1 r=1 p=1
+100 pub c=3 m=3 t=a/b q=1 r=1 e=1 p=1
+101 puback c=2 m=2
+101 puback c=3 m=3
+102 deliver c=1 m=0 t=a/b q=1 e=1 p=2
+103 deliver c=1 m=2 t=a/b q=1 p=3
+21000 sub c=3 s=1 f=a/b
+21001 suback c=3 s=1 rc=0
+22000 readend c=3 s=1
+)")},
+    {"a repeat of the kept value does not make up for its loss", "I1", setup(R"(
+100 pub c=2 m=1 t=a/b q=1 r=1 p=1
+100 pub c=2 m=2 t=a/b q=1 r=1 p=2
+101 puback c=2 m=1
+101 puback c=2 m=2
+102 deliver c=1 m=1 t=a/b q=1 p=1
+200 deliver c=1 m=2 t=a/b
+)")},
     {"QoS 1 acked and lost", "I1", setup(R"(
 100 pub c=2 m=1 t=a/b q=1 p=1
 101 puback c=2 m=1

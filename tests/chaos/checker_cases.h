@@ -32,6 +32,28 @@ struct Case {
 
 inline std::string setup(const char* text) { return std::string(kSetup) + text + kDrained; }
 
+/// Two clients retain messages 1 and 2 at once, and the subscriber gets 2 first. `text` follows.
+/// A read at the end finds message 2.
+inline std::string race(const char* text) {
+  return setup((R"(
+6 connect c=3 id=rival
+7 connack c=3
+100 pub c=2 m=1 t=a/b q=1 r=1 p=1
+100 pub c=3 m=2 t=a/b q=2 r=1 p=1
+101 puback c=2 m=1
+101 pubrec c=3 m=2
+102 deliver c=1 m=2 t=a/b q=2 p=1
+103 deliver c=1 m=1 t=a/b q=1 p=2
+104 rec c=1 p=1
+105 rel c=1 p=1
+106 comp c=1 p=1
+21000 sub c=3 s=1 f=a/b
+21001 suback c=3 s=1 rc=0
+21002 deliver c=3 m=2 t=a/b r=1
+)" + std::string(text))
+                   .c_str());
+}
+
 /// Faulty histories. The checker must report each under the right invariant, and no other.
 const std::vector<Case>& bad_cases();
 /// Correct histories that look suspicious.

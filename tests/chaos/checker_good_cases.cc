@@ -8,6 +8,17 @@ namespace skald::checker {
 namespace {
 
 const std::vector<Case> kGoodCases = {
+    {"the kept value is repeated beside QoS 2", "", race("200 deliver c=1 m=2 t=a/b")},
+    {"a retained will is repeated after the value that it has replaced", "", setup(R"(
+6 connect c=3 id=device will=2 wt=a/b wq=1 wr=1
+7 connack c=3
+100 pub c=2 m=1 t=a/b q=1 r=1 p=1
+100 close c=3
+101 puback c=2 m=1
+102 deliver c=1 m=2 t=a/b q=1 p=1
+103 deliver c=1 m=1 t=a/b q=1 p=2
+200 deliver c=1 m=2 t=a/b
+)")},
     {"of two messages the first copies came while the receiver subscribed, and one was for it", "",
      setup(R"(
 10 connect c=3 id=t exp=600

@@ -3,7 +3,7 @@ history_checker_lib = static_library('history_checker',
         'checker/obligations.cc', 'checker/order.cc', 'checker/receivers.cc',
         'checker/registers.cc', 'checker/report.cc', 'checker/retained.cc',
         'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc',
-        'checker/room.cc', 'checker/retained_first.cc'),
+        'checker/room.cc', 'checker/retained_first.cc', 'checker/last_values.cc'),
   include_directories: root, dependencies: [base, linearizable],
   kwargs: test_library)
 history_checker = declare_dependency(link_with: history_checker_lib, dependencies: [base])

@@ -8,7 +8,7 @@ wire_tests = {
                'stalled_client_test', 'fleet_test', 'presence_test', 'expired_messages_test',
                'outcomes_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test', 'on_disk_test',
-               'retained_first_test'],
+               'retained_first_test', 'two_writers_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
                 'expiry_test', 'segments_test'],
   'auth': ['fail_closed_test', 'claims_test', 'neighbours_test', 'device_logins_test',

@@ -1,6 +1,7 @@
 #include "tests/chaos/checker/model.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "tests/chaos/checker/match.h"
 
@@ -287,6 +288,7 @@ void Model::collect_deliveries() {
     if (a.message != b.message) return a.message < b.message;
     return a.session != b.session ? a.session < b.session : a.event < b.event;
   });
+  erase_repeats();
   first_delivery_.assign(messages.size() + 1, static_cast<std::uint32_t>(deliveries.size()));
   for (std::size_t i = deliveries.size(); i-- > 0;) {
     first_delivery_[deliveries[i].message] = static_cast<std::uint32_t>(i);
@@ -294,6 +296,44 @@ void Model::collect_deliveries() {
   for (std::size_t m = messages.size(); m-- > 0;) {
     first_delivery_[m] = std::min(first_delivery_[m], first_delivery_[m + 1]);
   }
+}
+
+/// The broker repeats a topic's retained message at QoS 0 after another retained publish on that
+/// topic (mqtt/broker/retained/retained_repeats.h). Such a copy is no duplicate, has no place in
+/// its publisher's order, and does not make up for a message that is lost.
+void Model::erase_repeats() {
+  std::vector<bool> follows_another(history.events.size(), false);
+  // The last live delivery, by connection and topic.
+  std::unordered_map<std::uint64_t, std::uint32_t> last;
+  for (std::uint32_t i = 0; i < history.events.size(); ++i) {
+    const Event& e = event(i);
+    if (e.kind != Kind::kDeliver || e.has(kRetain)) continue;
+    const std::uint64_t key = (std::uint64_t{e.connection} << 32) | e.text;
+    if (e.message != kNone && !messages[e.message].retain) {
+      last.erase(key);
+      continue;
+    }
+    const auto before = last.try_emplace(key, e.message).first;
+    follows_another[i] = std::exchange(before->second, e.message) != e.message && e.qos() == 0;
+  }
+  std::vector<Delivery> others;
+  for (const Delivery& one : deliveries) {
+    const bool has_had_it = !others.empty() && others.back().message == one.message &&
+                            others.back().session == one.session;
+    if (!follows_another[one.event] || !(has_had_it || is_surely_downgraded(one)))
+      others.push_back(one);
+  }
+  deliveries = std::move(others);
+}
+
+/// True if the publish and all of the session's subscriptions to its topic have QoS 1 or 2.
+bool Model::is_surely_downgraded(const Delivery& delivery) const {
+  for (const std::uint32_t f : filters_for(event(delivery.event).text)) {
+    for (const std::uint32_t s : subscriptions_of(f, delivery.session)) {
+      if (subscriptions[s].qos == 0) return false;
+    }
+  }
+  return messages[delivery.message].qos > 0;
 }
 
 void Model::collect_drops() {

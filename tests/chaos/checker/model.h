@@ -122,7 +122,7 @@ class Model {
   std::vector<Filter> filters;
   std::vector<SessionInfo> sessions;        // indexed like History::sessions
   std::vector<ConnectionInfo> connections;  // indexed like History::connections
-  std::vector<Delivery> deliveries;
+  std::vector<Delivery> deliveries;         // without the repeats of retained values
   std::vector<BrokerEvent> broker;
   std::vector<Standstill> standstills;
   std::vector<Silence> silences;  // from both the options and the history
@@ -190,6 +190,8 @@ class Model {
   void unsuback(std::uint32_t event);
   void session_gone(std::uint32_t event);
   void collect_deliveries();
+  void erase_repeats();
+  bool is_surely_downgraded(const Delivery& delivery) const;
   void collect_drops();
 
   using OpKey = std::uint64_t;  // connection << 32 | the operation number `s` of the history line

@@ -38,4 +38,7 @@ struct Register {
 /// One register for each topic that got a publish with the retain flag.
 std::vector<Register> collect_registers(const Model& model, Report& report);
 
+/// Compares the last delivery of each register to each connection with its last read.
+void check_last_values(const Model& model, const std::vector<Register>& registers, Report& report);
+
 }  // namespace skald::checker

@@ -196,7 +196,9 @@ class Registers {
 
 void check_retained(const Model& model, Report& report) {
   Registers registers(model, report);
-  for (const Register& r : collect_registers(model, report)) registers.check(r);
+  const std::vector<Register> all = collect_registers(model, report);
+  for (const Register& r : all) registers.check(r);
+  check_last_values(model, all, report);
 }
 
 }  // namespace skald::checker

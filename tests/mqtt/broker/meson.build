@@ -7,7 +7,7 @@ broker_testing = declare_dependency(link_with: broker_testing_lib, dependencies:
 test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.cc',
   'back_pressure_test.cc', 'consumer_parts_test.cc', 'distance_test.cc',
     'broker_test.cc', 'byte_script_test.cc', 'drain_test.cc', 'groups_test.cc',
-    'lease_barrier_test.cc', 'retained_order_test.cc',
+    'lease_barrier_test.cc', 'retained_order_test.cc', 'retained_races_test.cc',
     'restored_sessions_test.cc', 'stories_test.cc', 'traffic_test.cc',
     'delayed_test.cc', 'duplicates_test.cc', 'restart_test.cc',
     'timing_wheel_test.cc', 'wakes_test.cc'),

@@ -326,6 +326,7 @@ std::string MqttNode::unrest() {
                " inputs wait for a serve lease"),
           busy(of("skald_delivery_channel_bytes"), " bytes for other nodes are not acknowledged"),
           busy(of("skald_retained_feeds"), " sessions are owed retained messages"),
+          busy(of("skald_retained_repeats_waiting"), " retained values may be repeated"),
           busy(of("skald_receivers_behind"), " receivers are behind"),
           busy(of("skald_publishers_held"), " publishers are held"),
           busy(reserved.disk + reserved.memory, " bytes of room are reserved")}) {

@@ -175,6 +175,26 @@ Script retain(MqttStage& stage, std::string client, std::vector<std::string> top
   }
 }
 
+/// Two clients write one retained topic at the same moment, and then move on to the next. So the
+/// last writes of many topics have raced.
+Script race(MqttStage& stage) {
+  Random& random = stage.random();
+  MqttSession* const sessions[] = {&stage.session("w3-racer-0", 0),
+                                   &stage.session("w3-racer-1", kLasting)};
+  MqttConnection* writers[2] = {};
+  for (std::size_t n = 0; !stage.stopping; ++n) {
+    for (std::size_t i = 0; i < 2; ++i) {
+      if (writers[i] == nullptr || writers[i]->is_closed())
+        writers[i] = &stage.connect(*sessions[i]);
+    }
+    co_await stage.pass_up_to(200 * kMillisecond);
+    if (stage.paused || writers[0]->room() == 0 || writers[1]->room() == 0) continue;
+    for (MqttConnection* writer : writers)
+      writer->publish(numbered("w3r/", n % 24), qos_of(1 + random.below(2)), true,
+                      random.one_in(6));
+  }
+}
+
 /// A client that connects with a clean start, subscribes to `filter`, and reads retained messages
 /// until none has arrived for the time `quiet`.
 Script scan(MqttStage& stage, std::string client, std::string filter, Micros quiet) {
@@ -458,6 +478,13 @@ void begin_retained(MqttStage& stage) {
     }
     stage.run(retain(stage, numbered("w3-pub-", i), mine, i % 2 == 0 ? kLasting : 0));
   }
+  stage.run(race(stage));
+  for (std::size_t i = 0; i < 3; ++i) {
+    stage.run(read(stage, {.client = numbered("w3-race-watch-", i),
+                           .filters = {"w3r/+"},
+                           .qos = qos_of(i),
+                           .expiry_s = i == 2 ? kLasting : 0}));
+  }
   for (std::size_t i = 0; i < 2; ++i) stage.run(scan_all_the_time(stage, i));
   stage.run(read(stage, {.client = "w3-watch",
                          .filters = {"w3/#"},
@@ -617,6 +644,7 @@ void read_retained(MqttStage& stage) {
     stage.run(scan(stage, numbered("w3-last-", ++n), topic, 2 * kSecond));
   }
   stage.run(scan(stage, "w3-last-all", "w3/#", 2 * kSecond));
+  stage.run(scan(stage, "w3-last-races", "w3r/+", 2 * kSecond));
 }
 
 }  // namespace skald::sim
