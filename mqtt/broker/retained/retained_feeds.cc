@@ -252,18 +252,14 @@ void RetainedFeeds::tick() {
     session::Place place = 0;
     if (Session* session = loop_.dispatch.find(number)) start(*session, wanted, place);
   }
-  std::vector<std::uint64_t> due;
-  for (const auto& [number, owed] : owed_) {
-    if (owed.look_ms <= loop_.now_ms) due.push_back(number);
-  }
-  std::ranges::sort(due);
-  for (const std::uint64_t number : due) look_at(*loop_.dispatch.find(number), owed_.at(number));
+  if (loop_.now_ms < look_ms_) return;
+  look_ms_ = loop_.now_ms + kFeedStandsMs / 4;
+  for (auto& [number, owed] : owed_) look_at(*loop_.dispatch.find(number), owed);
 }
 
 /// Ends the waits for a feed that have lasted too long.
 void RetainedFeeds::look_at(Session& session, Owed& owed) {
   const mqtt::TimeMs now_ms = loop_.now_ms;
-  owed.look_ms = now_ms + kFeedStandsMs / 4;
   if (owed.pinned_ms != 0 && now_ms >= owed.pinned_ms + kPinnedMs) {
     owed.feed.unpin();
     owed.pinned_ms = 0;

@@ -3,14 +3,13 @@
 // A part of the loop's broker. A *feed* (retain::Feed) tracks the retained messages that one
 // session has yet to get. This class serves the feeds in turn. It hands the messages directly to
 // the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
-// Large payloads come from the retain store, in batches. Each SUBSCRIBE has a place in the session's
-// queue, behind which later live messages wait (mqtt/session/send_queue.h).
+// Large payloads come from the retain store, in batches. Each SUBSCRIBE has a place in the
+// session's queue, behind which later live messages wait (mqtt/session/send_queue.h).
 #pragma once
-
-#include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -98,7 +97,6 @@ class RetainedFeeds final : public MessageSource {
     std::size_t given = 0;                 ///< messages since the last read
     mqtt::TimeMs moved_ms = 0;             ///< when it last made progress, or took a place
     mqtt::TimeMs pinned_ms = 0;            ///< since when `feed` pins a snapshot; 0: it does not
-    mqtt::TimeMs look_ms = 0;              ///< when look_at() is due
   };
 
   /// A topic to check again later, because it has changed since the session subscribed. The new
@@ -135,7 +133,7 @@ class RetainedFeeds final : public MessageSource {
 
   LoopState& loop_;
   InboxCalls& inbox_;
-  absl::flat_hash_map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
+  std::map<std::uint64_t, Owed> owed_;  // the unfinished feeds, by session number
   std::deque<std::uint64_t> ready_;     // sessions with room for more messages, without duplicates
   std::vector<std::uint64_t> waiting_;  // sessions whose feeds resume with the next tick
   /// Subscriptions that must wait, because this node's copy of the retained messages may be stale.
@@ -145,6 +143,7 @@ class RetainedFeeds final : public MessageSource {
   // turn.
   std::shared_ptr<const retain::RetainSnapshot> retained_;
   std::uint64_t retained_version_ = 0;
+  mqtt::TimeMs look_ms_ = 0;    // when look_at() is next due
   bool reads_changed_ = false;  // the first of changed_ waits for its payload
   bool more_sent_ = false;      // another round has been requested
   session::WireForms forms_;

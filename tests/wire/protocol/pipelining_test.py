@@ -125,7 +125,8 @@ def test_a_publish_behind_an_unsubscribe_does_not_come_back(broker):
     for number, options in enumerate(({}, kept(5))):
         client = broker.client(f"no-echo-{number}", 5, **options)
         client.exchange(subscribe(1, ("echo", 1), ("echo/end", 1)), suback(1, 1, 1))
-        client.send(unsubscribe(2, "echo"), publish("echo", "", 1, 3), publish("echo/end", "", 1, 4))
+        client.send(unsubscribe(2, "echo"), publish("echo", "", 1, 3),
+                    publish("echo/end", "", 1, 4))
         equal(others(client, 1)[0].topic, "echo/end")
         client.send(disconnect(5, 0, prop(0x11, 0)))
 

@@ -55,7 +55,7 @@ def test_the_first_live_message_follows_the_whole_tree():
                 reader, begun = cluster.nodes[1 + i % 2].client(), time.monotonic()
                 reader.send(subscribe(1, (f"tree/{'+#'[i // 2 % 2]}", 0)))
                 count = count_until(reader, lambda got: got.type == PUBLISH and not got.retain)
-                if time.monotonic() - begun < 1:  # no feed holds live messages longer while it waits
+                if time.monotonic() - begun < 1:  # after that, a feed that waits steps back
                     counts.append(count)
                 reader.close()
                 elapse(0.15)  # the next reader needs a new route
