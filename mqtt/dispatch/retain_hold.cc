@@ -17,7 +17,8 @@ std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publi
                         .retains = retained,
                         .number = number,
                         .awaits = (retained ? 1U : 0U) + (options.accept ? 1U : 0U),
-                        .awaits_inbox = options.accept});
+                        .awaits_inbox = options.accept,
+                        .due_ms = options.due_ms});
   pass_to_store(queue);
   return number;
 }
@@ -29,7 +30,7 @@ void RetainHold::pass_to_store(WaitQueue& queue) {
   for (; next != queue.held.end() && !next->awaits_inbox; ++next) {
     queue.passed = next->number;
     if (!next->retains || next->refused) continue;
-    to_store_.emplace_back(Place{next->session, next->number}, next->publication);
+    to_store_.emplace_back(Place{next->session, next->number, next->due_ms}, next->publication);
   }
 }
 
@@ -71,6 +72,15 @@ std::vector<mqtt::PublicationRef> RetainHold::take_to_store(std::uint64_t comman
     to_store_.pop_front();
   }
   return publications;
+}
+
+std::vector<retain::Store::Will> RetainHold::wills_in(std::uint64_t command) const {
+  const std::vector<Place>& places = storing_.at(command);
+  std::vector<retain::Store::Will> wills;
+  for (std::uint32_t i = 0; i < places.size(); ++i) {
+    if (places[i].due_ms != 0) wills.push_back({i, places[i].due_ms});
+  }
+  return wills;
 }
 
 std::vector<RetainHold::Held> RetainHold::stored(std::uint64_t command,

@@ -45,14 +45,16 @@ class RetainHold {
     // behind.
     bool refused = false;
     bool awaits_inbox = false;
+    mqtt::TimeMs due_ms = 0;
   };
 
   /// True if the session has held publishes, so that its next publish must wait behind them.
   bool holds(std::uint64_t session) const { return !queues_.empty() && queues_.contains(session); }
   /// Options for hold().
   struct Options {
-    bool may_retain = true;  // if not, a publish with RETAIN only waits behind earlier ones
-    bool accept = false;     // if set, the publish is held until accepted() is called for it
+    bool may_retain = true;   // if not, a publish with RETAIN only waits behind earlier ones
+    bool accept = false;      // if set, the publish is held until accepted() is called for it
+    mqtt::TimeMs due_ms = 0;  // of a will; see retain::Store::Will
   };
   /// Holds a publish until its commits are done and the session's earlier publishes are released.
   /// If it is retained, take_to_store() later returns it for storing.
@@ -68,6 +70,8 @@ class RetainHold {
   /// publication.
   /// Requires: has_to_store().
   std::vector<mqtt::PublicationRef> take_to_store(std::uint64_t command);
+  /// The wills among the publications that take_to_store() has returned for this command.
+  std::vector<retain::Store::Will> wills_in(std::uint64_t command) const;
   /// Takes the results of a store command; publications without a result were refused. Commands may
   /// be answered in any order. Returns the publishes that may now be dispatched, in each
   /// publisher's order.
@@ -84,6 +88,7 @@ class RetainHold {
   struct Place {
     std::uint64_t session = 0;
     std::uint64_t number = 0;
+    mqtt::TimeMs due_ms = 0;
   };
 
   Held& find(std::uint64_t session, std::uint64_t number);

@@ -186,12 +186,16 @@ void StateMachine::run(Work& work, const Detach& detach_it) {
   if (detach_it.expiry_s) session->expiry_s = *detach_it.expiry_s;
   const bool is_discarded = session->origin && detach_it.reason == EndReason::takenover &&
                             session->reason == EndReason::discarded;
+  const Owner owner = *table_.owner_of(*session);
   detach(work, *session,
          {.why = detach_it.why,
           .stamp_us = work.context.stamp_us,
           .sent_up_to = detach_it.sent_up_to,
           .reason = is_discarded ? EndReason::discarded : detach_it.reason,
-          .details = detach_it.details});
+          .details = detach_it.details,
+          .closed_ms = detach_it.closed_ms});
+  if (detach_it.reason == EndReason::server_shutting_down && detach_it.why != Detach::Why::drain)
+    settle_sent_away(work, found.key, owner);
 }
 
 }  // namespace skald::inbox

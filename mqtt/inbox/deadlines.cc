@@ -14,6 +14,13 @@ namespace {
 
 constexpr std::uint64_t kSecondUs = 1'000'000;
 
+mqtt::PublicationRef due_at(const mqtt::Publication& will, mqtt::TimeMs due_ms) {
+  mqtt::PublicationInfo info = will.info();
+  info.stamp_ms = due_ms;
+  return mqtt::Publication::make(info, will.tenant(), will.topic(), will.properties(),
+                                 will.payload());
+}
+
 }  // namespace
 
 /// Takes the session offline and schedules its will. The will is due after its delay or at the end
@@ -42,6 +49,10 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
   if (session.will) {
     will_us = stamp_us + session.will_delay_s * kSecondUs;
     if (!never_ends) will_us = std::min(will_us, end_us);
+    if (work.context.level >= 4) {
+      const mqtt::TimeMs closed_ms = leaving.closed_ms != 0 ? leaving.closed_ms : stamp_us / 1000;
+      session.will = due_at(*session.will, closed_ms + (will_us - stamp_us) / 1000);
+    }
     if (session.drained) will_us = std::max(will_us, stamp_us + kDrainGraceS * kSecondUs);
   }
   table_.set_deadlines(session, will_us, never_ends ? 0 : end_us);

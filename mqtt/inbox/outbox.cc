@@ -15,18 +15,32 @@ void StateMachine::add_intent(Work& work, std::string_view prefix, std::uint64_t
 }
 
 void StateMachine::keep_intent(std::uint64_t id, std::string_view prefix, Effect effect) {
-  ++unsettled_[std::string(prefix)];
+  ++unsettled_[std::string(prefix)].intents;
   outbox_.emplace(id, Intent{.prefix = std::string(prefix), .effect = std::move(effect)});
 }
 
-std::optional<std::string> StateMachine::close_intent(std::uint64_t id) {
+void StateMachine::close_intent(Work& work, std::uint64_t id) {
   const auto intent = outbox_.find(id);
   std::string prefix = std::move(intent->second.prefix);
   outbox_.erase(intent);
   const auto open = unsettled_.find(prefix);
-  if (--open->second > 0) return std::nullopt;
+  if (--open->second.intents > 0) return;
+  const std::optional<Owner> sent_away = open->second.sent_away;
   unsettled_.erase(open);
-  return prefix;
+  if (sent_away) settle_sent_away(work, prefix, *sent_away);
+  const Session* session = table_.find(name_hash(name_of(prefix)), prefix);
+  if (session == nullptr) forgotten_.push_back(std::move(prefix));
+  if (session == nullptr || !session->online()) return;
+  work.applied.effects.emplace_back(range::EffectScope::leader_only,
+                                    Settled{*table_.owner_of(*session)});
+}
+
+void StateMachine::settle_sent_away(Work& work, std::string_view prefix, const Owner& owner) {
+  if (const auto open = unsettled_.find(prefix); open != unsettled_.end()) {
+    open->second.sent_away = owner;
+  } else {
+    work.applied.effects.emplace_back(range::EffectScope::leader_only, Settled{owner});
+  }
 }
 
 /// Records an intent to publish the session's will. The session counts as the will's publisher, so
@@ -44,13 +58,17 @@ void StateMachine::publish_will(Work& work, Session& session) {
   info.stamp_ms = work.context.stamp_us / 1000;
   if (info.expiry_ms != 0) info.expiry_ms += info.stamp_ms;
   ++usage_of(name.tenant)->wills;
-  add_intent(
-      work, session.key(), id,
-      PublishWill{.intent = id,
-                  .name = std::move(name),
-                  .user = std::string(session.user()),
-                  .publication = mqtt::Publication::make(info, will.tenant(), will.topic(),
-                                                         will.properties(), will.payload())});
+  PublishWill intent{.intent = id,
+                     .name = std::move(name),
+                     .user = std::string(session.user()),
+                     .publication = mqtt::Publication::make(info, will.tenant(), will.topic(),
+                                                            will.properties(), will.payload())};
+  if (work.context.level >= 4) {
+    // A will has no due time if its session is taken by force, or was detached at a lower level.
+    intent.due_ms = will.info().stamp_ms != 0 ? will.info().stamp_ms : info.stamp_ms;
+    intent.node_died = !session.online() && session.reason == EndReason::node_down;
+  }
+  add_intent(work, session.key(), id, std::move(intent));
 }
 
 void StateMachine::run(Work& work, const OutboxDone& done) {
@@ -69,13 +87,7 @@ void StateMachine::run(Work& work, const OutboxDone& done) {
     const auto found = outbox_.find(id);
     if (found == outbox_.end()) continue;
     work.erase(intent_key(found->second.prefix, id));
-    std::optional<std::string> settled = close_intent(id);
-    if (!settled) continue;
-    const Session* session = table_.find(name_hash(name_of(*settled)), *settled);
-    if (session == nullptr) forgotten_.push_back(std::move(*settled));
-    if (session == nullptr || !session->online()) continue;
-    work.applied.effects.emplace_back(range::EffectScope::leader_only,
-                                      Settled{*table_.owner_of(*session)});
+    close_intent(work, id);
   }
 }
 

@@ -300,6 +300,7 @@ class StateMachine {
     std::optional<Seq> sent_up_to;
     EndReason reason = EndReason::node_down;
     std::string_view details{};
+    mqtt::TimeMs closed_ms = 0;  // see Detach
   };
   void detach(Work& work, Session& session, const Leaving& leaving);
   /// Publishes the will of an offline session and ends the session, each if it is due. Returns
@@ -337,9 +338,11 @@ class StateMachine {
   void add_intent(Work& work, std::string_view prefix, std::uint64_t id, Effect effect);
   void evict(Work& work, const Session& session, const Evict& evict);
   void keep_intent(std::uint64_t id, std::string_view prefix, Effect effect);
-  /// Removes an intent from the outbox. If no other intent of the same session remains, returns
-  /// that session's inbox_prefix().
-  std::optional<std::string> close_intent(std::uint64_t id);
+  /// Removes an intent from the outbox. If no other intent of the same session remains, tells the
+  /// connections that wait for that.
+  void close_intent(Work& work, std::uint64_t id);
+  /// Emits Settled for a connection that was sent away, as soon as its session has no intent.
+  void settle_sent_away(Work& work, std::string_view prefix, const Owner& owner);
 
   // presence.cc
   void tell_connected(Work& work, Session& session, const Attach& attach);
@@ -421,8 +424,14 @@ class StateMachine {
   // Orders to close a connection, keyed by intent id. Each is kept until that connection has
   // closed.
   std::map<std::uint64_t, Eviction> evictions_;
-  /// The number of intents in outbox_ for each session, keyed by inbox_prefix().
-  std::map<std::string, std::uint32_t, std::less<>> unsettled_;
+  struct Unsettled {
+    std::uint32_t intents = 0;
+    // A connection that waits for them before it closes. This is not stored, because the wait has a
+    // timeout.
+    std::optional<Owner> sent_away;
+  };
+  /// The sessions that have intents in outbox_, keyed by inbox_prefix().
+  std::map<std::string, Unsettled, std::less<>> unsettled_;
   range::Boundary boundary_;
   std::uint64_t operations_ = 0;
   std::uint64_t invalid_ = 0;

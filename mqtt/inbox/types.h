@@ -55,7 +55,8 @@ using Seq = std::uint64_t;
 
 struct Will {
   /// The publisher, sequence and time stamp are filled in when the will is published. Until then,
-  /// expiry_ms holds a duration instead of a deadline.
+  /// expiry_ms holds a duration instead of a deadline, and stamp_ms holds PublishWill::due_ms once
+  /// the connection has ended.
   mqtt::PublicationRef publication;
   std::uint32_t delay_s = 0;
 
@@ -122,13 +123,14 @@ struct Attach {
   }
 };
 
-/// The connection is over. With expiry 0 the session ends too.
+/// The connection is over. With expiry 0 the session ends too. If the node has sent the client away
+/// (EndReason::server_shutting_down) without Why::drain, a Settled follows once the will is out.
 struct Detach {
   enum class Why : std::uint8_t {
     clean,   // DISCONNECT 0x00: no will
     broken,  // the will is published after its delay, or when the session ends if that is sooner
-    // The node stops. Like `broken`, but the will waits at least kDrainGraceS, and is cancelled if
-    // the client reconnects.
+    // The node has sent the client away. Like `broken`, but the will waits at least kDrainGraceS,
+    // and is cancelled if the client reconnects.
     drain,
   };
   friend constexpr Why highest(Why) { return Why::drain; }
@@ -141,8 +143,13 @@ struct Detach {
   Seq sent_up_to = 0;
   EndReason reason = EndReason::unknown;
   std::string details{};  // for the presence event
+  /// The time of the close by the loop's clock, for PublishWill::due_ms. 0: the command's stamp.
+  mqtt::TimeMs closed_ms = 0;
 
-  void fields(auto& f) { f(name, incarnation, why, expiry_s, sent_up_to, reason, details); }
+  void fields(auto& f) {
+    f(name, incarnation, why, expiry_s, sent_up_to, reason, details);
+    if (f.since(4)) f(closed_ms);
+  }
 };
 
 /// Stores a subscription. The caller adds the route after this has committed, using the incarnation
@@ -609,8 +616,8 @@ struct Waiting {
   void fields(auto& f) { f(owner, incarnation, last); }
 };
 
-/// Tells a connection that the wills and route removals of the session's earlier connections are
-/// all done. Only the leader emits this.
+/// Tells a connection that the wills and route removals of its session are all done: those of
+/// earlier connections after an Attach, and its own after a Detach. Only the leader emits this.
 struct Settled {
   Owner owner;
 
@@ -624,8 +631,16 @@ struct PublishWill {
   Name name;         // the session that left the will
   std::string user;  // the user's rights are checked again when the will is published
   mqtt::PublicationRef publication;
+  /// The end of the connection plus the client's own delay, however much later the will is
+  /// published; see retain::Store::Will. 0 below level 4.
+  mqtt::TimeMs due_ms = 0;
+  /// If set, `due_ms` counts from the end of the node's liveness epoch, which follows its death.
+  bool node_died = false;
 
-  void fields(auto& f) { f(user, publication); }
+  void fields(auto& f) {
+    f(user, publication);
+    if (f.since(4)) f(due_ms, node_died);
+  }
 };
 
 /// An intent to clean up after ended subscriptions: remove their routes, or for shared

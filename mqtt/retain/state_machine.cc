@@ -79,10 +79,15 @@ StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& conte
   number_ = std::max(number_, context.stamp_us);
   applied.reply.first_number = number_ + 1;
   std::vector<std::string> keys;
+  auto will = command.wills.begin();
   for (const mqtt::PublicationRef& publication : command.publications) {
     ++number_;
+    const bool is_will = will != command.wills.end() && will->index == keys.size();
+    const bool is_late =
+        is_will && is_overtaken(*publication, will++->due_ms, context.stamp_us / 1000);
     keys.push_back(record_key(publication->tenant(), publication->topic()));
-    applied.reply.results.push_back(store(publication, keys.back(), command));
+    applied.reply.results.push_back(is_late ? StoreResult::done
+                                            : store(publication, keys.back(), command));
     if (applied.reply.results.back() == StoreResult::done) leave_tombstones(*publication);
   }
   // Write only the final state of each topic.
@@ -177,6 +182,22 @@ bool StateMachine::is_outdated(const mqtt::Publication& publication) const {
   };
   return (may_come_again(info) && has(info.publisher.session)) ||
          (inbox::may_be_will(info) && has(0));
+}
+
+/// True if the will's topic has a message that a newer client has published since the will was due.
+/// That may be the same device under a new client id. The births of the sessions keep older clients
+/// and their late wills from counting. Compare only stored fields, and not Entry::number, which a
+/// rebuild merely estimates. Otherwise replicas would differ.
+bool StateMachine::is_overtaken(const mqtt::Publication& will, mqtt::TimeMs due_ms,
+                                mqtt::TimeMs now_ms) const {
+  const Entry* stored = tries().find(will.tenant(), will.topic());
+  if (stored == nullptr) return false;
+  const mqtt::PublicationInfo& info = (*stored)->info();
+  const mqtt::Publisher& dead = will.info().publisher;
+  const bool is_of_a_newer_client = is_of_a_client(info) && info.publisher.epoch != dead.epoch &&
+                                    info.publisher.session > dead.session;
+  const bool has_expired = info.expiry_ms != 0 && info.expiry_ms <= now_ms;
+  return is_of_a_newer_client && info.stamp_ms > due_ms && !has_expired;
 }
 
 void StateMachine::leave_tombstones(const mqtt::Publication& publication) {

@@ -82,6 +82,7 @@ class StateMachine {
   StoreResult store(const mqtt::PublicationRef& publication, std::string_view key,
                     const Store& command);
   bool is_outdated(const mqtt::Publication& publication) const;
+  bool is_overtaken(const mqtt::Publication& will, mqtt::TimeMs due_ms, mqtt::TimeMs now_ms) const;
   void leave_tombstones(const mqtt::Publication& publication);
   bool has_room(const Entry& old, const mqtt::Publication& publication, const Store& command) const;
   void count(const Entry& entry);

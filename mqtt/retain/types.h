@@ -41,11 +41,22 @@ struct Store {
   /// Limits for every tenant. They are part of the command, so that it has the same result when it
   /// is applied again after a restart, or on another replica.
   Limits most{};
+  /// A will does not replace or clear a message that a newer client has published since the will
+  /// was due (design.md section 5). It still gets its number, and the result `done`.
+  struct Will {
+    std::uint32_t index = 0;  // in `publications`
+    mqtt::TimeMs due_ms = 0;
+
+    bool operator==(const Will&) const = default;
+    void fields(auto& f) { f(index, due_ms); }
+  };
+  std::vector<Will> wills{};  // sorted by index
 
   void fields(auto& f) {
     f.at_most(kMaxPublications, publications);
     f.at_most(publications.size(), limits);  // one for each tenant
     f(most);
+    if (f.since(4)) f.at_most(publications.size(), wills);
   }
 };
 

@@ -103,7 +103,7 @@ struct BrokerParts {
   Ingress ingress{loop, {admission, open, held, publishes}};
   ClientPublishes client_publishes{
       loop, {connections, traffic, tenant_limits, direct, open, nodes, publishes, held, ingress}};
-  Wills wills{loop, tenant_limits, ingress};
+  Wills wills{loop, tenant_limits, evacuation, ingress};
   DueMessages due{loop, ingress};
   QueueIntents intents{loop, queues, appends, due};
   PresenceEvents presence{loop, lease, ingress};

@@ -91,6 +91,7 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   if (parts_.edits.go_on()) parts_.idle_mode.end();
   parts_.attachments.follow_writes();
   parts_.inserts.send_slices();
+  parts_.wills.round();
   for (auto& [id, change] : parts_.held.take_due()) {
     Session* session = loop_.dispatch.find(id);
     if (session == nullptr) continue;
@@ -160,13 +161,14 @@ bool Rounds::is_idle() const {
   const bool waits = parts_.journal.are_others_waiting() || !parts_.departures.empty() ||
                      loop_.has_route_requests() ||
                      (parts_.nodes.waiting_bytes() > 0 && SKALD_GUARD(Guard::kStopAwaitsChannels));
-  // Give up if nothing can be committed, or if messages with very many persistent subscribers
-  // (fleets) delay the stop too long. This is as safe as a crash, because those messages have not
-  // been acknowledged.
+  // Give up if nothing can be committed, or if wills or messages with very many persistent
+  // subscribers (fleets) delay the stop too long. This is as safe as a crash, because ranges repeat
+  // those wills, and those messages have not been acknowledged.
   const std::optional<mqtt::TimeMs> stopped_ms = parts_.evacuation.stopped_ms();
+  const bool may_take_long = parts_.wills.size() > 0 || parts_.inserts.fleet_bytes() > 0;
   const bool gives_up =
-      loop_.cannot_commit || (stopped_ms && parts_.inserts.fleet_bytes() > 0 &&
-                              loop_.now_ms >= *stopped_ms + ReceiverKind::kTimeoutMs);
+      loop_.cannot_commit ||
+      (stopped_ms && may_take_long && loop_.now_ms >= *stopped_ms + ReceiverKind::kTimeoutMs);
   return parts_.connections.size() == 0 && (!waits || gives_up);
 }
 

@@ -76,13 +76,13 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
   parts_.sessions.collect(connection);
 }
 
-/// A client is told to use another node only after the inbox has committed the Detach of this
-/// connection. The client reconnects at once, and an earlier reconnect would count as a takeover of
-/// its own session, which publishes its will.
+/// A client that is sent away reconnects at once. Before the Detach, that would count as a takeover
+/// of its own session, which publishes its will. Under a new client id, its first publishes could
+/// overtake the will.
 bool SessionHost::delays_goodbye(const Connection& connection) const {
   return connection.session().end() == End::shutting_down && connection.attached &&
-         connection.will_topic && !loop_.node.is_alone() && !loop_.cannot_commit &&
-         !parts_.lease.refuses_clients() && SKALD_GUARD(Guard::kGoodbyeAfterDetach);
+         connection.will_topic && !loop_.cannot_commit && !parts_.lease.refuses_clients() &&
+         SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 
 void SessionHost::session_over(Connection& connection) {

@@ -103,6 +103,9 @@ class Connection : public LoopClient, public TimingWheel::Timer {
 
   bool is_open() const { return phase_ == Phase::open; }
   bool awaits_lease() const { return postponed_; }
+  /// True if a return of this client can be expected under the same id. If the node sends such a
+  /// client away, its will waits for that return (docs/internals/sessions.md#wills).
+  bool may_cancel_will() const { return session_.persistent() || has_named_status; }
   /// The reason for the last temporary refusal of this client's CONNECT; empty if there was none.
   const char* why_kept_out() const { return why_kept_out_; }
   /// True if the client has closed the connection, but the broker has not processed that yet.
@@ -158,6 +161,8 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool read_failed = false;   // the last read of its queue failed; the next tick retries it
   bool resting = false;       // listed to have rested() called on each tick
   bool tried_again = false;   // CONNECT is being retried; its refusal is already logged
+  // Its will is retained, and it has chosen its own client id.
+  bool has_named_status = false;
   // The number of times that this client id was taken over in quick succession
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;

@@ -48,11 +48,10 @@ class ConnectionHost {
   /// that were waiting for it.
   virtual void progressed(Connection& connection) = 0;
 
-  /// True if closing the connection must wait until the inbox has committed its Detach. Otherwise a
-  /// quick reconnect could trigger the client's will.
+  /// True if closing the connection must wait until the inbox has dealt with its will. Otherwise a
+  /// quick reconnect could trigger the will, or overtake it.
   virtual bool delays_goodbye(const Connection& connection) const = 0;
-  /// Calls Connection::say_goodbye() once that Detach is committed, unless forget_detach() comes
-  /// first.
+  /// Calls Connection::say_goodbye() after that, unless forget_detach() comes first.
   virtual void await_detach(Connection& connection) = 0;
   virtual void forget_detach(const Connection& connection) = 0;
   /// Unregisters an ended session and its subscriptions, and logs the end. The socket may linger.

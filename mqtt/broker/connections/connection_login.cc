@@ -170,6 +170,7 @@ void Connection::enter() {
   }
   if (will) {
     will_topic = std::make_unique<std::string>(will->topic);
+    has_named_status = will->retain && !session_.connect_packet().client_id.empty();
   }
   host_.attach_session(*this);
 }

@@ -30,12 +30,26 @@ void Departures::evict(const inbox::Evict& evict, std::optional<Displaced> displ
 }
 
 void Departures::await_detach(Connection& connection) {
-  awaiting_[connection.session_id] = &connection;
+  awaiting_[connection.session_id] = {
+      .connection = &connection,
+      .will = !connection.may_cancel_will() && SKALD_GUARD(Guard::kGoodbyeAfterWill)};
 }
 
-void Departures::completed(const DetachWait& wait, const inbox::Completion&) {
+void Departures::settled(std::uint64_t session) { stop_awaiting(session, &Awaiting::will); }
+
+void Departures::stop_awaiting(std::uint64_t session, bool Awaiting::*what) {
+  const auto found = awaiting_.find(session);
+  if (found == awaiting_.end()) return;
+  found->second.*what = false;
+  if (found->second.detach || found->second.will) return;
+  awaiting_.extract(found).mapped().connection->say_goodbye();
+}
+
+void Departures::completed(const DetachWait& wait, const inbox::Completion& completion) {
   carry_out(wait.session, sequencer_.detached(wait.session));
-  if (const auto found = awaiting_.extract(wait.session)) found.mapped()->say_goodbye();
+  // No Settled follows a Detach that was refused.
+  if (completion.result.result != inbox::Result::done) settled(wait.session);
+  stop_awaiting(wait.session, &Awaiting::detach);
 }
 
 void Departures::in_a_row(std::uint64_t session, std::uint16_t takeovers) {

@@ -51,9 +51,11 @@ class Departures {
   void in_a_row(std::uint64_t session, std::uint16_t takeovers);
   void completed(const DetachWait& wait, const inbox::Completion&);
 
-  /// Calls Connection::say_goodbye() when the connection's Detach is committed, unless forget()
-  /// comes first.
+  /// Calls Connection::say_goodbye() when the connection's Detach is committed, and its will is
+  /// either published or waits for its return. forget() cancels that.
   void await_detach(Connection& connection);
+  /// Call this when inbox::Settled arrives.
+  void settled(std::uint64_t session);
   void forget(std::uint64_t session) { awaiting_.erase(session); }
 
   bool empty() const { return sequencer_.empty(); }
@@ -61,7 +63,14 @@ class Departures {
  private:
   static constexpr std::size_t kMaxDisplaced = 1000;
 
+  struct Awaiting {
+    Connection* connection = nullptr;
+    bool detach = true;
+    bool will = false;
+  };
+
   void carry_out(std::uint64_t session, inbox::DetachSequencer::Next next);
+  void stop_awaiting(std::uint64_t session, bool Awaiting::*what);
 
   LoopState& loop_;
   InboxCalls& inbox_;
@@ -70,8 +79,8 @@ class Departures {
   /// connections may need the same entry.
   absl::flat_hash_map<std::uint64_t, Displaced> displaced_;
   std::deque<std::uint64_t> displaced_line_;
-  // Connections that stay open until their Detach is committed, by session number.
-  absl::flat_hash_map<std::uint64_t, Connection*> awaiting_;
+  // Connections that were sent away, and stay open for now, by session number.
+  absl::flat_hash_map<std::uint64_t, Awaiting> awaiting_;
 };
 
 }  // namespace skald::broker

@@ -24,7 +24,7 @@ static bool may_be_sent_away(const Connection& client) {
 }
 
 /// The disconnected clients can resume their persistent sessions on other nodes. Their wills are
-/// delayed, just as in a shutdown of the node.
+/// handled just as in a shutdown of the node.
 void Evacuation::send_away(std::size_t count, const char* why) {
   const ReasonCode reason = lease_.sends_clients_away() ? ReasonCode::server_shutting_down
                                                         : ReasonCode::use_another_server;

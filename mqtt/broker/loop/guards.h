@@ -1,7 +1,7 @@
 // Safety checks (guards) in the broker and its store services. A test build can switch each one off
 // to prove that the tests notice; see kv/raft/guards.h. The broker uses the numbers 201 to 299, 421
-// to 429, and 850. Guard 850 has a scripted test. The others are tested in the simulator's world
-// `mqtt`, with three nodes for guards 231 and above.
+// to 429, and 850 to 859. The last group has scripted tests. The others are tested in the
+// simulator's world `mqtt`, with three nodes for guards 231 and above.
 #pragma once
 
 #include "kv/raft/guards.h"
@@ -68,6 +68,8 @@ namespace skald::broker {
   X(261, InputBeforeEnd, "packets that have waited count before the end of their connection",     \
     "I8")                                                                                         \
   X(850, GoodbyeAfterDetach, "a client with a will is sent away after its Detach", "I8")          \
+  X(851, GoodbyeAfterWill, "a client that cannot cancel its will is sent away after it", "I8")    \
+  X(852, WillHasItsTime, "a late will does not replace the message of a newer client", "I8")      \
   X(421, ClientsLeased, "a node without a lease serves no client", "I1")                          \
   X(424, UnleasedPinged, "a node without a lease answers pings", "P8")                            \
   X(422, UnleasedRefuses, "a node without a lease soon closes new clients", "liveness")           \

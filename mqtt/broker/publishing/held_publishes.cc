@@ -57,7 +57,7 @@ void HeldPublishes::hold(Publish&& publish, Session* publisher) {
                                  ? publish.session
                                  : kWithoutSession | publish.publication.info.publisher.session;
   const std::uint64_t number =
-      hold_.hold(line, publish.publication.share(), {publish.retains, accepts});
+      hold_.hold(line, publish.publication.share(), {publish.retains, accepts, publish.due_ms});
   Entry& entry = entries_.try_emplace(number, std::move(publish)).first->second;
   if (publisher == nullptr) return;
   const mqtt::PublicationView& publication = entry.publish.publication;
@@ -109,6 +109,7 @@ void HeldPublishes::store() {
   while (!loop_.commits.holds() && hold_.has_to_store() && router_.waiting() < kStoresInFlight) {
     const std::uint64_t command = ++last_store_;
     retain::Store store{.publications = hold_.take_to_store(command)};
+    store.wills = hold_.wills_in(command);
     store.limits = parts_.stored_limits.retain_limits(store);
     store.most = {.max_messages = loop_.node.options.mqtt.max_retained_messages,
                   .max_bytes = loop_.node.options.mqtt.max_retained_bytes};

@@ -78,6 +78,7 @@ struct Publish {
   // For deduplication; see the same fields of inbox::Insert.
   bool once = false;
   std::uint64_t done_below = 0;
+  mqtt::TimeMs due_ms = 0;  ///< of a will; see retain::Store::Will
   // Its only receiver, whatever its topic: for an import.
   std::shared_ptr<const dist::InboxMatches> only_inbox{};
   /// The receivers of its topic, if they were matched just now. keep() forgets them.

@@ -3,12 +3,53 @@
 #include <string>
 #include <utility>
 
+#include "kv/timing.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
 #include "mqtt/broker/publishing/sparkplug.h"
 
 namespace skald::broker {
 
+namespace {
+
+/// Nobody knows when a node has died, so assume a time before any of its clients could return. Its
+/// epoch ends after kLivenessUs. This leaves room for two elections, each of which restarts that
+/// wait.
+constexpr mqtt::TimeMs kDiedBeforeEndMs = 10'000;
+static_assert(2 * (timing::kLivenessUs + 2 * timing::kElectionUs) < kDiedBeforeEndMs * 1000);
+
+/// The loops of a stopping node have this many wills under way together: enough to share commits,
+/// and few enough to finish in one or two.
+constexpr std::size_t kOpenAtStop = 128;
+/// They begin wills only for this long, which leaves the other half of the stop's wait to finish.
+constexpr mqtt::TimeMs kBeginAtStopMs = timing::kAwaitCommitsUs / 1000 / 2;
+
+mqtt::TimeMs due_ms_of(const inbox::PublishWill& will, const Node& node) {
+  if (!SKALD_GUARD(Guard::kWillHasItsTime)) return 0;
+  // A node without a cluster ends its old epoch before any client can return.
+  if (!will.node_died || node.is_alone()) return will.due_ms;
+  return will.due_ms - kDiedBeforeEndMs * node.options.cluster.time_scale;
+}
+
+}  // namespace
+
 void Wills::publish(RangeId range, const inbox::PublishWill& will) {
+  if (evacuation_.stopped_ms()) {
+    waiting_.emplace_back(range, will);
+  } else {
+    submit(range, will);
+  }
+}
+
+void Wills::round() {
+  while (!waiting_.empty() && open_ * loop_.node.loops < kOpenAtStop &&
+         loop_.node.shared.leases().may_act() &&
+         loop_.now_ms < *evacuation_.stopped_ms() + kBeginAtStopMs) {
+    submit(waiting_.front().first, waiting_.front().second);
+    waiting_.pop_front();
+  }
+}
+
+void Wills::submit(RangeId range, const inbox::PublishWill& will) {
   const auto done = [this, range, intent = will.intent](const PublishOutcome&) {
     loop_.ready.inbox.emplace_back(IntentsDone{range, {intent}});
   };
@@ -23,11 +64,17 @@ void Wills::publish(RangeId range, const inbox::PublishWill& will) {
   }
   loop_.stats.done(EventKind::will_disted, identity.tenant, topic);
   if (!SKALD_GUARD(Guard::kIntentAfterWill)) done({});
+  ++open_;
+  const auto completion = [this, done](const PublishOutcome& outcome) {
+    --open_;
+    done(outcome);
+  };
   Publish publish{.publication = mqtt::PublicationView::of(will.publication),
                   .origin = Origin::will,
                   .author = {will.name.client_id, will.user},
-                  .completion = done,
-                  .once = SKALD_GUARD(Guard::kInsertOnce)};
+                  .completion = completion,
+                  .once = SKALD_GUARD(Guard::kInsertOnce),
+                  .due_ms = due_ms_of(will, loop_.node)};
   std::string properties;
   if (limits.publisher_properties)
     add_publisher_properties(publish.publication, will.name.client_id, will.user,

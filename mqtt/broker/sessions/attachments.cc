@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/problems/kinds.h"
+#include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/loop/guards.h"
@@ -419,6 +420,7 @@ void Attachments::overtaken(Connection& connection) {
 }
 
 void Attachments::settled(std::uint64_t session) {
+  departures_.settled(session);
   const auto found = attaching_.find(session);
   if (found != attaching_.end()) go_on(session, found->second.arrival.settled());
 }
@@ -475,7 +477,7 @@ void Attachments::detach(Connection& connection, bool stopping) {
   if (sender == connection.session_id) detach.details = details_of(packet);
   if ((session.ended_clean() && SKALD_GUARD(Guard::kCleanHasNoWill)) || !accepted) {
     detach.why = inbox::Detach::Why::clean;
-  } else if (stopping) {
+  } else if (stopping && (!connection.will_topic || connection.may_cancel_will())) {
     detach.why = inbox::Detach::Why::drain;
   }
   if (session.persistent()) {
@@ -484,6 +486,11 @@ void Attachments::detach(Connection& connection, bool stopping) {
   }
   if (detach.why != inbox::Detach::Why::clean && !may_leave_will(connection)) {
     detach.why = inbox::Detach::Why::clean;
+  }
+  if (connection.will_topic) {
+    // The client returns at once, perhaps to a node whose clock is behind.
+    const bool moves = detach.why == inbox::Detach::Why::drain && !loop_.node.is_alone();
+    detach.closed_ms = loop_.now_ms - (moves ? 2 * timing::kMaxClockDifferenceMs : 0);
   }
   departures_.leave(connection.session_id, std::move(detach));
 }

@@ -1,4 +1,5 @@
 // Tests whether and when a will is published.
+#include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <string>
 #include <vector>
@@ -103,6 +104,55 @@ BOOST_AUTO_TEST_CASE(its_message_expires_from_when_it_is_published) {
   range(detach(me));
   const mqtt::PublicationInfo info = range.effects<PublishWill>().at(0).publication->info();
   BOOST_TEST(info.expiry_ms == info.stamp_ms + 5000);
+}
+
+BOOST_AUTO_TEST_CASE(it_keeps_the_time_at_which_it_was_due) {
+  for (const std::uint32_t expiry_s : {0, 10, 60}) {
+    Range range;
+    Detach drain = detach(range(with_will(attach(expiry_s), "w", 20)).incarnation, Why::drain);
+    drain.closed_ms = range.stamp_us / 1000 - 700;
+    range(drain);
+    BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok());
+    range.wait(31);
+    BOOST_REQUIRE(rebuild(range.machine, {}, range.records).ok());
+    const auto will = std::get<PublishWill>(range.machine.leader_started(1, 0).at(0).second);
+    BOOST_TEST(will.due_ms == drain.closed_ms + std::min(expiry_s, 20U) * 1000);
+    BOOST_TEST(!will.node_died);
+    BOOST_TEST(may_be_will(will.publication->info()));
+  }
+}
+
+/// A replica of release 1.2.0 must come to the same records.
+BOOST_AUTO_TEST_CASE(it_has_no_due_time_below_level_4) {
+  for (const std::uint32_t level : {3, 4}) {
+    StateMachine machine;
+    const auto apply = [&](std::uint64_t seconds, const Operation& operation) {
+      return machine.apply({.stamp_us = kStart + seconds * kSecond, .level = level, .channel = {}},
+                           Command{.publications = {}, .operations = {operation}});
+    };
+    apply(0, with_will(attach(60), "w", 5));
+    apply(1, EndEpoch{epoch(1)});
+    const auto record = read_session(apply(2, Tick{}).writes.at(0).value);
+    const mqtt::TimeMs due_ms = level < 4 ? 0 : kStart / 1000 + 6000;
+    BOOST_TEST(record.value().will->info().stamp_ms == due_ms);
+    const auto will = std::get<PublishWill>(apply(9, Tick{}).effects.at(0).second);
+    BOOST_TEST(will.due_ms == due_ms);
+    BOOST_TEST(will.node_died == (level == 4));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_client_that_is_sent_away_hears_when_its_will_is_out) {
+  for (const Why why : {Why::broken, Why::clean}) {
+    Range range;
+    Detach away = detach(range(with_will(attach(0), "w")).incarnation, why);
+    away.reason = EndReason::server_shutting_down;
+    range(away);
+    if (why == Why::broken) {
+      BOOST_TEST(range.effects<Settled>().empty());
+      range(OutboxDone{{range.effects<PublishWill>().at(0).intent}});
+    }
+    BOOST_TEST((range.effects<Settled>().at(0).owner == owner(1, 1)));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(disconnect_changes_the_expiry) {

@@ -11,6 +11,7 @@
 
 #include "config/base/random.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/topic/topic.h"
 #include "tests/mqtt/retain/publications.h"
@@ -320,6 +321,40 @@ BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_a_later_publish_of_its_client) {
   BOOST_TEST(is_retained("device", 60, "online"));
   BOOST_TEST(is_retained("device", 50, ""));
   BOOST_TEST(!is_retained("other", 20, ""));
+}
+
+BOOST_AUTO_TEST_CASE(a_late_will_does_not_undo_the_publish_of_a_newer_client) {
+  const auto of = [](std::string_view client, std::uint64_t birth, mqtt::TimeMs stamp_ms,
+                     std::string_view payload, mqtt::TimeMs expiry_ms = 0) {
+    return mqtt::Publication::make({.publisher = mqtt::persistent_publisher("t", client, birth),
+                                    .stamp_ms = stamp_ms,
+                                    .expiry_ms = expiry_ms},
+                                   "t", "a", "", payload);
+  };
+  // The session of the will began at 10. The will was due at 100, and is published at 200.
+  const std::pair<mqtt::PublicationRef, bool> cases[] = {
+      {of("new", 11, 101, "online"), true},
+      {of("new", 11, 100, "online"), false},
+      {of("older", 9, 150, "online"), false},
+      {of("new", 11, 101, "online", 201), true},
+      {of("new", 11, 101, "online", 200), false}};
+  for (const auto& [stored, stays] : cases) {
+    for (const std::string_view payload : {"offline", ""}) {
+      for (const std::uint32_t level : {3, 4}) {
+        const Store store{.publications = {stored, of("dead", 10, 200, payload)},
+                          .wills = {{1, 100}}};
+        StateMachine machine;
+        const auto applied = machine.apply(at(200), *decode_command(encode_command(store, level)));
+        BOOST_TEST((applied.reply.results.at(1) == StoreResult::done));
+        Records records;
+        replay(applied.writes, records);
+        const std::string key = record_key("t", "a");
+        const std::string kept(
+            records.contains(key) ? (*decode_record(key, records[key]))->payload() : "");
+        BOOST_TEST(kept == (stays && level == 4 ? "online" : payload));
+      }
+    }
+  }
 }
 
 /// The client has seen no PUBREC, and resends its publish after another client has replaced the

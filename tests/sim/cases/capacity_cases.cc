@@ -128,8 +128,9 @@ Violation a_removed_node_publishes_no_will() {
   MqttConnection& watcher = site.connect_to(1, site.stage.session("watcher", 0));
   site.subscribe(watcher, "will", codec::QoS::at_least_once);
   for (int i = 0; i < 3000; ++i) {
-    site.begin_to_connect(4, site.stage.session(std::to_string(i), 0),
-                          MqttWill{site.stage.history.new_message(), "will"});
+    site.begin_to_connect(
+        4, site.stage.session(std::to_string(i), 0),
+        MqttWill{.message = site.stage.history.new_message(), .topic = "will", .retain = true});
   }
   site.pass(5 * kSecond);
   site.by.remove(site[4]);

@@ -449,7 +449,8 @@ Violation a_client_that_is_sent_away_and_returns_has_no_will() {
   world.subscribe(reader, "data", codec::QoS::at_least_once);
   reader.set_reading(false);
   MqttSession& device = world.stage.session("device", 0);
-  const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
+  const MqttWill will{
+      .message = world.stage.history.new_message(), .topic = "will", .retain = true};
   MqttConnection& first = world.begin_to_connect(1, device, will);
   std::vector<MqttConnection*> others;  // publishers whose messages queue up ahead of the device's
   for (int i = 0; i < 80; ++i) {

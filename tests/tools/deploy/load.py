@@ -37,9 +37,10 @@ class Load:
         """The client, and whether its session was present."""
         client = Client.of(socket.create_connection(self.address(), 2))
         client.version = version
+        # A restart spares the will of a clean session only if it is retained.
         answer = client.ask(packets.connect(
             name, version, clean, properties=b"" if clean else KEPT, user_name="load",
-            password=self.password, will=will and ("will", name, 1, False, b"")))
+            password=self.password, will=will and ("will", name, 1, clean, b"")))
         equal(answer.reason, 0, f"the CONNACK of {name}")
         return client, answer.present
 

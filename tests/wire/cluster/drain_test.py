@@ -56,7 +56,7 @@ def check_sessions_go_on(cluster):
     wills = first.subscriber(("will/#", 1))
     clients = []
     for version in VERSIONS:
-        will = (f"will/{version}", "gone", 1, False, b"")
+        will = (f"will/{version}", "gone", 1, True, b"")
         client = durable(second, f"kept {version}", version, present=0, will=will)
         client.exchange(subscribe(1, (f"for/{version}", 1), version=version),
                         suback(1, 1, version=version))
