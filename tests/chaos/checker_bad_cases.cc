@@ -622,8 +622,24 @@ const std::vector<Case> kBadCases = {
 120 pub c=2 m=2 t=a/b q=2 p=2
 121 deliver c=3 m=2 t=a/b q=2 p=9
 )")},
-    {"no will of a drained client that returns too late", "I8", setup(R"(
+    {"a drain cancels a will that is not retained, of a transient session", "I8", setup(R"(
 100 connect c=3 id=d will=9 wt=a/b wq=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+300 connect c=4 id=d
+301 connack c=4
+)")},
+    {"a stop cancels a will that is not retained, of a transient session", "I8", setup(R"(
+100 connect c=3 id=d n=7 will=9 wt=a/b wq=1
+101 connack c=3
+200 stop n=7
+201 close c=3 srv=1 rc=139
+900 up n=7
+1000 connect c=4 id=d
+1001 connack c=4
+)")},
+    {"no will of a drained client that returns too late", "I8", setup(R"(
+100 connect c=3 id=d exp=9 will=9 wt=a/b wq=1
 101 connack c=3
 200 close c=3 srv=1 rc=156
 60000 connect c=4 id=d

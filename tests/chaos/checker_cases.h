@@ -60,7 +60,7 @@ const std::vector<Case>& bad_cases();
 const std::vector<Case>& good_cases();
 /// Good and bad cases that occur only in clusters; see Options::silences.
 const std::vector<Case>& silence_cases();
-/// Good and bad cases about sessions whose end the client did not see.
+/// Good and bad cases about sessions whose end the client did not see, and about their late wills.
 const std::vector<Case>& session_cases();
 /// Good and bad cases about shared groups.
 const std::vector<Case>& group_cases();

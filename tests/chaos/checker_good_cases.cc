@@ -263,6 +263,75 @@ const std::vector<Case> kGoodCases = {
 5001 connack c=4 sp=1
 90000 drained c=1 quiet=2000
 )")},
+    {"a drain cancels the retained will of a transient session", "", setup(R"(
+100 connect c=3 id=d will=9 wt=a/b wq=1 wr=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+300 connect c=4 id=d
+301 connack c=4
+)")},
+    {"a will replaces a message from within its own delay", "", setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1 exp=60 wd=5
+101 connack c=3
+200 close c=3 srv=1 rc=156
+2000 connect c=4 id=new n=8
+2001 connack c=4
+2002 pub c=4 m=1 t=s q=1 r=1 p=1
+2003 puback c=4 m=1
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
+    {"a late will replaces a message of an older client, which has replaced the birth", "",
+     setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+2000 connect c=4 id=new n=8
+2001 connack c=4
+2002 pub c=4 m=1 t=s q=1 r=1 p=1
+2003 puback c=4 m=1
+3000 pub c=2 m=2 t=s q=1 r=1 p=1
+3001 puback c=2 m=2
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
+    {"a late will follows a birth that has expired", "", setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+2000 connect c=4 id=new n=8
+2001 connack c=4
+2002 pub c=4 m=1 t=s q=1 r=1 p=1 x=5
+2003 puback c=4 m=1
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
+    {"a will replaces a birth, because the epoch of its node may have ended much later", "",
+     setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1
+101 connack c=3
+200 kill n=7
+201 close c=3
+300 connect c=4 id=new n=8
+301 connack c=4
+302 pub c=4 m=1 t=s q=1 r=1 p=1
+303 puback c=4 m=1
+15000 up n=7
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
     {"no will of a client whose end may have crossed the stop of its node", "", setup(R"(
 49 stop n=2
 50 connect c=3 id=w exp=60 n=2 will=1 wt=a/w wq=1

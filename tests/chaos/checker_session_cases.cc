@@ -70,6 +70,36 @@ const std::vector<Case> kSessionCases = {
      setup(id_again_after("disconnect c=3", "0").c_str())},
     {"the session survives the kill, and forgets a packet id", "I13",
      setup(id_again_after("kill n=1", "600").c_str())},
+    {"a delayed will replaces the birth of a new client id", "I8", setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1
+101 connack c=3
+200 close c=3 srv=1 rc=156
+2000 connect c=4 id=new n=8
+2001 connack c=4
+2002 pub c=4 m=1 t=s q=1 r=1 p=1
+2003 puback c=4 m=1
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
+    {"the will of a killed node replaces the birth of a new client id", "I8", setup(R"(
+100 connect c=3 id=old n=7 will=9 wt=s wq=1 wr=1
+101 connack c=3
+200 kill n=7
+201 close c=3
+300 connect c=4 id=new n=8
+301 connack c=4
+302 pub c=4 m=1 t=s q=1 r=1 p=1
+303 puback c=4 m=1
+5000 up n=7
+40000 connect c=5 id=reader
+40001 connack c=5
+40002 sub c=5 s=1 f=s q=0
+40003 suback c=5 s=1 rc=0
+40004 deliver c=5 m=9 t=s r=1
+)")},
 };
 
 }  // namespace

@@ -21,7 +21,8 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/capacity_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
   'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
-  'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc')
+  'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc',
+  'cases/will_cases.cc')
 sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
@@ -68,6 +69,7 @@ sim_runs = {
   'gathered leaders': ['--world members', 18000001, 20],
   'groups': ['--world mqtt --nodes 3', 20000001, 20],
   'presence': ['--world splits --nodes 3', 60000001, 20],
+  'new client ids': ['--world kills --nodes 3', 70000001, 4],
   'upgrades': ['--world members', 19000001, 6],
   'room': ['--world room', 1, 10],
   'room of three': ['--world room --nodes 3', 1, 6],

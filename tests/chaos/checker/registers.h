@@ -41,4 +41,7 @@ std::vector<Register> collect_registers(const Model& model, Report& report);
 /// Compares the last delivery of each register to each connection with its last read.
 void check_last_values(const Model& model, const std::vector<Register>& registers, Report& report);
 
+/// Checks that no read returns a will that a newer client's message has outdated (I8, wills.cc).
+void check_outdated_wills(const Model& model, const Register& r, Report& report);
+
 }  // namespace skald::checker

@@ -197,7 +197,10 @@ class Registers {
 void check_retained(const Model& model, Report& report) {
   Registers registers(model, report);
   const std::vector<Register> all = collect_registers(model, report);
-  for (const Register& r : all) registers.check(r);
+  for (const Register& r : all) {
+    registers.check(r);
+    check_outdated_wills(model, r, report);
+  }
   check_last_values(model, all, report);
 }
 

@@ -1,16 +1,18 @@
 // Checks wills (I8). A will must be published exactly once if its connection ends without a clean
 // DISCONNECT, unless the client returns within the will delay. It must not be published in any
-// other case [MQTT-3.1.2-8, MQTT-3.1.2-10, MQTT-3.1.3-9].
+// other case [MQTT-3.1.2-8, MQTT-3.1.2-10, MQTT-3.1.3-9]. A late will must not replace the retained
+// message of a client that has connected since (docs/internals/sessions.md#wills).
 #include <algorithm>
 
-#include "tests/chaos/checker/model.h"
+#include "tests/chaos/checker/registers.h"
 
 namespace skald::checker {
 namespace {
 
 constexpr std::uint8_t kShuttingDown = 0x8B;
 constexpr std::uint8_t kUseAnotherServer = 0x9C;
-constexpr std::uint64_t kDrainGrace = 30 * kSecond;  // must equal inbox::kDrainGraceS
+constexpr std::uint64_t kDrainGrace = 30 * kSecond;     // must equal inbox::kDrainGraceS
+constexpr std::uint64_t kDiedBeforeEnd = 10 * kSecond;  // as in mqtt/broker/publishing/wills.cc
 
 enum class Expect : std::uint8_t { kMust, kMay, kMustNot };
 
@@ -108,19 +110,25 @@ class Wills {
     v.due = plus(plus(high, delay), model_.options.eps_us);
     v.expect = Expect::kMust;
     if (killed && model_.options.weak_wills && expiry == 0) v.expect = Expect::kMay;
-    if ((killed && stopped(died)) || began_during_stop(c)) v.expect = Expect::kMay;
-    // The will is optional when the node shuts down, because the broker then gives the client time
-    // to reconnect.
-    if (info.close != kNone && model_.event(info.close).reason == kShuttingDown) {
-      v.expect = Expect::kMay;
-    }
-    // A client that a drained node sends away gets kDrainGrace to reconnect. Its will is required
-    // only if it stays away for longer.
-    if (info.close != kNone && model_.event(info.close).reason == kUseAnotherServer &&
-        next < plus(v.due, kDrainGrace)) {
-      v.expect = Expect::kMay;
+    if (may_cancel(index, expiry)) {
+      const std::uint8_t reason = info.close != kNone ? model_.event(info.close).reason : 0;
+      // The will is optional when the node shuts down, because the broker then gives the client
+      // time to reconnect.
+      if ((killed && stopped(died)) || began_during_stop(c) || reason == kShuttingDown)
+        v.expect = Expect::kMay;
+      // A client that a drained node sends away gets kDrainGrace to reconnect. Its will is required
+      // only if it stays away for longer.
+      if (reason == kUseAnotherServer && next < plus(v.due, kDrainGrace)) v.expect = Expect::kMay;
     }
     if (delay > 0) returned(index, v, delay, low);
+  }
+
+  /// True if the will waits for the return of its client, when the node sends that client away.
+  bool may_cancel(std::uint32_t index, std::uint32_t expiry_s) const {
+    const Connection& c = model_.history.connections[index];
+    return model_.options.delays_all_wills || expiry_s > 0 ||
+           model_.event(model_.connections[index].connack).has(kSessionPresent) ||
+           (c.will_retain && !model_.history.sessions[c.session].client.empty());
   }
 
   /// Adjusts the verdict for a client that reconnects while its will is delayed.
@@ -308,7 +316,94 @@ class Wills {
   std::vector<std::uint32_t> answered_before_;  // indexed by connection; see collect_answers()
 };
 
+/// Judges one read that has returned a will.
+class RetainedWill {
+ public:
+  RetainedWill(const Model& model, const Register& r, const Read& read)
+      : model_(model), register_(r), read_(read) {}
+
+  /// Returns a write that was acked before the read, and that the will must not have replaced. Null
+  /// if there is none.
+  const Write* replaced_birth() const {
+    for (const Write& birth : register_.writes) {
+      if (birth.end >= read_.start || !outdates(birth, read_.message)) continue;
+      const auto keeps_will_out = [&](const Write& other) {
+        const Message& m = model_.messages[other.message];
+        return other.invoke > read_.end || (other.end < birth.invoke && m.sends == 1) ||
+               outdates(other, read_.message) || (m.will && outdates(birth, other.message));
+      };
+      if (std::ranges::all_of(register_.writes, keeps_will_out)) return &birth;
+    }
+    return nullptr;
+  }
+
+ private:
+  std::uint32_t connection_of(std::uint32_t message) const {
+    return model_.event(model_.messages[message].first).connection;
+  }
+
+  /// True if the write leaves a lasting message of another client, whose session began after the
+  /// will was due.
+  bool outdates(const Write& write, std::uint32_t will) const {
+    const std::uint32_t index = connection_of(write.message);
+    const std::uint32_t connack = model_.connections[index].connack;
+    return !write.empty && model_.messages[write.message].expiry_s == kNone && connack != kNone &&
+           !model_.event(connack).has(kSessionPresent) &&
+           model_.session_of(index) != model_.session_of(connection_of(will)) &&
+           model_.time(model_.history.connections[index].connect) > latest_due(will);
+  }
+
+  /// The latest time that the broker may take for the will's due time.
+  std::uint64_t latest_due(std::uint32_t will) const {
+    const std::uint32_t index = connection_of(will);
+    const Connection& c = model_.history.connections[index];
+    const ConnectionInfo& info = model_.connections[index];
+    // The broker may accept a CONNECT long after its client has given up.
+    if (!info.accepted) return kForever;
+    const std::uint64_t eps = model_.options.eps_us;
+    const std::uint64_t connect = model_.time(c.connect);
+    const BrokerEvent* down = model_.next_down(connect, c.node);
+    std::uint64_t ended = info.close != kNone ? plus(model_.time(info.close), eps) : kForever;
+    if (down != nullptr && down->kind == Kind::kKill) ended = std::min(ended, down->time);
+    // If the end of a liveness epoch has ended the connection, the broker counts back from that. It
+    // precedes the will's delivery, and the return of a node that was down.
+    std::uint64_t epoch_end = read_.end;
+    for (const Delivery& one : model_.deliveries_of(will))
+      epoch_end = std::min(epoch_end, model_.time(one.event));
+    // A node that is frozen or cut off may notice the close at any time until then.
+    if (model_.was_silent(connect, epoch_end)) return std::max(ended, epoch_end);
+    if (down != nullptr && down->time <= epoch_end) {
+      epoch_end = plus(std::min(epoch_end, next_up(*down)), eps);
+      ended = std::max(ended, epoch_end - std::min(epoch_end, kDiedBeforeEnd));
+    }
+    return plus(ended, c.will_delay_s * kSecond);
+  }
+
+  std::uint64_t next_up(const BrokerEvent& down) const {
+    const auto up = std::ranges::find_if(model_.broker, [&down](const BrokerEvent& one) {
+      return one.kind == Kind::kUp && one.time >= down.time && one.node == down.node;
+    });
+    return up == model_.broker.end() ? kForever : up->time;
+  }
+
+  const Model& model_;
+  const Register& register_;
+  const Read& read_;
+};
+
 }  // namespace
+
+void check_outdated_wills(const Model& model, const Register& r, Report& report) {
+  for (const Read& read : r.reads) {
+    if (read.message == kNone || !model.messages[read.message].will) continue;
+    report.judge(Invariant::kWill);
+    const Write* birth = RetainedWill(model, r, read).replaced_birth();
+    if (birth == nullptr) continue;
+    report.violate(Invariant::kWill, "a late will has replaced the message of a newer client",
+                   {model.messages[read.message].first, model.messages[birth->message].first,
+                    read.sub, read.event});
+  }
+}
 
 void check_wills(const Model& model, Report& report) { Wills(model, report).run(); }
 

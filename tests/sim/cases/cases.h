@@ -171,6 +171,12 @@ Violation a_late_attach_spares_the_newer_session();
 Violation a_disconnect_behind_a_subscribe_counts();
 Violation a_storm_of_clients_that_give_up_leaves_no_work();
 
+// will_cases.cc
+Violation a_late_will_spares_the_birth_of_a_new_client_id();
+Violation a_stop_that_cannot_publish_all_wills_doubles_none();
+Violation a_late_will_replaces_all_other_messages();
+Violation a_client_that_cannot_cancel_its_will_is_sent_away_after_it();
+
 // presence_cases.cc
 Violation an_event_on_its_way_outlives_its_leader();
 Violation events_outlast_the_epoch_of_their_leader();

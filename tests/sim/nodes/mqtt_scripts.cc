@@ -323,6 +323,27 @@ Script device(MqttStage& stage, std::size_t i) {
   }
 }
 
+/// A device with a retained will that waits for the loss of its node. It then returns under a new
+/// client id, and retains "online". Each round has a topic of its own, so one read shows them all.
+Script renamed_device(MqttStage& stage, std::size_t i) {
+  for (std::size_t round = 0; !stage.stopping; ++round) {
+    const std::string name = numbered("w10-", i) + numbered("-", round);
+    const std::string topic = "w10/" + name;
+    MqttConnection& old = stage.connect(
+        stage.session(name, 0), true,
+        MqttWill{.message = stage.history.new_message(), .topic = topic, .retain = true});
+    while (!old.is_closed()) co_await stage.pass(20 * kMillisecond);
+    co_await stage.pass_up_to(2 * kSecond);
+    MqttSession& session = stage.session(name + "-new", 0);
+    MqttConnection& connection = stage.connect(session);
+    while (!connection.is_open() && !connection.is_closed()) co_await stage.pass(kLook);
+    if (connection.is_closed()) continue;
+    connection.publish(topic, QoS::at_least_once, true);
+    while (!session.outgoing.empty() && !connection.is_closed()) co_await stage.pass(kLook);
+    connection.disconnect();
+  }
+}
+
 /// A client that keeps subscribing and unsubscribing. It also ends its session, by letting it
 /// expire, by a clean start, or by changing its expiry.
 Script live(MqttStage& stage, std::string client, bool v5, std::vector<std::string> choice) {
@@ -637,6 +658,14 @@ void begin_presence_events(MqttStage& stage) {
 }
 
 void read_presence_states(MqttStage& stage) { stage.run(read_states(stage)); }
+
+void begin_new_ids(MqttStage& stage) {
+  for (std::size_t i = 0; i < 6; ++i) stage.run(renamed_device(stage, i));
+}
+
+void read_states_of_new_ids(MqttStage& stage) {
+  stage.run(scan(stage, "w10-last", "w10/#", 2 * kSecond));
+}
 
 void read_retained(MqttStage& stage) {
   std::size_t n = 0;

@@ -100,6 +100,10 @@ void begin_presence_events(MqttStage& stage);
 /// Reads the retained presence states for the checker. Call it when no work is pending, and allow
 /// feed_time() for it to finish.
 void read_presence_states(MqttStage& stage);
+/// Starts devices with retained wills that return under new client ids when they lose their node.
+void begin_new_ids(MqttStage& stage);
+/// Reads their retained messages for the checker. Call it when everything is at rest.
+void read_states_of_new_ids(MqttStage& stage);
 /// Reads each retained topic once more. Call it after the last fault, when everything is at rest.
 void read_retained(MqttStage& stage);
 

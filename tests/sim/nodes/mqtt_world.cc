@@ -59,6 +59,7 @@ class MqttWorld {
     watch_queues();
     if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
     if (has_presence()) begin_presence_events(stage_);
+    if (options_.seed >= kFirstSeedOfNewIds) begin_new_ids(stage_);
     for (std::size_t i = 0; i < kMqttLoads; ++i) {
       if (options_.loads[i]) begin(stage_, static_cast<MqttLoad>(i));
     }
@@ -233,6 +234,7 @@ class MqttWorld {
     }
     if (options_.loads[static_cast<std::size_t>(MqttLoad::kRetained)]) read_retained(stage_);
     if (has_presence()) read_presence_states(stage_);
+    if (options_.seed >= kFirstSeedOfNewIds) read_states_of_new_ids(stage_);
     // Wait long enough to detect a connection that has lost its session but stays open.
     operator_.pass((alone() ? 4 : 16) * kSecond);
     stage_.stopping = true;

@@ -16,6 +16,8 @@ namespace skald::sim {
 
 /// From this seed on, only the presence-event workload runs.
 inline constexpr std::uint64_t kFirstSeedOfPresence = 60'000'000;
+/// From this seed on, devices that change their client ids run beside it.
+inline constexpr std::uint64_t kFirstSeedOfNewIds = 70'000'000;
 
 struct MqttOptions {
   std::uint64_t seed = 0;
