@@ -37,7 +37,7 @@ def _state_writes(difference, record):
     step, topic = difference.step, difference.topic
     steps = []
     if difference.kind in ("kept", "last"):
-        steps = [record.writes(topic, step, step)]
+        steps = [record.last_writes(topic, step)]
     elif difference.kind in ABOUT_COPIES and difference.view.is_stored(difference.message):
         steps = [record.last_writes(topic, step - 1), record.writes(topic, step, step)]
     return [writes for writes in steps if writes]
@@ -140,7 +140,26 @@ def short_writer(difference, record):
 def will_waits(difference, record):
     return _about_will(difference, record, "missing", lambda will, client: (
         will.will == "restart"
-        and (client.persistent or (will.retain and not client.declared.get("id")))))
+        and (client.persistent or (will.retain and client.declared.get("id") != "empty"))))
+
+
+@rule
+def will_of_an_old_id(difference, record):
+    """The will comes 30 s late, and the stored value follows. It must not stay."""
+    topic, step, view = difference.topic, difference.step, difference.view
+    wills = [one for one in record.writes(topic, 0, step) if one.will == "restart"
+             and record.clients[one.client].declared.get("id") == "new"]
+    if not wills:
+        return False
+    names, last = {one.name for one in wills}, record.last_writes(topic, step)
+    if difference.kind == "order":
+        return difference.overtaken.name in names
+    if difference.kind == "extra" and not (view.is_stored(difference.message) and any(
+            one.step == step for one in view.changes(topic))):
+        return difference.message.name in names or (
+            difference.ours[-1].qos == 0 and difference.message.name in {one.name for one in last})
+    # Only a client that connected after the will's can outdate it.
+    return last[-1].client != wills[0].client and bool(_state_writes(difference, record))
 
 
 @rule

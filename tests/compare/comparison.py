@@ -86,7 +86,8 @@ def compare(theirs, ours):
             view = View(ours, name)
             their, our = view.deliveries(theirs), view.deliveries(ours)
             found += [*_answers(view, theirs), *_messages(view, their, our),
-                      *_order(view, their, our), *_last_values(view, theirs, their, our)]
+                      *_order(view, their, our), *_last_values(view, theirs, their, our),
+                      *_late_wills(view, our)]
     return found
 
 
@@ -219,3 +220,17 @@ def _last_values(view, theirs, their, our):
             yield Difference("last", step, view, topic, value=value, text=(
                 f"ends with {value or 'nothing'} on {topic}, but the broker keeps "
                 f"{kept or 'nothing'}"))
+
+
+def _late_wills(view, our):
+    """A retained will of an earlier step must not be the last word after a newer value."""
+    for topic, one in {one.topic: one for one in our}.items():
+        will = view.record.by_name.get(one.name)
+        if (will and will.will and will.retain and will.step < view.first
+                and not any(change.step == view.step for change in view.changes(topic))
+                and view.must_end_with_kept_value(topic)
+                and not any(view.option(change, "no_local") for change in view.filters(topic))):
+            newest = view.record.last_writes(topic, view.step)[-1]
+            if newest != will:
+                yield Difference("last", view.step, view, topic, value=one.name, text=(
+                    f"ends with {one.name} on {topic}, although {newest.name} is newer"))

@@ -179,6 +179,12 @@ class Planted(unittest.TestCase):
         self.check("late-will", empty + "reconnect a", *late)
         self.check("KEPT ORDER", "client a " + DEVICE + "drop a; connect a", *late)
 
+    def test_the_will_of_an_old_id_may_be_late_but_must_not_stay(self):
+        text = PERSISTENT + "client a id=new " + DEVICE + "restart; settle;"
+        self.check("will-of-an-old-id", text + "connect s", "", "offline:a1 online:a2/0")
+        self.check("LAST will-of-an-old-id", text + "connect s", "", "offline:a1")
+        self.check("EXTRA MISSING", text + "subscribe s status/a", "online:a2/r", "offline:a1/r")
+
     def test_the_will_of_a_takeover(self):
         outcomes = "online:a2", "offline:a1 online:a2", ("online:a2", "online:a2")
         self.check("takeover-will", "client a persistent " + DEVICE + "reconnect a", *outcomes)
