@@ -34,8 +34,20 @@ static StatList dispatch_stats(LoopState& loop) {
   };
 }
 
-static StatList repeat_stats(const RetainedRepeats& repeats) {
+static StatList retained_stats(BrokerParts& parts) {
+  const RetainedRepeats& repeats = parts.repeats;
   return {
+      {"skald_retained_held", "publishes that wait until they are stored as retained messages",
+       parts.held.size()},
+      {"skald_retained_feeds", "sessions that are still being sent retained messages",
+       parts.feeds.size()},
+      {"skald_fed_lately",
+       "topics that new subscriptions received live, remembered so that their retained messages "
+       "are not sent again",
+       parts.feeds.order().size()},
+      {"skald_retained_cache_bytes",
+       "large retained messages that were read from disk lately, or are being read",
+       parts.feeds.cache().bytes()},
       {"skald_retained_repeats_total",
        "retained messages sent again, because a subscriber's last one on the topic was not kept",
        repeats.repeated()},
@@ -59,17 +71,6 @@ static StatList stats_of(BrokerParts& parts) {
        "operations on persistent sessions that are not answered yet", parts.inbox.size()},
       {"skald_inbox_waiting_bytes", "bytes of pending operations on persistent sessions",
        parts.inbox.waiting_bytes() + parts.inserts.fleet_bytes()},
-      {"skald_retained_held", "publishes that wait until they are stored as retained messages",
-       parts.held.size()},
-      {"skald_retained_feeds", "sessions that are still being sent retained messages",
-       parts.feeds.size()},
-      {"skald_fed_lately",
-       "topics that new subscriptions received live, remembered so that their retained messages "
-       "are not sent again",
-       parts.feeds.order().size()},
-      {"skald_retained_cache_bytes",
-       "large retained messages that were read from disk lately, or are being read",
-       parts.feeds.cache().bytes()},
       {"skald_handed_out_lately",
        "QoS 2 publishes and wills remembered so that subscribers get them once if a node fails",
        parts.loop.dispatch.handed_out()},
@@ -116,7 +117,7 @@ static StatList stats_of(BrokerParts& parts) {
        parts.fetches.buffer_bytes()},
   };
   for (const Stat& stat : dispatch_stats(parts.loop)) all.push_back(stat);
-  for (const Stat& stat : repeat_stats(parts.repeats)) all.push_back(stat);
+  for (const Stat& stat : retained_stats(parts)) all.push_back(stat);
   return all;
 }
 
