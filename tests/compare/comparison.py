@@ -172,7 +172,10 @@ def _disorder(view, deliveries):
     yield from _overtakings(live, lambda one: None, step, lambda one: (
         None if view.record.unconfirmed(known[one.name]) else step(one)))
     raced = [one for one in named if view.races(one.topic, view.first)]
-    yield from _overtakings(raced, lambda one: (known[one.name].client, one.topic), turn, turn)
+    for first, second in _overtakings(raced, lambda one: (known[one.name].client, one.topic), turn,
+                                      turn):
+        if known[first.name].retain or not second.retain:  # else the old value is still retained
+            yield first, second
 
     def caused_after(one):
         """The client's own turn before which the broker cannot have had it for the client."""

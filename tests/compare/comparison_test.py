@@ -143,6 +143,11 @@ class Planted(unittest.TestCase):
         self.check("ORDER", text, "a#1/r", *ours)
         self.check("retained-ahead", LISTENS + text, "a#0 a#1 a#1/r", *ours)
 
+    def test_an_old_retained_value_may_follow_live_messages_at_a_second_subscribe(self):
+        text = "publish a t retain;" + LISTENS + "publish a t; subscribe s # qos=1"
+        self.check("", text, "a#1 a#0/r", "a#0/r a#1")
+        self.check("", text, "a#0/r a#1", "a#1 a#0/r")
+
     def test_no_local(self):
         for writer, wanted in (("s", "own-retained"), ("a", "MISSING")):
             text = f"client s mqtt=5; publish {writer} t retain; settle; subscribe s t no_local"
