@@ -29,15 +29,19 @@ void Session::step_back_feeds() {
 }
 
 /// A feed steps back long before a publisher would wait for this session, or a message be dropped.
-/// It first sends one quantum, so that it ends even if the queue is always crowded.
+/// It first sends something, so that it ends even if the queue is always crowded.
 void Session::step_back_if_crowded() {
   if (!is_feed_next() || queued() == 0) return;
-  const bool is_crowded = queued_bytes() > limits_->max_queued_bytes / 8 ||
-                          queue_->size(false).messages > limits_->max_queued_messages / 8;
+  const auto exceeds = [this](std::size_t part) {
+    return queued_bytes() > limits_->max_queued_bytes / part ||
+           queue_->size(false).messages > limits_->max_queued_messages / part;
+  };
+  const bool is_crowded =
+      queue_->fed_bytes >= quantum_bytes() ? exceeds(8) : queue_->fed_bytes > 0 && exceeds(4);
   const std::size_t held = waiting_bytes();
   const bool is_tight = queue_->is_tight && held > kAlwaysBytes / 4 &&
                         3 * held > queue_->account().room_for(held, false);
-  if (!is_tight && !(is_crowded && queue_->fed_bytes >= quantum_bytes())) return;
+  if (!is_tight && !is_crowded) return;
   workspace_->symptoms.add(problem::Kind::retained_overtaken, tenant_, client_id_,
                            "too many live messages have waited behind its retained ones");
   step_back_feeds();

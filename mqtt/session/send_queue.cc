@@ -27,7 +27,8 @@ void SendQueue::push(Message message) {
 
 const SendQueue::Message* SendQueue::next(bool only_qos0) const {
   const Message* oldest = first(true);
-  const Message* with_id = only_qos0 ? nullptr : first(false);
+  if (only_qos0) return oldest;  // whatever feeds there are, they wait behind the same message
+  const Message* with_id = first(false);
   if (oldest == nullptr || (with_id != nullptr && with_id->place < oldest->place)) oldest = with_id;
   return is_before_feeds(oldest) ? oldest : nullptr;
 }

@@ -26,6 +26,14 @@ std::uint32_t allowed_expiry_s(std::uint32_t requested_s, const Limits& limits) 
   return std::min(std::max(requested_s, limits.min_session_expiry_s), limits.max_session_expiry_s);
 }
 
+/// True if the first QoS 0 message in the queue, which may be null, is older than this one.
+bool follows_qos0(const SendQueue* queue, const mqtt::PublicationInfo& info) {
+  if (queue == nullptr || queue->first(true) == nullptr) return false;
+  const mqtt::PublicationInfo& first = queue->first(true)->publication->info();
+  return first.publisher == info.publisher ? first.sequence < info.sequence
+                                           : first.stamp_ms < info.stamp_ms;
+}
+
 }  // namespace
 
 std::uint32_t Session::requested_expiry_s(const Limits& limits) const {
@@ -117,10 +125,12 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
     persistent_->has_urgent_finish = true;
     return finish_unsent(seq, inbox::Receipt::Outcome::expired);
   }
-  // A live message from the inbox cannot wait for a feed, and must not pass older ones that do.
-  if (qos0_bytes() > 0 && !delivery.retain &&
-      queue_->first(true)->publication->info().stamp_ms <= info.stamp_ms)
-    step_back_feeds();
+  // A live message from the inbox cannot wait for a feed, and must not pass older QoS 0.
+  if (!delivery.retain && follows_qos0(queue_.get(), info)) step_back_feeds();
+  if (first_feed() == 0 && follows_qos0(queue_.get(), info)) {
+    scheduler().wrote(Source::own, SIZE_MAX);  // its next turn comes behind that
+    return Stored::no_room;
+  }
   if (!may_write(Source::own, stored_output_bytes()) || !out.has_room(seq) ||
       (scheduler_ && !may_take_slot(Source::own)))
     return Stored::no_room;
@@ -129,6 +139,8 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
   if (!send(forms, repeatable, delivery.granted, StoredFlow::packet_id(seq)))
     return finish_unsent(seq, inbox::Receipt::Outcome::too_large);
   if (inbox::is_direct(info)) persistent_->last_direct = seq;
+  if (delivery.retain && feeding_ != Feeding::none)
+    fed_bytes_ = static_cast<std::uint32_t>(output_.size());
   out.sent(seq, delivery.granted, forms.now_ms());
   if (scheduler_) {
     scheduler_->took_slot(Source::own);

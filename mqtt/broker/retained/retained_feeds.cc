@@ -185,8 +185,11 @@ void RetainedFeeds::start(Session& session, const retain::Feed::Wanted& wanted,
   limited.limit = session.limits().retain_match_limit;
   Owed& owed = owe(session);
   if (session.first_feed() == 0 || place < session.first_feed()) place = session.place_feed();
-  // Live messages from an inbox do not wait for the feed, so an old value could follow them.
-  const bool pins = !session.persistent();
+  // No old value may follow a live one. Those from an inbox pass the feed, and so does QoS 0 while
+  // an earlier message waits for the send window.
+  const bool pins =
+      !session.persistent() &&
+      (session.queued() == 0 || (session.is_feed_next() && session.first_feed() == place));
   if (pins && owed.pinned_ms == 0) owed.pinned_ms = loop_.now_ms;
   owed.feed.add(std::move(limited), retained_, place, pins);
   owed.given = kFeedPerRound / 2;  // the first read is for a whole turn
@@ -281,12 +284,16 @@ void RetainedFeeds::send(Connection& client) {
 
 /// Frees what waits behind the feeds that have ended. May erase `owed`.
 void RetainedFeeds::settle(Session& session, Owed& owed) {
+  owed.is_in_inbox = owed.is_in_inbox && (Connection::of(session).persistent->feeding ||
+                                          !session.takes_retained(codec::QoS::at_least_once, 0));
   const std::size_t before = session.output().size();
-  session.end_feeds_before(
-      std::min(owed.feed.place(), owed.reserved.empty() ? UINT64_MAX : owed.reserved.front()));
+  if (!owed.is_in_inbox) {
+    session.end_feeds_before(
+        std::min(owed.feed.place(), owed.reserved.empty() ? UINT64_MAX : owed.reserved.front()));
+  }
   if (session.output().size() != before) loop_.dispatch.mark_dirty(session);
   if (!owed.feed.empty() || !owed.reserved.empty()) return;
-  if (!session.has_fed_output()) return drop(Connection::of(session));
+  if (!owed.is_in_inbox && !session.has_fed_output()) return drop(Connection::of(session));
   set_feeding(session, std::min(session.feeding(), Session::Feeding::holds_unsubscribe));
 }
 
@@ -418,6 +425,13 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
   std::size_t steps = kFeedStepsPerRound;
   auto& connection = Connection::of(session);
   if (session.persistent() && connection.persistent->feeding) return false;
+  // A feed that its tenant's limits throttle stands, however many messages trickle through.
+  const auto throttle = [&, stood_ms = owed.moved_ms] {
+    feed.put_back();
+    waiting_.push_back(session.number);
+    owed.moved_ms = stood_ms;
+    return false;
+  };
   std::uint64_t token = 0;  // one token for all inserts of this call; created on first use
   for (std::size_t i = 0; i < kFeedPerRound; ++i) {
     const retain::Entry* entry = feed.next(retained_, session.tenant(), loop_.now_ms, steps);
@@ -446,16 +460,14 @@ bool RetainedFeeds::feed(Session& session, Owed& owed) {
     if (session.limits().metered &&
         !loop_.node.usage.spend(session.tenant(), TenantKey::total_retain_match_bytes_per_second,
                                 (*message)->size_bytes(), loop_.now_ms)) {
-      feed.put_back();
-      waiting_.push_back(session.number);  // continue when the rate limit allows
-      return false;
+      return throttle();
     }
     if (!session.persistent() || qos == codec::QoS::at_most_once) {
       give(session, *message, wanted, true);
-    } else if (!queue(connection, *message, wanted, token)) {
-      feed.put_back();
-      waiting_.push_back(session.number);  // continue when the tenant has room
-      return false;
+    } else if (queue(connection, *message, wanted, token)) {
+      owed.is_in_inbox = true;
+    } else {
+      return throttle();
     }
     ++owed.given;
     owed.moved_ms = loop_.now_ms;

@@ -94,9 +94,10 @@ class RetainedFeeds final : public MessageSource {
     bool ready = false;                    ///< it is listed in ready_
     bool is_reading = false;               ///< it waits for payloads
     bool waits_for_client = false;         ///< which has not taken or acknowledged what it got
-    std::size_t given = 0;                 ///< messages since the last read
-    mqtt::TimeMs moved_ms = 0;             ///< when it last made progress, or took a place
-    mqtt::TimeMs pinned_ms = 0;            ///< since when `feed` pins a snapshot; 0: it does not
+    bool is_in_inbox = false;    ///< some of its messages may still wait in the session's inbox
+    std::size_t given = 0;       ///< messages since the last read
+    mqtt::TimeMs moved_ms = 0;   ///< when it last made progress, or took a place
+    mqtt::TimeMs pinned_ms = 0;  ///< since when `feed` pins a snapshot; 0: it does not
   };
 
   /// A topic to check again later, because it has changed since the session subscribed. The new

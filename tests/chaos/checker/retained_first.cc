@@ -33,6 +33,7 @@ const Subscription* only_subscription(const Model& model, const Event& delivery)
 
 void check_retained_first(const Model& model, Report& report) {
   std::unordered_map<const Subscription*, std::uint32_t> first_live;
+  std::unordered_map<std::uint32_t, std::uint32_t> last_with_id;  // by connection
   for (std::uint32_t i = 0; i < model.history.events.size(); ++i) {
     const Event& e = model.event(i);
     if (e.kind != Kind::kDeliver || e.message == kNone) continue;
@@ -40,12 +41,16 @@ void check_retained_first(const Model& model, Report& report) {
     const Message& m = model.messages[e.message];
     if (client.expiry_s != 0 || m.first == kNone) continue;
     const Subscription* sub = only_subscription(model, e);
+    // QoS 0 passes an earlier message that waits for the send window, and so the feeds behind that.
+    if (e.qos() > 0 && (sub == nullptr || !e.has(kRetain))) last_with_id[e.connection] = i;
     if (sub == nullptr) continue;
     if (!e.has(kRetain)) {
       if (e.time_us < model.time(sub->sub) + kStandstill) first_live.try_emplace(sub, i);
     } else if (m.ack != kNone && m.ack < sub->sub) {
       report.judge(Invariant::kRetained);
-      if (const auto live = first_live.extract(sub)) {
+      const auto live = first_live.extract(sub);
+      if (live &&
+          (model.event(live.mapped()).qos() > 0 || last_with_id[e.connection] < live.mapped())) {
         report.violate(Invariant::kRetained, "a live message came before a retained one",
                        {sub->sub, live.mapped(), i});
       }

@@ -58,7 +58,7 @@ BOOST_AUTO_TEST_CASE(a_marker_and_an_unsuback_come_last) {
       const std::size_t count = qos == kQoS0 ? 300 : 1000;
       world.retain(count, qos == kQoS0 ? 2000 : 1);
       std::deque<PlainClient> readers;
-      for (int i = 0; i < 4; ++i) {
+      for (int i = 0; i < 5; ++i) {
         const bool unsubscribes = i % 2 == 1;
         const std::uint32_t expiry_s = i < 2 ? 0 : kHour;
         BOOST_TEST_INFO_SCOPE(options.nodes << " nodes, " << count << " messages, reader " << i);
@@ -67,10 +67,9 @@ BOOST_AUTO_TEST_CASE(a_marker_and_an_unsuback_come_last) {
             world.node, PlainClient::Options{.id = id, .expiry_s = expiry_s, .window = 256});
         reader.subscribe("tree/#", qos);
         reader.subscribe("marker/" + id, qos);
-        unsubscribes ? reader.unsubscribe("tree/#") : reader.publish("marker/" + id, "", qos);
+        unsubscribes ? reader.unsubscribe("tree/#")
+                     : reader.publish("marker/" + id, "", i < 4 ? qos : kQoS0);
         world.await([&] { return reader.topics.size() == count + 1; });
-        // The last messages of an inbox may follow the UNSUBACK.
-        if (unsubscribes && expiry_s > 0 && qos == kQoS1) continue;
         BOOST_TEST(before(reader, unsubscribes ? "UNSUBACK" : "marker/" + id) == count);
       }
     }
@@ -227,6 +226,39 @@ BOOST_AUTO_TEST_CASE(qos_0_has_a_queue_of_its_own_and_takes_nothing_from_qos_1) 
   reader.set_reading(true);
   world.await([&] { return reader.count("command") == 19; });
   BOOST_TEST((reader.count("data") >= 40 && reader.count("data") <= 43), reader.count("data"));
+}
+
+BOOST_AUTO_TEST_CASE(qos_1_from_an_inbox_passes_no_queued_qos_0) {
+  Tree world(with_queue(64 << 20));
+  PlainClient reader(world.node, {.id = "reader", .expiry_s = kHour});
+  reader.subscribe("#");
+  world.pass(kSecond);
+  reader.set_reading(false);
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < 20; ++i) world.writer.publish("data", std::string(5000, 'x'), kQoS0);
+    world.writer.publish("end/" + std::to_string(round), "");
+  }
+  world.pass(2 * kSecond);
+  reader.set_reading(true);
+  world.await([&] { return reader.topics.size() == 63; });
+  for (std::size_t round = 0; round < 3; ++round)
+    BOOST_TEST(before(reader, "end/" + std::to_string(round)) >= 21 * round + 20);
+}
+
+BOOST_AUTO_TEST_CASE(qos_0_passes_a_feed_that_waits_behind_a_backlog) {
+  Tree world;
+  world.retain(1, 1);
+  PlainClient reader(world.node, {.id = "reader", .window = 1});
+  reader.hangs = true;
+  reader.subscribe("jobs/#");
+  world.pass(kSecond);
+  for (int i = 0; i < 3; ++i) world.writer.publish("jobs/a", "");
+  world.pass(kSecond);
+  reader.subscribe("tree/#");
+  world.pass(100 * kMillisecond);
+  world.writer.publish("jobs/live", "", kQoS0);
+  world.pass(100 * kMillisecond);
+  BOOST_TEST(reader.count("live") == 1U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
