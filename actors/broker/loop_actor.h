@@ -61,6 +61,9 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
   void set_retained_writes(std::uint16_t loop, broker::RetainedWrites writes) override;
   broker::RetainedWrites retained_writes(std::uint16_t loop) const override;
+  std::uint16_t add_loops_past_wills(std::uint16_t more) override {
+    return node_.loops_past_wills += more;
+  }
   records::TableRef newer_records(std::uint64_t& version) override {
     return node_.records.newer(version);
   }

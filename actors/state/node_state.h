@@ -183,6 +183,7 @@ struct NodeState {
   SharedInMemorySessions in_memory_sessions;  // only used without a cluster
   SharedRetained retained;
   std::vector<SharedRetainedWrites> retained_writes;  // by loop
+  std::atomic<std::uint16_t> loops_past_wills{0};     // see broker::Shared
   /// Open connections per loop. The acceptor picks the loop with the fewest.
   std::vector<std::atomic<std::uint64_t>> connections;
   std::uint64_t open_connections() const {

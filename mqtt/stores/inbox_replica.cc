@@ -297,7 +297,10 @@ void InboxReplica::effect(std::string_view ticket) {
   for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
       if (deliver->seq == 0) {
-        if (!range().leads_up_to_date() && inbox::is_direct(deliver->publication->info())) continue;
+        // A new leader that catches up applies entries that the former one may have delivered.
+        if (!range().leads_up_to_date() &&
+            (range().leads() || inbox::is_direct(deliver->publication->info())))
+          continue;
         deliver->leader = last_led();
       }
       const inbox::Owner owner = deliver->owner;

@@ -65,7 +65,7 @@ void Rounds::tick(std::uint64_t now_us) {
   parts_.traffic.tick();
   parts_.nodes.tick(now_us);
   parts_.remote_holds.tick(now_us);
-  parts_.evacuation.tick();
+  parts_.evacuation.tick(parts_.departures.has_awaiting());
   parts_.idle_mode.tick(needs_ticks());
 }
 

@@ -58,6 +58,8 @@ class Departures {
   void settled(std::uint64_t session);
   void forget(std::uint64_t session) { awaiting_.erase(session); }
 
+  /// True while any connection is between await_detach() and its goodbye.
+  bool has_awaiting() const { return !awaiting_.empty(); }
   bool empty() const { return sequencer_.empty(); }
 
  private:

@@ -12,7 +12,11 @@ using codec::ReasonCode;
 using session::End;
 using session::Session;
 
-void Evacuation::tick() {
+/// At a stop, subscribers stay at most this long for the wills of the other clients.
+constexpr mqtt::TimeMs kStayForWillsMs = 2000;
+
+void Evacuation::tick(bool awaits_wills) {
+  if (stopped_ms_) return end_subscribers(awaits_wills);
   send_away(drain_.due(loop_.now_ms), drain_.why());
   if (lease_.sends_clients_away())
     send_away(SIZE_MAX, "this node reaches no majority of its cluster");
@@ -50,15 +54,37 @@ MovedClients Evacuation::move_clients(std::size_t count, std::string_view server
   return {count, by_age.size() - count};
 }
 
+static bool has_subscriptions(const Connection& client) {
+  return client.session().subscriptions() != nullptr ||
+         (client.persistent && !client.persistent->subscriptions.empty());
+}
+
+/// Subscribers go last, so that they get the wills that the stop publishes, as on Mosquitto.
 void Evacuation::stop() {
   loop_.accounts.stop();
   stopped_ms_ = loop_.now_ms;
-  for (Connection* session : connections_.all()) {
-    if (session->has_left()) {  // the client has left by itself, so its will is due
-      session->lost();
-      continue;
+  bool has_wills = false;
+  for (Connection* client : connections_.all()) {
+    const bool has_will = client->will_topic && !client->may_cancel_will();
+    has_wills |= has_will;
+    if (client->has_left()) {  // the client has left by itself, so its will is due
+      client->lost();
+    } else if (has_will || !may_be_sent_away(*client) || !has_subscriptions(*client)) {
+      client->close(ReasonCode::server_shutting_down, End::shutting_down);
     }
-    session->close(ReasonCode::server_shutting_down, End::shutting_down);
+  }
+  end_subscribers(has_wills);
+}
+
+void Evacuation::end_subscribers(bool awaits_wills) {
+  const bool passes = !awaits_wills && !std::exchange(is_past_wills_, true);
+  if (loop_.node.shared.add_loops_past_wills(passes ? 1 : 0) < loop_.node.loops &&
+      loop_.now_ms < *stopped_ms_ + kStayForWillsMs)
+    return;
+  for (Connection* client : connections_.all()) {
+    if (client->session().state() != Session::State::connected) continue;
+    client->has_left() ? client->lost()
+                       : client->close(ReasonCode::server_shutting_down, End::shutting_down);
   }
 }
 

@@ -85,6 +85,8 @@ class Shared {
   /// Each loop sets its own counts, and reads those of all.
   virtual void set_retained_writes(std::uint16_t loop, RetainedWrites writes) = 0;
   virtual RetainedWrites retained_writes(std::uint16_t loop) const = 0;
+  /// Adds to the number of loops that have published the wills of the node's stop, and returns it.
+  virtual std::uint16_t add_loops_past_wills(std::uint16_t /*more*/) { return UINT16_MAX; }
   /// Like newer_retained(), for the operators' records.
   virtual records::TableRef newer_records(std::uint64_t& /*version*/) { return nullptr; }
   virtual Leases leases() const { return {}; }

@@ -154,6 +154,7 @@ constexpr ScriptedCase kWithClients[] = {
     SKALD_CASE(a_late_will_spares_the_birth_of_a_new_client_id, 852),
     SKALD_CASE(a_stop_that_cannot_publish_all_wills_doubles_none, 0),
     SKALD_CASE(a_late_will_replaces_all_other_messages, 0),
+    SKALD_CASE(subscribers_get_the_wills_of_a_stop, 0),
     SKALD_CASE(one_slow_disk_delays_no_client_of_another_node, 46),
     SKALD_CASE(one_slow_disk_delays_no_client_of_another_node, 47),
     SKALD_CASE(one_slow_disk_delays_no_client_of_another_node, 443),

@@ -174,6 +174,7 @@ Violation a_storm_of_clients_that_give_up_leaves_no_work();
 // will_cases.cc
 Violation a_late_will_spares_the_birth_of_a_new_client_id();
 Violation a_stop_that_cannot_publish_all_wills_doubles_none();
+Violation subscribers_get_the_wills_of_a_stop();
 Violation a_late_will_replaces_all_other_messages();
 Violation a_client_that_cannot_cancel_its_will_is_sent_away_after_it();
 

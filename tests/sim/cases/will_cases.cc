@@ -103,6 +103,26 @@ Violation a_late_will_spares_the_birth_of_a_new_client_id() {
   return {};
 }
 
+/// One subscriber is on the device's loop, and one on the other.
+Violation subscribers_get_the_wills_of_a_stop() {
+  using namespace will_cases;
+  Fleet fleet(kScenes[0]);
+  std::vector<MqttConnection*> watchers;
+  for (const std::uint16_t loop : {std::uint16_t{0}, std::uint16_t{1}}) {
+    MqttSession& session = fleet.stage.session("watcher" + std::to_string(loop), 0);
+    watchers.push_back(&fleet.connect_to(1, session, loop));
+    fleet.subscribe(*watchers.back(), "state", QoS::at_least_once);
+  }
+  MqttWill will = fleet.will_on("state");
+  will.retain = false;
+  fleet.lose(fleet.device("device", will));
+  for (const MqttConnection* watcher : watchers) {
+    if (fleet.messages(*watcher) != std::vector{will.message})
+      return fleet.fault("a subscriber misses the will");
+  }
+  return {};
+}
+
 /// A message from before the end of the connection is no sign of a return. Neither is a later one
 /// of a client that has been there all the time.
 Violation a_late_will_replaces_all_other_messages() {

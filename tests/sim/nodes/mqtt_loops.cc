@@ -73,6 +73,7 @@ void MqttNode::set_file(const config::Options& options) {
 }
 
 void MqttNode::stop_loops() {
+  loops_past_wills_ = 0;
   for (const auto& loop : loops_) {
     tell(loop->index, [&loop = *loop](broker::Broker& broker) {
       broker.stop();

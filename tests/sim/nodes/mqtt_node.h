@@ -303,6 +303,9 @@ class MqttNode final : private broker::Shared {
   // broker::Shared
   std::string_view intern(std::string_view tenant) override;
   std::shared_ptr<const retain::RetainSnapshot> newer_retained(std::uint64_t& version) override;
+  std::uint16_t add_loops_past_wills(std::uint16_t more) override {
+    return loops_past_wills_ = static_cast<std::uint16_t>(loops_past_wills_ + more);
+  }
   void set_retained_writes(std::uint16_t loop, broker::RetainedWrites writes) override {
     retained_writes_[loop] = writes;
   }
@@ -444,6 +447,7 @@ class MqttNode final : private broker::Shared {
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
   std::map<std::uint16_t, broker::RetainedWrites> retained_writes_;  // by loop
+  std::uint16_t loops_past_wills_ = 0;
   class ClientLog;
   std::unique_ptr<tenant::StorageBudgets> budgets_;
 };
