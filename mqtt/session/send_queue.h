@@ -1,9 +1,10 @@
-// What waits in memory for one client: its messages, and the places of its retained feeds.
+// The queue of a session: the messages that wait in memory for its client, and the places of its
+// retained feeds.
 //
-// Messages and places are numbered in the order of their arrival. No message passes an earlier
+// Messages and places are numbered in the order of their arrival. Messages wait behind an earlier
 // place, so a subscription gets its retained messages before later live ones (P16). QoS 0 has a
-// line of its own: it counts against no limit of QoS 1 and 2, and can pass those while they wait
-// for the send window.
+// line of its own, and counts against no limit of QoS 1 and 2. It passes a message that waits for
+// the send window, and with it the feeds behind that message.
 //
 // The queue also charges its messages, and the output that the socket has not taken, to the
 // tenant's delivery memory. Owned by the Session, which has none until something has had to wait.
@@ -45,7 +46,8 @@ class SendQueue {
       : account_(account), payloads_(payloads) {}
 
   void push(Message message);
-  /// The oldest message that is not behind a feed; null if there is none.
+  /// The oldest message that is not behind a feed; null if there is none. Set `only_qos0` if that
+  /// one waits for the send window: the result is then the oldest message of QoS 0.
   const Message* next(bool only_qos0 = false) const;
   /// Removes the oldest message of QoS 0, or of QoS 1 and 2. Requires: there is one.
   void pop(bool qos0);

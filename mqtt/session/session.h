@@ -208,8 +208,8 @@ class Session {
       fed_bytes_ -= static_cast<std::uint32_t>(std::min<std::size_t>(fed_bytes_, bytes));
     if (scheduler_) scheduler_->drained(bytes);
   }
-  /// True if the publishers of such deliveries should wait: for QoS 0 when much output waits for
-  /// the socket, and otherwise when half of the queue is used.
+  /// True if the publishers of such deliveries should wait: for QoS 0 when much waits for the
+  /// socket, and otherwise, or during a feed, when half of the queue is used.
   bool behind(bool qos0) const;
   bool behind() const {
     return output_.size() > limits_->output_high_water_bytes ||

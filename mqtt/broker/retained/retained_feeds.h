@@ -66,7 +66,7 @@ class RetainedFeeds final : public MessageSource {
   /// Forgets a session whose connection has ended, even if it has no feed now.
   void forget(std::uint64_t session) { order_.drop(session); }
   void drop(Connection& client) override;
-  /// Only lists the client for the next round(), because the search for messages takes time.
+  /// Lists an unfinished feed for the next round(), because the search for messages takes time.
   void send(Connection& client) override;
   /// Delivers `message` with RETAIN set: behind the session's feeds, unless one of them `owes` it.
   void give(session::Session& session, const mqtt::PublicationRef& message,
