@@ -370,9 +370,11 @@ bool RetainedFeeds::waits_for_turn(Session& session, Owed& owed, codec::QoS qos,
   if (session.takes_retained(qos, bytes)) return false;
   // An inbox may have a long backlog, for which no message of QoS 0 should wait.
   owed.waits_for_client = !session.persistent() || qos == codec::QoS::at_most_once;
-  if (owed.waits_for_client && session.first_feed() == 0 &&
+  // A feed that has stepped back needs a new place only to get its turn among other messages.
+  const bool competes = session.queued() > 0 || session.open_claims() > 0;
+  if (owed.waits_for_client && session.first_feed() == 0 && competes &&
       !Connection::of(session).stall.is_stalled()) {
-    session.place_feed();  // it has stepped back, and needs a turn among the live messages
+    session.place_feed();
     owed.moved_ms = loop_.now_ms;
   }
   return true;

@@ -184,6 +184,12 @@ BOOST_AUTO_TEST_CASE(qos_0_passes_the_feed_of_a_stalled_client) {
   BOOST_TEST(reader.count("live") == 0U);
   world.pass(15 * kSecond);
   BOOST_TEST(reader.count("live") == 1U);
+  world.writer.publish("tree/live", "", kQoS0);
+  world.pass(kSecond);
+  BOOST_TEST(reader.count("live") == 2U);
+  reader.hangs = false;
+  reader.acknowledge();
+  world.await([&] { return reader.topics.size() == 22; });
 }
 
 BOOST_AUTO_TEST_CASE(qos_0_waits_for_a_reader_that_pauses_and_not_for_one_that_is_too_slow) {
