@@ -5,7 +5,7 @@ import time
 
 from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import PATIENCE, Cluster, Node, equal
+from tools.testbed import PATIENCE, Cluster, Node, Skip, equal
 from tools.testbed.packets import puback, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -77,7 +77,7 @@ def test_their_node_is_killed_in_a_cluster():
         if time.monotonic() - killed < MARGIN:
             check_all_are_online(first)
         else:
-            print("   the epoch has ended too late to judge the retained messages")
+            raise Skip("the epoch has ended too late to judge the retained messages")
 
 
 if __name__ == "__main__":
