@@ -37,6 +37,8 @@ bool is_too_late(const mqtt::PublicationInfo& info, mqtt::TimeMs now_ms) {
 /// A client that has been behind with QoS 0 for this long is too slow for it, and gets only what it
 /// can take. A shorter backlog is a burst, or a pause of the client.
 constexpr mqtt::TimeMs kBurstMs = 10'000;
+/// A PUBLISH takes less than this of the output's buffer, unless its topic and properties are long.
+constexpr std::size_t kCopiedBytes = 2 * WireForms::kReferenceFrom;
 
 }  // namespace
 
@@ -121,6 +123,15 @@ inline bool Session::must_queue(QoS qos) const {
          may_take_slot(Source::own);
 }
 
+/// True if messages must wait in the queue, where sessions share them, until the socket has taken
+/// more. An output holds copies, and grows by doubling. The stalled readers of a topic all do that
+/// for the same message, so none may if twice their tenant's memory would be tight.
+bool Session::is_output_full() const {
+  if (output_.size() > limits_->output_max_bytes) return true;
+  return queue_ && output_.own_bytes() >= kAlwaysBytes && output_.room() < kCopiedBytes &&
+         queue_->account().may_be_tight(queue_->account().held());
+}
+
 /// A packet id for a message of the session's own, or 0 if it must wait.
 inline std::uint16_t Session::take_own_slot(QoS qos) {
   if (scheduler_) [[unlikely]] {
@@ -157,7 +168,7 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
       if (queue.behind_ms == 0 && !is_feed_next()) queue.behind_ms = workspace_->now_ms;
       if (drops_qos0()) return drop_for_room(forms.publication(), qos);
     }
-    if (right == auth::Decision::unknown || output_.size() > limits_->output_max_bytes ||
+    if (right == auth::Decision::unknown || is_output_full() ||
         (queue_ && !delivery.owed && must_queue(qos)))
       return enqueue(forms, delivery, qos);
   }
@@ -312,8 +323,10 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
 void Session::pump(mqtt::TimeMs now_ms) {
   if (state_ != State::connected) return;
   bool is_shut = false;
-  while (output_.size() <= limits_->output_max_bytes && queue_->next(is_shut) != nullptr) {
-    const SendQueue::Message& next = *queue_->next(is_shut);
+  while (!is_output_full()) {
+    const SendQueue::Message* first = queue_->next(is_shut);
+    if (first == nullptr) return;
+    const SendQueue::Message& next = *first;
     const bool has_id = next.qos != QoS::at_most_once;
     const mqtt::PublicationInfo& info = next.publication->info();
     if (info.expiry_ms != 0 && info.expiry_ms <= now_ms) {

@@ -61,6 +61,8 @@ class Output {
 
   /// The memory that this output takes, without referenced payloads.
   std::size_t own_bytes() const { return buffer_.capacity + urgent_size(); }
+  /// How many bytes extend() can give without a larger buffer, at least.
+  std::size_t room() const { return buffer_.capacity - end_; }
   /// The number of referenced payloads, and the publication of each, oldest first.
   std::size_t references() const { return references_ ? references_->size() : 0; }
   const mqtt::PublicationRef& reference(std::size_t i) const {

@@ -21,13 +21,14 @@ bool Session::may_take_slot(Source source) const {
   return scheduler_ ? scheduler_->may_take_slot(source, window) : window.free > 0;
 }
 
-/// True if the output has at most `full_bytes`, or the source has its turn.
+/// True if the output has room and at most `full_bytes`, or the source has its turn.
 bool Session::may_write(Source source, std::size_t full_bytes) {
   if (is_output_held_) return false;
   // Messages from an inbox follow the QoS 0 that is queued, unless that waits for a feed.
   const std::size_t ahead =
       output_.size() + (source == Source::own && first_feed() == 0 ? qos0_bytes() : 0);
-  return ahead <= full_bytes || scheduler().may_write(source, ahead, quantum_bytes());
+  return (ahead <= full_bytes && ahead == output_.size() && !is_output_full()) ||
+         scheduler().may_write(source, ahead, quantum_bytes());
 }
 
 bool Session::request_turn(Source source, codec::QoS qos) {
@@ -40,7 +41,7 @@ bool Session::request_turn(Source source, codec::QoS qos) {
 }
 
 bool Session::is_full_for(codec::QoS qos) const {
-  return output_.size() > stored_output_bytes() ||
+  return output_.size() > stored_output_bytes() || is_output_full() ||
          (qos != codec::QoS::at_most_once &&
           (persistent_ ? persistent_->out.free() == 0 : window_.is_shut()));
 }

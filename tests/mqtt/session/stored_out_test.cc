@@ -84,6 +84,27 @@ BOOST_AUTO_TEST_CASE(order_gaps_and_repetitions) {
   BOOST_TEST(client.peer.received().size() == 4U);
 }
 
+BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_nothing_is_read) {
+  Workspace workspace;
+  workspace.delivery_memory.resize(1 << 20);
+  tenant::Budget::Account& neighbour = workspace.delivery_memory.of("neighbour");
+  neighbour.add(600'000);
+  Lasting client(workspace);
+  client.resumes({});
+  Session& session = client.peer.session;
+  Seq seq = 1;
+  for (; client.deliver(seq, {.size = 1500}) == Stored::sent; ++seq) session.count_output();
+  BOOST_TEST(session.output().own_bytes() == 16U << 10);
+  BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
+  // What a read brings would have to wait for this message, however much memory there is again.
+  BOOST_TEST((client.peer.deliver({}, {}) == Session::Outcome::queued));
+  neighbour.remove(600'000);
+  BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
+  client.peer.received();
+  BOOST_TEST(session.drained(client.peer.now_ms));
+  BOOST_TEST(session.take_fetch(client.peer.now_ms).value().from == seq);
+}
+
 /// The session is not notified of messages that were queued while its client was connecting. With
 /// `unsure` set, it therefore reads until the inbox reports the end of the queue.
 BOOST_AUTO_TEST_CASE(an_unsure_session_reads_to_the_end_of_its_queue) {

@@ -1,6 +1,7 @@
 // Tests outgoing publishes that have to wait, because the send window is full or the socket is
 // slow.
 #include <boost/test/unit_test.hpp>
+#include <deque>
 
 #include "config/base/random.h"
 #include "mqtt/codec/encoder.h"
@@ -245,6 +246,39 @@ BOOST_AUTO_TEST_CASE(queue_moves_when_the_socket_does) {
              (Lines{"PUBLISH q1 #1 t=1", "PUBLISH q1 #2 t=2", "PUBLISH q1 #3 t=3"}));
   BOOST_TEST(!peer.session.drained(peer.now_ms));
   BOOST_TEST((peer.deliver(numbered(4), {.granted = kQoS1}) == Outcome::sent));
+}
+
+BOOST_AUTO_TEST_CASE(stalled_readers_of_one_topic_stay_within_their_tenants_share) {
+  constexpr std::size_t kBudget = 7 << 20, kMessages = 150;
+  for (const QoS qos : {QoS::at_most_once, kQoS1}) {
+    Workspace workspace;
+    workspace.limits.max_inflight = kMessages;
+    workspace.delivery_memory.resize(kBudget);
+    std::deque<Peer> peers;
+    for (int i = 0; i < 100; ++i) peers.emplace_back(workspace, Version::v311).connect();
+    const auto count_outputs = [&] {
+      for (Peer& peer : peers) peer.session.count_output();
+      BOOST_REQUIRE_LE(workspace.delivery_memory.held(), tenant::room_of(0, kBudget));
+    };
+    WireForms forms;
+    for (std::size_t i = 0; i < kMessages; ++i) {
+      const auto message = mqtt::Publication::make({.publisher = {}, .qos = qos}, "t", "topic", {},
+                                                   std::string(1500, 'p'));
+      mqtt::PublicationView view = mqtt::PublicationView::of(message);
+      forms.reset(view, peers[0].now_ms);
+      for (Peer& peer : peers) peer.session.deliver(forms, {.granted = qos});
+      count_outputs();
+    }
+    // Now they read, all at the same pace, and get everything.
+    std::size_t got = 0;
+    for (bool has_more = true; std::exchange(has_more, false); count_outputs()) {
+      for (Peer& peer : peers) {
+        got += peer.received().size();
+        has_more |= peer.session.drained(peer.now_ms);
+      }
+    }
+    BOOST_TEST(got == peers.size() * kMessages);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(the_end_gives_back_the_bytes_of_the_queue) {
