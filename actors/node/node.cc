@@ -577,6 +577,7 @@ class Node {
     core_.watch(state_.authenticator);
     state_.route_keeper = spawn_route_keeper(system_, state_);
     core_.watch(state_.route_keeper);
+    state_.loops_past_wills = 0;  // the loops of an earlier epoch have stopped
     state_.loop_actors.resize(capacity_.loops);
     std::vector<std::unique_ptr<Loop>> loops;
     for (std::size_t i = 0; i < capacity_.loops; ++i) {
