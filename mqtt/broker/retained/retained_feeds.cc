@@ -366,7 +366,7 @@ void RetainedFeeds::serve(std::uint64_t id) {
 /// True if the session cannot take the feed's next message now.
 bool RetainedFeeds::waits_for_turn(Session& session, Owed& owed, codec::QoS qos,
                                    std::size_t bytes) {
-  session.end_feeds_before(owed.feed.place());
+  if (!owed.is_in_inbox) session.end_feeds_before(owed.feed.place());
   if (session.takes_retained(qos, bytes)) return false;
   // An inbox may have a long backlog, for which no message of QoS 0 should wait.
   owed.waits_for_client = !session.persistent() || qos == codec::QoS::at_most_once;

@@ -234,6 +234,22 @@ BOOST_AUTO_TEST_CASE(qos_0_has_a_queue_of_its_own_and_takes_nothing_from_qos_1) 
   BOOST_TEST((reader.count("data") >= 40 && reader.count("data") <= 43), reader.count("data"));
 }
 
+BOOST_AUTO_TEST_CASE(a_second_feed_frees_nothing_that_waits_for_the_inbox) {
+  Tree world;
+  world.retain(1000, 1);
+  world.writer.publish("other", "x", kQoS1, true);
+  world.pass(kSecond);
+  PlainClient reader(world.node, {.id = "reader", .expiry_s = kHour, .window = 256});
+  reader.subscribe("tree/#");
+  world.await([&] { return !reader.topics.empty(); });
+  world.writer.publish("tree/live", "", kQoS0);
+  world.pass(5 * kMillisecond);
+  reader.subscribe("other");
+  BOOST_REQUIRE(reader.topics.size() < 500U);
+  world.await([&] { return reader.topics.size() == 1002; });
+  BOOST_TEST(before(reader, "tree/live") >= 1000U);
+}
+
 BOOST_AUTO_TEST_CASE(qos_1_from_an_inbox_passes_no_queued_qos_0) {
   Tree world(with_queue(64 << 20));
   PlainClient reader(world.node, {.id = "reader", .expiry_s = kHour});
