@@ -86,9 +86,12 @@ class Campaign:
             self.mosquitto.close()
         return player.record
 
+    def key_of(self, lines):
+        return script.as_text(lines), self.broker.cluster
+
     def reference(self, lines):
-        """Awaitable. Targets and repeated tries share the runs of Mosquitto."""
-        key = script.as_text(lines), self.broker.cluster
+        """Awaitable. Targets share the runs of Mosquitto."""
+        key = self.key_of(lines)
         if key not in self.references:
             self.references[key] = asyncio.ensure_future(self.on_mosquitto(lines))
         if len(self.references) > REFERENCES:
@@ -116,15 +119,18 @@ class Campaign:
             self.broker.close()
 
     async def run_one(self, title, lines):
-        try:
-            for retries_left in reversed(range(self.args.retries + 1)):
+        for retries_left in reversed(range(self.args.retries + 1)):
+            try:
                 found = await self.differences(lines, self.args.timeout)
                 faults = [one for one in found if not one.row]
-                if not faults or not retries_left:
-                    break
-                print(f"{title} on {self.target} runs again after: {faults[0]}", flush=True)
-        except WireError as error:
-            print(f"failed {title} on {self.target}: no comparison: {error}", flush=True)
+            except WireError as error:
+                found, faults, self.runs = None, [f"no comparison: {error}"], 0
+            if not faults or not retries_left:
+                break
+            print(f"{title} on {self.target} runs again after: {faults[0]}", flush=True)
+            self.references.pop(self.key_of(lines), None)  # that run may have been the odd one
+        if found is None:
+            print(f"failed {title} on {self.target}: {faults[0]}", flush=True)
             self.counts["failed"] += 1
             return
         examples = {one.row: one for one in reversed(found) if one.row}

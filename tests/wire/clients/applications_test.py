@@ -13,6 +13,7 @@ from tests.wire.bridges.bridge_test import Mosquitto
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.clients.workers_test import LONG, installed
 from tests.wire.harness import brokers, folder, have, main, memory, on_one_and_three, slow
+from tests.wire.retained.helpers import expect_whole_feed
 from tools.testbed import PATIENCE, Client, Cluster, Server, WireError, equal, free_ports, until
 from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
 
@@ -167,12 +168,14 @@ def retained_only_prints_the_tree(broker):
         writer.send(*(publish(topic, "kept", 1, number, version=4, retain=True)
                       for number, topic in enumerate(topics, 1)))
         writer.expect(*(puback(number) for number in range(1, len(topics) + 1)))
+
+        def count_topics():
+            printed = subprocess.check_output([*command, "-p", str(ports[2])], text=True,
+                                              timeout=PATIENCE).split()
+            return len(printed), len(set(printed) & set(topics))
         with live_traffic(ports[1]):
-            printed = [sorted(subprocess.check_output([*command, "-p", str(ports[2])], text=True,
-                                                      timeout=PATIENCE).split())
-                       for _ in range(runs)]
-        equal([len(one) for one in printed if one != topics], [],
-              f"lines of those among {runs} runs that did not print the {len(topics)} topics")
+            for _ in range(runs):
+                expect_whole_feed(count_topics, (len(topics),) * 2, "lines, and topics among them")
 
 
 @slow

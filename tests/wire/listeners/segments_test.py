@@ -8,7 +8,7 @@ import sys
 from tests.wire.harness import brokers, main
 from tools.testbed import PATIENCE, Skip, check, equal
 from tools.testbed.network import Network
-from tools.testbed.packets import publish
+from tools.testbed.packets import publish, suback
 from tools.testbed.sites import LoneNode
 
 OWN = brokers(None)
@@ -31,10 +31,11 @@ def cuts_within_packets(node, host, version, qos):
             packet = tap.recv(1 << 16)
             segment = packet[(packet[0] & 15) * 4:]
             port, sequence = struct.unpack_from(">HI", segment, 2)
-            size = len(segment) - (segment[12] >> 4) * 4
-            if port == reader.port and size > 0:
+            data = segment[(segment[12] >> 4) * 4:]
+            # TCP may repeat the SUBACK, which is not part of the burst.
+            if port == reader.port and data not in (b"", suback(1, qos, version=version)):
                 first = sequence if first is None else first
-                cuts.add((sequence - first + size) % (1 << 32))
+                cuts.add((sequence - first + len(data)) % (1 << 32))
     reader.close()
     return len(cuts - set(ends))
 

@@ -1,4 +1,5 @@
 """What the cases about retained messages share."""
+import time
 
 from tools.testbed import check, elapse, equal
 from tools.testbed.packets import PINGREQ, PINGRESP, pubcomp, publish, pubrel
@@ -61,3 +62,14 @@ def silent(client):
         client.exchange(PINGREQ, PINGRESP)
         elapse(0.02)
     client.exchange(PINGREQ, PINGRESP)
+
+
+def expect_whole_feed(read, wanted, what):
+    """Checks that `read()` gives `wanted`. A feed that has stood still for a second steps back,
+    which a starved machine can cause. So only a run that has taken that long may be repeated."""
+    for _ in range(5):
+        begun = time.monotonic()
+        got = read()
+        if got == wanted or time.monotonic() - begun < 1:
+            break
+    equal(got, wanted, what)

@@ -2,15 +2,23 @@
 burst of QoS 0 arrives whole. tests/mqtt/broker/retained_first_test.cc has the rules' limits."""
 import sys
 import threading
-import time
+from functools import partial
 
 from tests.wire.harness import brokers, main, memory, slow
-from tests.wire.retained.helpers import retain_many
-from tools.testbed import Cluster, Node, check, elapse, equal
+from tests.wire.retained.helpers import expect_whole_feed, retain_many
+from tools.testbed import Cluster, Node, elapse, equal
 from tools.testbed.packets import prop, puback, publish, subscribe, unsubscribe
 
 OWN = brokers(None)
 PUBLISH, UNSUBACK = 3, 11
+
+
+def is_live(got):
+    return got.type == PUBLISH and not got.retain
+
+
+def is_unsuback(got):
+    return got.type == UNSUBACK
 
 
 def count_until(client, is_end):
@@ -22,18 +30,25 @@ def count_until(client, is_end):
     return count
 
 
+def count_for_new_client(node, is_end, *packets):
+    reader = node.client()
+    reader.send(*packets)
+    count = count_until(reader, is_end)
+    reader.close()
+    return count
+
+
 @OWN
 def test_a_marker_and_an_unsuback_follow_the_whole_tree():
     with Node(2) as node:
         retain_many(node.client("writer"), "0", 300, "x" * 2000)
         retain_many(node.client("writer"), "1", 1000)
         for qos, count in ((0, 300), (1, 1000)):
-            reader = node.client()
-            reader.send(subscribe(1, (f"{qos}/#", qos)), publish(f"{qos}/marker", "", qos, 2 * qos))
-            equal(count_until(reader, lambda got: got.type == PUBLISH and not got.retain), count)
-            reader = node.client()
-            reader.send(subscribe(1, (f"{qos}/#", qos)), unsubscribe(2, f"{qos}/#"))
-            equal(count_until(reader, lambda got: got.type == UNSUBACK), count)
+            for is_end, end in ((is_live, publish(f"{qos}/marker", "", qos, 2 * qos)),
+                                (is_unsuback, unsubscribe(2, f"{qos}/#"))):
+                read = partial(count_for_new_client, node, is_end, subscribe(1, (f"{qos}/#", qos)),
+                               end)
+                expect_whole_feed(read, count, f"retained messages before {is_end.__name__}")
 
 
 @slow
@@ -49,20 +64,15 @@ def test_the_first_live_message_follows_the_whole_tree():
                 talker.send(publish("tree/live", "x"))
         thread = threading.Thread(target=talk)
         thread.start()
-        counts = []
         try:
             for i in range(20):
-                reader, begun = cluster.nodes[1 + i % 2].client(), time.monotonic()
-                reader.send(subscribe(1, (f"tree/{'+#'[i // 2 % 2]}", 0)))
-                count = count_until(reader, lambda got: got.type == PUBLISH and not got.retain)
-                if time.monotonic() - begun < 1:  # after that, a feed that waits steps back
-                    counts.append(count)
-                reader.close()
+                read = partial(count_for_new_client, cluster.nodes[1 + i % 2], is_live,
+                               subscribe(1, (f"tree/{'+#'[i // 2 % 2]}", 0)))
+                expect_whole_feed(read, 20, "retained messages before a live one")
                 elapse(0.15)  # the next reader needs a new route
         finally:
             is_over.set()
             thread.join()
-        check(counts and set(counts) == {20}, f"retained messages before a live one: {counts}")
 
 
 @OWN

@@ -36,7 +36,7 @@ def await_wills(watcher):
         if message.qos:
             watcher.send(puback(message.packet_id))
         if message.payload == b"offline":
-            missing.remove(message.topic)
+            missing.discard(message.topic)  # a will may come twice
 
 
 def check_all_are_online(node):
