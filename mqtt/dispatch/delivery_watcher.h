@@ -12,6 +12,11 @@ namespace skald::dispatch {
 
 class DeliveryWatcher {
  public:
+  /// A hint that watches() may follow. Call it before the receivers are looked up, so that the
+  /// watcher's memory can be loaded meanwhile.
+  void expect(const mqtt::PublicationView& publication) const {
+    if (publication.info.retain_number != 0) prefetch(publication);
+  }
   /// Call before a publish is delivered. True if given() must follow for each of its receivers.
   bool watches(const mqtt::PublicationView& publication) {
     return (publication.info.retain_number != 0 || sees_all_) && begin(publication);
@@ -21,6 +26,7 @@ class DeliveryWatcher {
 
  protected:
   ~DeliveryWatcher() = default;
+  virtual void prefetch(const mqtt::PublicationView& publication) const = 0;
   /// Decides for watches().
   virtual bool begin(const mqtt::PublicationView& publication) = 0;
 

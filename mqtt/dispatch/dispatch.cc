@@ -487,7 +487,7 @@ void Dispatch::receive(const LoopItem& item, mqtt::TimeMs now_ms) {
   mqtt::PublicationView publication = mqtt::PublicationView::of(item.publication);
   forms_.reset(publication, now_ms);
   if (item.member.session != 0) return hand_to_member(item.member);
-  deliver_local(match(publication.tenant, publication.topic), publication, nullptr);
+  deliver_local(match_to_deliver(publication), publication, nullptr);
 }
 
 void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publisher,
@@ -500,7 +500,7 @@ void Dispatch::receive(wire::DeliveryItemView& item, const RemotePublisher& publ
     forms_.reset(publication, now_ms);
     return hand_to_member(item.member);
   }
-  const MatchEntry& entry = match(publication.tenant, publication.topic);
+  const MatchEntry& entry = match_to_deliver(publication);
   // Copy this first, because delivering may invalidate the cache entry.
   const LoopMask other_loops = entry.other_loops;
   forms_.reset(publication, now_ms);

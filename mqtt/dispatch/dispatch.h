@@ -158,7 +158,7 @@ class Dispatch {
   /// if the session is gone.
   PublishResult publish(mqtt::PublicationView& publication, session::Session* publisher,
                         mqtt::TimeMs now_ms) {
-    return publish(match(publication.tenant, publication.topic), publication, publisher, now_ms);
+    return publish(match_to_deliver(publication), publication, publisher, now_ms);
   }
   /// The same in two steps. The entry is valid until another topic is matched, or the round ends.
   MatchEntry& match(std::string_view tenant, std::string_view topic);
@@ -272,6 +272,10 @@ class Dispatch {
     FanOut fan_out;
   };
 
+  MatchEntry& match_to_deliver(const mqtt::PublicationView& publication) {
+    if (watcher_ != nullptr) watcher_->expect(publication);
+    return match(publication.tenant, publication.topic);
+  }
   MatchEntry& match_cached(std::string_view tenant, std::string_view topic);
   void changed_here(std::string_view tenant, bool in_tries);
   void refresh();

@@ -1,9 +1,9 @@
 #include "mqtt/broker/retained/retained_repeats.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/topic/persistent_map.h"
 #include "mqtt/topic/sorted_filters.h"
 #include "mqtt/topic/topic.h"
 
@@ -14,9 +14,6 @@ using session::Session;
 
 namespace {
 
-/// The size of RetainedRepeats::newest_. In a flood, the batch of one loop overtakes some thousand
-/// messages of another, and most of those should have a slot of their own.
-constexpr std::size_t kNewestSlots = 1 << 15;
 /// Up to this many notes are made without a look at the retained message, because a snapshot for
 /// each would hinder the retain store in a flood.
 constexpr std::size_t kUncheckedNotesMax = 4096;
@@ -26,6 +23,11 @@ constexpr mqtt::TimeMs kRepeatAfterMs = 50;
 constexpr mqtt::TimeMs kRepeatTimeoutMs = 1000;
 /// A read of payloads for repeats ends once it has this much.
 constexpr std::size_t kRepeatReadBytes = 256 << 10;
+
+std::uint64_t hash_of(const mqtt::PublicationView& publication) {
+  // The seed is fixed, so that a run of the simulator can be repeated.
+  return topic::hash_text(publication.topic, topic::hash_text(publication.tenant, 0));
+}
 
 /// The flags with which a session gets a live message.
 struct LiveFlags {
@@ -77,17 +79,18 @@ bool RetainedRepeats::may_be_ignored(const mqtt::PublicationInfo& info) const {
   return inbox::may_be_will(info) || (info.qos == QoS::exactly_once && !loop_.node.is_alone());
 }
 
+void RetainedRepeats::prefetch(const mqtt::PublicationView& publication) const {
+  newest_.prefetch(hash_of(publication));
+}
+
 bool RetainedRepeats::begin(const mqtt::PublicationView& publication) {
   const mqtt::PublicationInfo& info = publication.info;
   const std::uint64_t number = info.retain_number;
   // A feed's message may be older than the noted one. The states of presence have one writer.
   if ((info.retain && number == 0) || mqtt::is_presence(info.publisher)) return false;
-  const std::hash<std::string_view> hash;  // not absl::Hash, which differs between runs
-  current_ = {.hash = hash(publication.tenant) * 31 + hash(publication.topic)};
+  current_ = {.hash = hash_of(publication)};
   if (number != 0) {
-    if (newest_.empty()) newest_.resize(kNewestSlots);
-    std::uint64_t& newest = newest_[current_.hash % kNewestSlots];
-    newest = std::max(newest, number);
+    const std::uint64_t newest = newest_.add(current_.hash, number);
     if (number < std::max(newest, order_.number()) || may_be_ignored(info)) {
       current_.newest = newest;
       return true;

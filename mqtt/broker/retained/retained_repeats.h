@@ -8,7 +8,7 @@
 // message at QoS 0 with the flags of a live one [MQTT-3.3.1-9], or an empty one for a cleared
 // topic. A repeat follows the stale message through the queue, and does not wait for newer ones.
 //
-// A part of the loop's broker. A publish in the order of its topic costs one hash and a comparison,
+// A part of the loop's broker. A publish in the order of its topic costs a lookup in one table,
 // however many receivers it has. Tenants share kNotesBytesMax by the rule of tenant/share.h. Beyond
 // that, a session may keep a stale value, which is counted.
 #pragma once
@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "mqtt/broker/loop/loop_state.h"
+#include "mqtt/broker/retained/newest_numbers.h"
 #include "mqtt/broker/retained/retained_order.h"
 #include "mqtt/dispatch/delivery_watcher.h"
 
@@ -72,11 +73,12 @@ class RetainedRepeats final : public dispatch::DeliveryWatcher {
   /// The publish of the last begin().
   struct Current {
     std::uint64_t hash = 0;
-    std::uint64_t newest = 0;  // its slot of newest_; 0 if it is certainly not stale
+    std::uint64_t newest = 0;  // as newest_ tells; 0 if it is certainly not stale
     /// The topic's retained message, once a receiver has needed it. Null if it has none.
     std::optional<retain::Entry> stored{};
   };
 
+  void prefetch(const mqtt::PublicationView& publication) const override;
   bool begin(const mqtt::PublicationView& publication) override;
   void given(const session::Session& session, const mqtt::PublicationView& publication) override;
   bool may_be_ignored(const mqtt::PublicationInfo& info) const;
@@ -90,9 +92,7 @@ class RetainedRepeats final : public dispatch::DeliveryWatcher {
 
   LoopState& loop_;
   const RetainedOrder& order_;
-  /// The highest retain number that the loop has delivered, by the hash of the topic. Topics that
-  /// share a slot cause needless notes. Empty until the first retained publish.
-  std::vector<std::uint64_t> newest_;
+  NewestNumbers newest_;  // an answer that is too high causes a needless note
   Current current_;
   Notes notes_;
   tenant::Budget room_{kNotesBytesMax};

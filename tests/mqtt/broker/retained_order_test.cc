@@ -2,6 +2,9 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "config/base/random.h"
+#include "mqtt/broker/retained/newest_numbers.h"
+
 namespace skald::broker::retained_order_test {
 namespace {
 
@@ -79,6 +82,26 @@ BOOST_AUTO_TEST_CASE(a_cancelled_subscription_does_not_shorten_the_window_of_the
   BOOST_TEST(!order.watches(2));
   tick(2 * kWindowMs);
   BOOST_TEST(!order.watches(1));
+}
+
+BOOST_AUTO_TEST_CASE(the_newest_number_of_a_topic_is_never_too_low) {
+  Random random(1);
+  NewestNumbers table;
+  std::uint64_t newest[4] = {};
+  for (std::uint64_t base = 1; base < 1ULL << 40; base += random.below(100) == 0 ? 1ULL << 33 : 1) {
+    const std::uint64_t topic = random.below(4), number = base + random.below(20);
+    newest[topic] = std::max(newest[topic], number);
+    BOOST_REQUIRE_GE(table.add(topic << 32, number), newest[topic]);  // all in one slot
+  }
+}
+
+BOOST_AUTO_TEST_CASE(one_other_topic_in_the_slot_does_not_raise_the_newest_number) {
+  constexpr std::uint64_t a = 1ULL << 32, b = 2ULL << 32;
+  NewestNumbers table;
+  BOOST_TEST(table.add(a, 9) == 9U);
+  BOOST_TEST(table.add(b, 5) == 5U);
+  BOOST_TEST(table.add(b, 4) == 5U);
+  BOOST_TEST(table.add(a, 7) == 9U);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
