@@ -286,7 +286,13 @@ bool Cluster::refuses_old_level() {
       level = std::max(level, range.level);
     }
   }
-  if (level == 0) return false;
+  // A member tells of a raise before gossip does. But those of later releases never tell less.
+  const bool is_raised = std::ranges::any_of(peers_.all(), [this](const auto& peer) {
+    const Introduction& says = peer.second.says;
+    return peers_.is_member(says.node) && says.level == kOldestLevel &&
+           says.supported_level == kOldestLevel;
+  });
+  if (level == 0 || is_raised) return false;
   status_.gives_up = true;
   wait_for("the cluster has level " + std::to_string(level) + ", but " + kOldLevelAdvice);
   return true;
