@@ -78,11 +78,12 @@ void Evacuation::stop() {
 
 void Evacuation::end_subscribers(bool awaits_wills) {
   const bool passes = !awaits_wills && !std::exchange(is_past_wills_, true);
-  if (loop_.node.shared.add_loops_past_wills(passes ? 1 : 0) < loop_.node.loops &&
-      loop_.now_ms < *stopped_ms_ + kStayForWillsMs)
-    return;
+  const bool may_stay = loop_.now_ms < *stopped_ms_ + kStayForWillsMs;
+  if (loop_.node.shared.add_loops_past_wills(passes ? 1 : 0) < loop_.node.loops && may_stay) return;
   for (Connection* client : connections_.all()) {
     if (client->session().state() != Session::State::connected) continue;
+    // Wills may wait for its send window, and would end with the connection.
+    if (may_stay && client->session().queued() > 0 && !client->has_left()) continue;
     client->has_left() ? client->lost()
                        : client->close(ReasonCode::server_shutting_down, End::shutting_down);
   }

@@ -47,6 +47,24 @@ BOOST_AUTO_TEST_CASE(nor_from_a_node_that_has_no_replica_of_the_range) {
   stop_the_leader({.nodes = 4, .voters = 3}, 2, 0);
 }
 
+BOOST_AUTO_TEST_CASE(a_subscriber_stays_until_the_wills_of_a_stop_have_passed_its_window) {
+  World world;
+  PlainClient watcher(world.node, {.id = "watcher", .window = 1});
+  watcher.subscribe("gone");
+  watcher.hangs = true;
+  codec::Will will;
+  will.topic = "gone";
+  will.qos = QoS::at_least_once;
+  std::deque<PlainClient> devices;
+  for (int i = 0; i < 10; ++i)
+    devices.emplace_back(world.node, PlainClient::Options{.id = std::to_string(i), .will = will});
+  world.pass(kSecond);
+  world.node.stop();
+  for (int i = 0; i < 15; ++i, watcher.acknowledge()) world.pass(100 * kMillisecond);
+  BOOST_TEST(watcher.count("gone") == devices.size());
+  BOOST_TEST(watcher.is_closed);
+}
+
 struct OneSession {
   bool admits(std::uint64_t term, std::uint64_t publisher, std::uint64_t sequence) {
     inbox::Deliver delivery;
