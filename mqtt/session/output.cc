@@ -172,6 +172,7 @@ void Output::grow(std::size_t n) {
     return;
   }
   BufferPool::Buffer larger = pool_->take(std::max(used + n, used * 2));
+  if (larger.capacity >= BufferPool::kLargeFrom) pool_->large_bytes_taken += larger.capacity;
   if (used > 0) std::memcpy(larger.bytes.get(), buffer_.bytes.get() + packet_, used);
   rebase(packet_);
   pool_->give(std::exchange(buffer_, std::move(larger)));

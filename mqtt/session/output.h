@@ -28,6 +28,10 @@ class BufferPool {
   Buffer take(std::size_t capacity);
   void give(Buffer buffer);
 
+  static constexpr std::uint32_t kLargeFrom = 16 * 1024;
+  /// The sum of the buffers of kLargeFrom bytes or more that were taken. The owner may reset it.
+  std::size_t large_bytes_taken = 0;
+
  private:
   /// Limit on the total size of spare buffers; enough for a burst to a hundred clients. Buffers are
   /// reused because the kernel must zero fresh memory, which slows a fan-out by about 10%.

@@ -1,4 +1,6 @@
 // The part of Session that applies its SendScheduler to the window and the output.
+#include <algorithm>
+
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
 
@@ -27,8 +29,10 @@ bool Session::may_write(Source source, std::size_t full_bytes) {
   // Messages from an inbox follow the QoS 0 that is queued, unless that waits for a feed.
   const std::size_t ahead =
       output_.size() + (source == Source::own && first_feed() == 0 ? qos0_bytes() : 0);
-  return (ahead <= full_bytes && ahead == output_.size() && !is_output_full()) ||
-         scheduler().may_write(source, ahead, quantum_bytes());
+  if (ahead > full_bytes) return scheduler().may_write(source, ahead, quantum_bytes());
+  if (ahead == output_.size() && !is_output_full()) return true;
+  // Memory is tight, so a turn must fit into the buffer that every session may have.
+  return scheduler().may_write(source, ahead, std::min(quantum_bytes(), kAlwaysBytes / 2));
 }
 
 bool Session::request_turn(Source source, codec::QoS qos) {

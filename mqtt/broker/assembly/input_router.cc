@@ -26,6 +26,7 @@ void InputRouter::on_inbox_batch(const InboxBatch& inbox_batch) {
       parts_.sessions.heard_of({one.owner, one.incarnation, one.seq});
     } else {
       parts_.sessions.deliver(one);
+      loop_.limit_unwritten();
     }
   }
   for (const inbox::Waiting& one : inbox_batch.waiting) parts_.sessions.heard_of(one);

@@ -52,6 +52,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now, LoopC
       kAllowanceBytesMax);
   const std::uint64_t bytes = node.queue_memory_bytes / node.loops;
   workspace.delivery_memory.resize(bytes, allowance);
+  unwritten_bytes_max_ = bytes / 8;
   transit_memory.resize(std::min(bytes / 2, kTransitBytesMax), allowance);
 }
 
@@ -59,6 +60,16 @@ std::vector<Session*> LoopState::flush_pressed() {
   std::vector<Session*> pressed = dispatch.take_pressed();
   for (Session* receiver : pressed) calls_.flush(LoopClient::of(*receiver));
   return pressed;
+}
+
+void LoopState::flush_large() {
+  workspace.pool.large_bytes_taken = 0;
+  // By index, because a flush may append to the list.
+  for (std::size_t i = 0; i < dispatch.dirty().size(); ++i) {
+    Session* receiver = dispatch.dirty()[i];
+    if (receiver != nullptr && receiver->output().own_bytes() >= session::BufferPool::kLargeFrom)
+      calls_.flush(LoopClient::of(*receiver));
+  }
 }
 
 void LoopState::hold_for_pressed(Session& publisher) {
@@ -86,7 +97,7 @@ void LoopState::send_batches(Session* publisher) {
 void LoopState::receive(const dispatch::LoopBatch& batch) {
   for (const dispatch::LoopItem& item : batch.items) {
     dispatch.receive(item, now_ms);
-    if (item.remote.session != 0) settle_pressed(item.remote);
+    item.remote.session != 0 ? settle_pressed(item.remote) : limit_unwritten();
   }
   dispatch.return_credit(batch.credit, flush_pressed(), now_ms);
   if (dispatch.has_batches()) send_batches(nullptr);

@@ -29,10 +29,18 @@ class LoopState {
   /// Flushes the subscribers that have a lot of pending output. If any of them still cannot keep
   /// up, the publisher is paused.
   void settle_pressed(session::Session& publisher) {
+    limit_unwritten();
     if (dispatch.has_pressed()) hold_for_pressed(publisher);
   }
   void settle_pressed(const dispatch::RemotePublisher& publisher) {
+    limit_unwritten();
     if (dispatch.has_pressed()) hold_for_pressed(publisher);
+  }
+  /// Call it between the messages of a burst. An output counts for its tenant only after an attempt
+  /// to write it, so this flushes the large ones once they take an eighth of the delivery memory.
+  void limit_unwritten() {
+    if (workspace.pool.large_bytes_taken > unwritten_bytes_max_) [[unlikely]]
+      flush_large();
   }
   /// Sends the gathered publications to the other loops. Flow control may pause `publisher` until
   /// those loops catch up.
@@ -88,10 +96,12 @@ class LoopState {
 
  private:
   std::vector<session::Session*> flush_pressed();
+  void flush_large();
   void hold_for_pressed(session::Session& publisher);
   void hold_for_pressed(const dispatch::RemotePublisher& publisher);
 
   const LoopClient::Calls calls_;
+  std::uint64_t unwritten_bytes_max_ = 0;
   std::vector<RouteRequest> route_requests_;  // those that wait
   bool are_routes_due_ = false;
 };

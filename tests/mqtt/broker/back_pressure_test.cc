@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
-#include "tests/mqtt/broker/world.h"
+#include "tests/mqtt/broker/plain_client.h"
 
 namespace skald::broker::back_pressure_test {
 namespace {
@@ -135,6 +135,49 @@ BOOST_AUTO_TEST_CASE(a_publisher_may_end_while_it_waits) {
     pair.world.pass(kSecond);
     BOOST_TEST(!pair.is_held());
   });
+}
+
+/// The writer is on the readers' loop, on another one, or on another node.
+BOOST_AUTO_TEST_CASE(a_burst_to_stalled_readers_stays_within_the_share_on_every_path) {
+  constexpr std::uint64_t kBudget = 4 << 20;
+  constexpr std::uint16_t kMessages = 60;
+  const auto burst = [&](int distance, std::uint32_t expiry_s, QoS qos, bool retain) {
+    BOOST_TEST_INFO_SCOPE("distance " << distance << ", expiry " << expiry_s << ", QoS "
+                                      << static_cast<int>(qos) << ", retain " << retain);
+    sim::MqttNodeOptions options = distance == 2 ? kThree : sim::MqttNodeOptions();
+    options.delivery_bytes = kBudget * options.loops;
+    World world(options);
+    std::deque<PlainClient> readers;
+    for (int i = 0; i < 100; ++i) {
+      readers.emplace_back(world.node,
+                           PlainClient::Options{.id = std::to_string(i), .expiry_s = expiry_s});
+      readers.back().subscribe("t");
+    }
+    PlainClient writer(*world.cluster.nodes.back(),
+                       {.id = "writer", .loop = static_cast<std::uint16_t>(distance % 2)});
+    world.pass(2 * kSecond);
+    for (std::size_t i = 1; i < readers.size(); ++i) readers[i].set_reading(false);
+    std::vector<session::testing::Publish> packets;
+    for (std::uint16_t id = 1; id <= kMessages; ++id)
+      packets.push_back({"t", std::string(1500, 'x'), qos, id, false, retain});
+    writer.write(packets);
+    world.pass(2 * kSecond);
+    BOOST_TEST(kBudget - world.node.broker_of(0).report().delivery_memory.free <=
+               tenant::room_of(0, kBudget));
+    BOOST_TEST(readers[0].topics.size() == kMessages);
+    for (PlainClient& reader : readers) reader.set_reading(true);
+    world.pass(5 * kSecond);
+    // From another node, each persistent session gets a copy of its own, and those fill the share.
+    if (distance < 2 || expiry_s == 0 || qos != QoS::at_most_once)
+      BOOST_TEST(readers.back().topics.size() == kMessages);
+  };
+  for (const int distance : {0, 1, 2}) {
+    for (const QoS qos : {QoS::at_most_once, QoS::at_least_once}) {
+      burst(distance, 0, qos, false);
+      burst(distance, 0, qos, true);
+      burst(distance, kHour, qos, false);
+    }
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -100,9 +100,13 @@ BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_no
   BOOST_TEST((client.peer.deliver({}, {}) == Session::Outcome::queued));
   neighbour.remove(600'000);
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
-  client.peer.received();
+  session.written(session.output().size());
   BOOST_TEST(session.drained(client.peer.now_ms));
   BOOST_TEST(session.take_fetch(client.peer.now_ms).value().from == seq);
+  // Its turn has come, and does not enlarge the buffer either.
+  neighbour.add(600'000);
+  for (; client.give(seq, {.size = 1500}, true) == Stored::sent; ++seq) session.count_output();
+  BOOST_TEST(session.output().own_bytes() == 16U << 10);
 }
 
 /// The session is not notified of messages that were queued while its client was connecting. With
