@@ -57,7 +57,8 @@ bool Session::takes_retained(codec::QoS qos, std::size_t bytes) {
   if (awaits_rights_) return false;
   if (persistent_ && needs_slot) {
     if (persistent_->out.next() <= persistent_->retained_up_to) return false;
-  } else if (is_output_full() || !may_write(Source::retained, limits_->output_high_water_bytes)) {
+  } else if (output_.size() > limits_->output_max_bytes ||
+             !may_write(Source::retained, limits_->output_high_water_bytes)) {
     return false;
   } else if (needs_slot && !may_take_slot(Source::own)) {
     if (first_feed() != 0) queue_->feed_waits = true;

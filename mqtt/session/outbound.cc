@@ -125,11 +125,11 @@ inline bool Session::must_queue(QoS qos) const {
 
 /// True if messages must wait in the queue, where sessions share them, until the socket has taken
 /// more. An output holds copies, and grows by doubling. The stalled readers of a topic all do that
-/// for the same message, so none may if twice their tenant's memory would be tight.
+/// for the same message, so none may once their tenant holds a quarter of its share.
 bool Session::is_output_full() const {
   if (output_.size() > limits_->output_max_bytes) return true;
   return queue_ && output_.own_bytes() >= kAlwaysBytes && output_.room() < kCopiedBytes &&
-         queue_->account().may_be_tight(queue_->account().held());
+         3 * queue_->account().held() > queue_->account().room();
 }
 
 /// A packet id for a message of the session's own, or 0 if it must wait.
@@ -168,8 +168,8 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
       if (queue.behind_ms == 0 && !is_feed_next()) queue.behind_ms = workspace_->now_ms;
       if (drops_qos0()) return drop_for_room(forms.publication(), qos);
     }
-    if (right == auth::Decision::unknown || is_output_full() ||
-        (queue_ && !delivery.owed && must_queue(qos)))
+    if (right == auth::Decision::unknown || output_.size() > limits_->output_max_bytes ||
+        (queue_ && !delivery.owed && (must_queue(qos) || is_output_full())))
       return enqueue(forms, delivery, qos);
   }
   const std::uint16_t packet_id = qos0 ? 0 : take_own_slot(qos);

@@ -171,8 +171,9 @@ void Output::grow(std::size_t n) {
     rebase(packet_);
     return;
   }
-  BufferPool::Buffer larger = pool_->take(std::max(used + n, used * 2));
-  if (larger.capacity >= BufferPool::kLargeFrom) pool_->large_bytes_taken += larger.capacity;
+  const std::size_t wanted = std::max(used + n, used * 2);
+  BufferPool::Buffer larger = pool_->take(wanted);
+  if (wanted > BufferPool::kLargeFrom / 2) pool_->large_bytes_taken += std::bit_ceil(wanted);
   if (used > 0) std::memcpy(larger.bytes.get(), buffer_.bytes.get() + packet_, used);
   rebase(packet_);
   pool_->give(std::exchange(buffer_, std::move(larger)));

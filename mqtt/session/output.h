@@ -29,7 +29,7 @@ class BufferPool {
   void give(Buffer buffer);
 
   static constexpr std::uint32_t kLargeFrom = 16 * 1024;
-  /// The sum of the buffers of kLargeFrom bytes or more that were taken. The owner may reset it.
+  /// The sum of the buffers of kLargeFrom bytes or more that were needed. The owner may reset it.
   std::size_t large_bytes_taken = 0;
 
  private:

@@ -67,7 +67,9 @@ void LoopState::flush_large() {
   // By index, because a flush may append to the list.
   for (std::size_t i = 0; i < dispatch.dirty().size(); ++i) {
     Session* receiver = dispatch.dirty()[i];
-    if (receiver != nullptr && receiver->output().own_bytes() >= session::BufferPool::kLargeFrom)
+    // Not by the buffer's size: a publisher's few acks may lie in a large spare one, and should
+    // leave only after its messages have gone to the other loops.
+    if (receiver != nullptr && receiver->output().size() > session::BufferPool::kLargeFrom / 4)
       calls_.flush(LoopClient::of(*receiver));
   }
 }

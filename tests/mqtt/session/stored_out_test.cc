@@ -87,8 +87,8 @@ BOOST_AUTO_TEST_CASE(order_gaps_and_repetitions) {
 BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_nothing_is_read) {
   Workspace workspace;
   workspace.delivery_memory.resize(1 << 20);
-  tenant::Budget::Account& neighbour = workspace.delivery_memory.of("neighbour");
-  neighbour.add(600'000);
+  tenant::Budget::Account& account = workspace.delivery_memory.of("t");
+  account.add(600'000);
   Lasting client(workspace);
   client.resumes({});
   Session& session = client.peer.session;
@@ -98,13 +98,13 @@ BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_no
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
   // What a read brings would have to wait for this message, however much memory there is again.
   BOOST_TEST((client.peer.deliver({}, {}) == Session::Outcome::queued));
-  neighbour.remove(600'000);
+  account.remove(600'000);
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
   session.written(session.output().size());
   BOOST_TEST(session.drained(client.peer.now_ms));
   BOOST_TEST(session.take_fetch(client.peer.now_ms).value().from == seq);
   // Its turn has come, and does not enlarge the buffer either.
-  neighbour.add(600'000);
+  account.add(600'000);
   for (; client.give(seq, {.size = 1500}, true) == Stored::sent; ++seq) session.count_output();
   BOOST_TEST(session.output().own_bytes() == 16U << 10);
 }
