@@ -123,13 +123,20 @@ inline bool Session::must_queue(QoS qos) const {
          may_take_slot(Source::own);
 }
 
+/// An output holds copies, and grows by doubling. The stalled readers of a topic all do that for
+/// the same message, so none may once their tenant holds a quarter of its share.
+bool Session::keeps_output_small() const {
+  const tenant::Budget::Account& account =
+      queue_ ? queue_->account() : workspace_->delivery_memory.of(tenant_);
+  return 3 * account.held() > account.room();
+}
+
 /// True if messages must wait in the queue, where sessions share them, until the socket has taken
-/// more. An output holds copies, and grows by doubling. The stalled readers of a topic all do that
-/// for the same message, so none may once their tenant holds a quarter of its share.
+/// more.
 bool Session::is_output_full() const {
   if (output_.size() > limits_->output_max_bytes) return true;
   return queue_ && output_.own_bytes() >= kAlwaysBytes && output_.room() < kCopiedBytes &&
-         3 * queue_->account().held() > queue_->account().room();
+         keeps_output_small();
 }
 
 /// A packet id for a message of the session's own, or 0 if it must wait.

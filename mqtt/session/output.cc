@@ -21,7 +21,7 @@ BufferPool::Buffer BufferPool::take(std::size_t capacity) {
 
 void BufferPool::give(Buffer buffer) {
   if (buffer.capacity == 0 || buffer.capacity > kLargestKept) return;
-  if (spare_bytes_ + buffer.capacity > kSpareBytes) return;
+  if (spare_bytes_ + buffer.capacity > spare_bytes_max_) return;
   spare_bytes_ += buffer.capacity;
   spare_.push_back(std::move(buffer));
 }

@@ -5,6 +5,7 @@
 // the loop's BufferPool, so idle connections hold none.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -27,6 +28,8 @@ class BufferPool {
   /// A buffer of at least `capacity` bytes.
   Buffer take(std::size_t capacity);
   void give(Buffer buffer);
+  /// Lowers the limit on the total size of spare buffers.
+  void keep_at_most(std::size_t bytes) { spare_bytes_max_ = std::min(bytes, kSpareBytes); }
 
   static constexpr std::uint32_t kLargeFrom = 16 * 1024;
   /// The sum of the buffers of kLargeFrom bytes or more that were needed. The owner may reset it.
@@ -41,6 +44,7 @@ class BufferPool {
 
   std::vector<Buffer> spare_;
   std::size_t spare_bytes_ = 0;
+  std::size_t spare_bytes_max_ = kSpareBytes;
 };
 
 class Output {

@@ -622,6 +622,7 @@ class Session {
   std::size_t qos0_bytes() const { return queue_ ? queue_->size(true).bytes : 0; }
   void shed_qos0();
   bool must_queue(codec::QoS qos) const;
+  bool keeps_output_small() const;
   bool is_output_full() const;
   bool begins_to_wait_for_feed(codec::PacketType type);
   bool nears_share() const;

@@ -170,10 +170,10 @@ std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
       !out.worth_reading(now_ms) || !may_take_slot(Source::own)) {
     return std::nullopt;
   }
-  return Fetch{
-      .from = out.next(),
-      .max_messages = out.start_reading(),
-      .max_bytes = output_.size() > room / 2 ? quantum_bytes() : room - output_.size() + 1};
+  const std::size_t bytes = output_.size() > room / 2 ? quantum_bytes() : room - output_.size() + 1;
+  return Fetch{.from = out.next(),
+               .max_messages = out.start_reading(),
+               .max_bytes = keeps_output_small() ? std::min(bytes, kAlwaysBytes / 2) : bytes};
 }
 
 void Session::fetch_done(Seq end, bool at_tail) {

@@ -53,6 +53,7 @@ LoopState::LoopState(const Node& of, std::uint16_t loop, mqtt::TimeMs now, LoopC
   const std::uint64_t bytes = node.queue_memory_bytes / node.loops;
   workspace.delivery_memory.resize(bytes, allowance);
   unwritten_bytes_max_ = bytes / 8;
+  workspace.pool.keep_at_most(unwritten_bytes_max_);  // spare buffers fill up unnoticed
   transit_memory.resize(std::min(bytes / 2, kTransitBytesMax), allowance);
 }
 

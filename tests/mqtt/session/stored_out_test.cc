@@ -107,6 +107,10 @@ BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_no
   account.add(600'000);
   for (; client.give(seq, {.size = 1500}, true) == Stored::sent; ++seq) session.count_output();
   BOOST_TEST(session.output().own_bytes() == 16U << 10);
+  session.written(session.output().size());
+  session.count_output();
+  session.fetch_done(seq, false);
+  BOOST_TEST(session.take_fetch(client.peer.now_ms).value().max_bytes == 8U << 10);
 }
 
 /// The session is not notified of messages that were queued while its client was connecting. With
