@@ -135,7 +135,7 @@ bool Session::keeps_output_small() const {
 /// more.
 bool Session::is_output_full() const {
   if (output_.size() > limits_->output_max_bytes) return true;
-  return queue_ && output_.own_bytes() >= kAlwaysBytes && output_.room() < kCopiedBytes &&
+  return output_.own_bytes() >= kAlwaysBytes && output_.room() < kCopiedBytes &&
          keeps_output_small();
 }
 
