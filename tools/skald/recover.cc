@@ -1,10 +1,34 @@
 #include "tools/skald/recover.h"
 
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "actors/operations/overview.h"
 #include "actors/operations/recovery.h"
 #include "actors/operations/views.h"
 #include "tools/skald/set_up.h"
 
 namespace skald::tools {
+
+namespace {
+
+/// Waits up to 5 s until the node knows the new voters. Before that, it would refuse a `remove`.
+void await_voters(const std::vector<admin::RecoverRange>& recovered, const Invocation& call) {
+  for (int i = 0; i < 50; ++i, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    if (!status) return;
+    for (admin::RangeInfo& range : status->ranges) range.leader = {};  // only the voters count
+    const auto is_recovered = [&recovered](const admin::RangeInfo& range) {
+      return std::ranges::any_of(recovered, [&range](const admin::RecoverRange& one) {
+        return one.store == range.store && one.range == range.id;
+      });
+    };
+    if (std::ranges::none_of(admin::ranges_without_quorum(*status), is_recovered)) return;
+  }
+}
+
+}  // namespace
 
 int recover_ranges(bool yes, const Invocation& call) {
   const admin::ClusterStatus& status = call.status;
@@ -44,6 +68,7 @@ int recover_ranges(bool yes, const Invocation& call) {
   if (!sure) return call.fail(sure.error().message);
   int code = 0;
   for (const admin::RecoverRange& one : chosen) code |= call.show(one);
+  if (code == 0) await_voters(chosen, call);
   return code;
 }
 
