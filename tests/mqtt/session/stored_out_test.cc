@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(while_memory_is_tight_an_unread_output_does_not_grow_and_no
   for (; client.deliver(seq, {.size = 1500}) == Stored::sent; ++seq) session.count_output();
   BOOST_TEST(session.output().own_bytes() == 16U << 10);
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
-  // What a read brings would have to wait for this message, however much memory there is again.
+  // While the session queues QoS 0, it does not read its inbox, even if memory is free again.
   BOOST_TEST((client.peer.deliver({}, {}) == Session::Outcome::queued));
   account.remove(600'000);
   BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
