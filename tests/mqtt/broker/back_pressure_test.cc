@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(a_publisher_may_end_while_it_waits) {
 }
 
 /// The writer is on the readers' loop, on another one, or on another node.
-BOOST_AUTO_TEST_CASE(a_burst_to_stalled_readers_stays_within_the_share_on_every_path) {
+BOOST_AUTO_TEST_CASE(stalled_readers_stay_within_the_share_on_every_path) {
   constexpr std::uint64_t kBudget = 4 << 20;
   constexpr std::uint16_t kMessages = 60;
   const auto burst = [&](int distance, std::uint32_t expiry_s, QoS qos, bool retain) {

@@ -211,6 +211,23 @@ def test_a_paused_publisher_gets_messages():
 
 
 @OWN
+@memory(64)
+def test_one_write_to_stalled_readers_stays_within_the_share():
+    """The node reads many messages at once, which a node of the simulator never does."""
+    budget, count = 16 << 20, 200
+    with Seen(loops=1, env={"node.queue_memory_bytes": budget}) as broker:
+        for number in range(300):
+            stalled = broker.socket(receive_buffer=2048)
+            stalled.ask(connect(f"stalled{number}"))
+            stalled.exchange(subscribe(1, ("burst", 0)), suback(1, 0))
+        broker.client("sender").send(*[publish("burst", bytes(1500))] * count)
+        until(lambda: broker.metric('skald_received_bytes_total{tenant="default"}') >= 1500 * count,
+              "all has come")
+        held = broker.metric('skald_budget_held{budget="delivery_memory",tenant="default"}')
+        check(0 < held <= 0.8 * budget, f"the tenant holds {held} of {budget} bytes")
+
+
+@OWN
 def test_burst_of_large_messages():
     """The queue's limit of bytes is met long before that of messages."""
     with Node(2, env={"mqtt.max_queued_bytes": 1 << 20}) as broker:
