@@ -5,10 +5,9 @@ prometheus = dependency('prometheus-cpp-core')
 curl = dependency('libcurl')
 log_sources = files('process/log.cc')  # a part of the library of net/, the lowest one that logs
 subdir('net')
-subdir('operations')
 subdir('api')
 subdir('http')
-actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape,
+actors_dependencies = [config, net, operations, api, http_server, store, range, route, landscape,
   liveness,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
   tenant, broker, services, lifecycle, problems, bridge, caf,
@@ -22,29 +21,29 @@ shell_units = {
   'runtime': [[], fail_point_sources + files(
     'client/client_stream.cc', 'client/lookup.cc', 'http/client.cc', 'loop/actor_stats.cc',
     'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
-    'loop/ticker.cc', 'operations/events.cc', 'process/allocator.cc', 'process/background.cc',
+    'loop/ticker.cc', 'process/event_log.cc', 'process/allocator.cc', 'process/background.cc',
     'process/clock.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
   'broker_shells': [[], files(
     'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',
-    'broker/journal_queries.cc', 'broker/loop_actor.cc', 'broker/loop_queries.cc',
-    'broker/route_keeper_actor.cc', 'broker/story_queries.cc', 'broker/traffic_queries.cc')],
+    '../mqtt/admin/loop/journal_queries.cc', 'broker/loop_actor.cc', '../mqtt/admin/loop/loop_queries.cc',
+    'broker/route_keeper_actor.cc', '../mqtt/admin/loop/story_queries.cc', '../mqtt/admin/loop/traffic_queries.cc')],
   'store_shells': [[], files(
-    'operations/stats.cc', 'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
-    'store/queue_queries.cc', 'store/replica_actor.cc', 'store/retained_lists.cc',
-    'store/store_actor.cc', 'store/store_admin.cc', 'store/store_backup.cc',
-    'store/store_queries.cc', 'store/store_setup.cc', 'store/stream_queries.cc')],
+    '../mqtt/admin/stats.cc', 'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
+    '../mqtt/admin/store/queue_queries.cc', 'store/replica_actor.cc', '../mqtt/admin/store/retained_lists.cc',
+    'store/store_actor.cc', '../mqtt/admin/store/store_commands.cc', '../mqtt/admin/store/store_backup.cc',
+    '../mqtt/admin/store/store_queries.cc', 'store/store_setup.cc', '../mqtt/admin/store/stream_queries.cc')],
   'cluster_shells': [warm_unit, files(
     'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
     'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc',
-    'cluster/usage_exchange.cc')],
+    '../mqtt/tenant/usage_exchange.cc')],
   'admin_shells': [cold_unit, files(
-    'admin/admin_actor.cc', 'admin/admin_gathering.cc', 'admin/declared_lists.cc',
-    'admin/own_parts.cc', 'admin/room_answers.cc', 'admin/set_up_commands.cc',
-    'admin/tenant_limits.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
-    'backup/scheduled_backups.cc', 'client/operator_client.cc', 'client/publishers.cc',
+    'admin/admin_actor.cc', 'admin/admin_gathering.cc', '../mqtt/admin/declared_lists.cc',
+    '../mqtt/admin/own_parts.cc', '../mqtt/admin/room_answers.cc', '../mqtt/admin/set_up_commands.cc',
+    '../mqtt/admin/tenant_limits.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
+    'backup/scheduled_backups.cc', '../mqtt/client/operator_client.cc', '../mqtt/client/publishers.cc',
     'monitor/live_messages.cc', 'monitor/metrics_text.cc', 'monitor/monitor.cc',
     'monitor/monitor_api.cc', 'monitor/node_readings.cc', 'monitor/tenant_metrics.cc',
-    'monitor/sys_topics.cc', 'state/audit_log.cc', 'state/known_tenants.cc')],
+    'monitor/sys_topics.cc', '../mqtt/admin/audit_log.cc', '../mqtt/admin/known_tenants.cc')],
   'node': [cold_unit, files(
     'broker/authenticator.cc', 'broker/token_checker.cc', 'node/certificates_in_force.cc',
     'node/clock_watch.cc', 'node/config_warnings.cc', 'node/node.cc', 'node/rules_in_force.cc',

@@ -23,23 +23,23 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/admin/own_parts.h"
-#include "actors/admin/set_up_commands.h"
 #include "actors/backup/scheduled_backups.h"
-#include "actors/client/operator_client.h"
-#include "actors/client/publishers.h"
 #include "actors/console/console_gateway.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages/admin.h"
-#include "actors/operations/cluster_status.h"
-#include "actors/operations/gathering.h"
-#include "actors/operations/message.h"
-#include "actors/operations/question.h"
-#include "actors/operations/socket.h"
-#include "actors/operations/users.h"
+#include "actors/net/admin_socket.h"
 #include "actors/process/background.h"
 #include "actors/state/node_state.h"
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/gathering.h"
+#include "mqtt/admin/operations/message.h"
+#include "mqtt/admin/operations/question.h"
+#include "mqtt/admin/operations/users.h"
+#include "mqtt/admin/own_parts.h"
+#include "mqtt/admin/set_up_commands.h"
+#include "mqtt/client/operator_client.h"
+#include "mqtt/client/publishers.h"
 #include "mqtt/journal/entry.h"
 
 namespace skald::actors {
@@ -65,7 +65,7 @@ class AdminActor final : public Pinned {
     std::optional<journal::Event> audit{};  // see audit_request()
     std::string tenant{};                   // ApiAsked::tenant
     bool by_http = false;
-    bool is_local = false;  // it may not reach other nodes; see actors/operations/edge.h
+    bool is_local = false;  // it may not reach other nodes; see mqtt/admin/operations/edge.h
   };
 
   void open();

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "actors/admin/admin_actor.h"
-#include "actors/admin/room_answers.h"
 #include "actors/messages/admin.h"
-#include "actors/operations/admin_codec.h"
-#include "actors/operations/descriptor.h"
 #include "config/base/coding.h"
+#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/admin/room_answers.h"
 
 namespace skald::actors {
 

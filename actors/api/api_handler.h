@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "actors/http/exchange.h"
-#include "actors/operations/descriptor.h"
 #include "config/api_token.h"
+#include "mqtt/admin/operations/descriptor.h"
 #include "mqtt/auth/operator_logins.h"
 #include "mqtt/records/table.h"
 

@@ -7,9 +7,9 @@
 #include <memory>
 #include <utility>
 
-#include "actors/operations/message.h"
 #include "config/base/units.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/message.h"
 
 namespace skald::api {
 

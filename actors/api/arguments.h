@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/descriptor.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/descriptor.h"
 
 struct json_t;
 

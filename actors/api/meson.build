@@ -14,5 +14,5 @@ api_lib = static_library('skald_api',
   files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc',
         'turns.cc'),
   page_files, include_directories: root, implicit_include_directories: false,
-  dependencies: [config, admin, jansson, crypto], override_options: cold_unit)
-api = declare_dependency(link_with: api_lib, dependencies: [admin])
+  dependencies: [config, operations, jansson, crypto], override_options: cold_unit)
+api = declare_dependency(link_with: api_lib, dependencies: [operations])

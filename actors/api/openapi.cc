@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <memory>
 
-#include "actors/operations/descriptor.h"
 #include "config/base/release.h"
+#include "mqtt/admin/operations/descriptor.h"
 
 namespace skald::api {
 

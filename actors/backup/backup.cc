@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/edge.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/ranges.h"
 #include "actors/process/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
+#include "mqtt/admin/operations/edge.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/ranges.h"
 #include "mqtt/records/command.h"
 
 namespace skald::actors {

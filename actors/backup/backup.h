@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/question.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/question.h"
 
 namespace skald::actors {
 

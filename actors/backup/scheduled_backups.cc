@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "actors/backup/backup.h"
-#include "actors/operations/overview.h"
 #include "actors/process/log.h"
 #include "actors/process/new_file.h"
 #include "actors/process/shell_command.h"
 #include "actors/store/restore.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/overview.h"
 
 namespace skald::actors {
 

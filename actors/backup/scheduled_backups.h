@@ -10,10 +10,10 @@
 #include <string>
 
 #include "actors/backup/backup_directory.h"
-#include "actors/operations/backups.h"
 #include "actors/process/background.h"
 #include "actors/state/blocking_ask.h"
 #include "actors/state/node_state.h"
+#include "mqtt/admin/operations/backups.h"
 #include "mqtt/node/backup_schedule.h"
 
 namespace skald::actors {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/events.h"
+#include "actors/process/event_log.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/monitoring/client_log.h"
 

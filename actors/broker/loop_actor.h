@@ -22,8 +22,8 @@
 #include "actors/messages/admin.h"
 #include "actors/messages/loop.h"
 #include "actors/messages/sockets.h"
-#include "actors/operations/stats.h"
 #include "actors/state/node_state.h"
+#include "mqtt/admin/stats.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/handshake_queue.h"
 

@@ -13,14 +13,14 @@
 #include <string>
 #include <vector>
 
-#include "actors/cluster/usage_exchange.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages/admin.h"
-#include "actors/operations/question.h"
 #include "actors/process/entropy.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
+#include "mqtt/admin/operations/question.h"
+#include "mqtt/tenant/usage_exchange.h"
 
 namespace skald::actors {
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "actors/operations/debugging.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/debugging.h"
 
 namespace skald::actors {
 

@@ -15,10 +15,10 @@
 #include "actors/console/console_certificate.h"
 #include "actors/console/console_listener.h"
 #include "actors/console/console_system.h"
-#include "actors/operations/admin_codec.h"
-#include "actors/operations/debugging.h"
-#include "actors/operations/socket.h"
+#include "actors/net/admin_socket.h"
 #include "actors/process/log.h"
+#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/debugging.h"
 
 namespace skald::actors {
 

@@ -24,9 +24,9 @@
 #include <string>
 #include <thread>
 
-#include "actors/operations/question.h"
-#include "actors/operations/socket.h"
+#include "actors/net/admin_socket.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/question.h"
 
 namespace skald::actors {
 

@@ -11,7 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "actors/operations/socket.h"
+#include "actors/net/admin_socket.h"
 #include "config/base/result.h"
 
 namespace skald::actors {

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/cluster_status.h"
-#include "actors/operations/gathering.h"
-#include "actors/operations/question.h"
 #include "balancers/cluster/ready.h"
 #include "config/base/cluster_id.h"
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/gathering.h"
+#include "mqtt/admin/operations/question.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/records/command.h"
 

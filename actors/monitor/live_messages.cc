@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/json.h"
 #include "actors/process/clock.h"
+#include "mqtt/admin/operations/json.h"
 #include "mqtt/auth/confinement.h"
 
 namespace skald::actors {

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "actors/api/api_handler.h"
-#include "actors/client/operator_client.h"
 #include "actors/http/server.h"
-#include "actors/operations/topics.h"
+#include "mqtt/admin/operations/topics.h"
+#include "mqtt/client/operator_client.h"
 
 namespace skald::actors {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/stats.h"
+#include "mqtt/admin/stats.h"
 
 namespace skald::actors {
 

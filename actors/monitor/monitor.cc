@@ -12,9 +12,9 @@
 #include "actors/monitor/spawn.h"
 #include "actors/process/clock.h"
 #include "actors/process/log_value.h"
-#include "actors/state/health.h"
-#include "actors/state/known_tenants.h"
 #include "config/base/assert.h"
+#include "mqtt/admin/health.h"
+#include "mqtt/admin/known_tenants.h"
 #include "mqtt/journal/buffer.h"
 #include "mqtt/problems/watch.h"
 

@@ -8,12 +8,12 @@
 #include "actors/messages/logins.h"
 #include "actors/messages/rules.h"
 #include "actors/monitor/monitor.h"
-#include "actors/operations/receipts.h"
-#include "actors/operations/topics.h"
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
-#include "actors/state/audit_log.h"
-#include "actors/state/known_tenants.h"
+#include "mqtt/admin/audit_log.h"
+#include "mqtt/admin/known_tenants.h"
+#include "mqtt/admin/operations/receipts.h"
+#include "mqtt/admin/operations/topics.h"
 
 namespace skald::actors {
 

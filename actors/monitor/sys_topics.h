@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/stats.h"
+#include "mqtt/admin/stats.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 
 namespace skald::actors {

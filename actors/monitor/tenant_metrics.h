@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/monitor/metric_families.h"
-#include "actors/operations/stats.h"
+#include "mqtt/admin/stats.h"
 
 namespace skald::actors {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/ranges.h"
+#include "mqtt/admin/operations/ranges.h"
 
 namespace skald::actors {
 

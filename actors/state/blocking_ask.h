@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "actors/operations/admin_codec.h"
+#include "mqtt/admin/operations/admin_codec.h"
 
 namespace skald::actors {
 

@@ -19,11 +19,9 @@
 #include <string>
 #include <vector>
 
+#include "actors/net/admin_socket.h"
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
-#include "actors/operations/backups.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/socket.h"
 #include "actors/process/clock.h"
 #include "actors/process/published.h"
 #include "actors/process/shared_counters.h"
@@ -48,6 +46,8 @@
 #include "config/options.h"
 #include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
+#include "mqtt/admin/operations/backups.h"
+#include "mqtt/admin/operations/overview.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/integrations.h"
+#include "mqtt/admin/operations/integrations.h"
 
 namespace skald::actors {
 

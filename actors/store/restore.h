@@ -5,8 +5,8 @@
 #include <functional>
 #include <string>
 
-#include "actors/operations/record.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/record.h"
 #include "mqtt/setup/file.h"
 
 namespace skald::actors {

@@ -23,13 +23,13 @@
 #include "actors/messages/admin.h"
 #include "actors/messages/cluster.h"
 #include "actors/messages/lifecycle.h"
-#include "actors/operations/stats.h"
 #include "actors/state/node_state.h"
 #include "actors/store/flush_barrier.h"
-#include "actors/store/retained_lists.h"
-#include "actors/store/store_admin.h"
-#include "actors/store/store_backup.h"
 #include "actors/store/store_setup.h"
+#include "mqtt/admin/stats.h"
+#include "mqtt/admin/store/retained_lists.h"
+#include "mqtt/admin/store/store_backup.h"
+#include "mqtt/admin/store/store_commands.h"
 #include "mqtt/stores/store_symptoms.h"
 
 namespace skald::actors {

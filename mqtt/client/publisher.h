@@ -1,7 +1,7 @@
 // Publishes the messages of operators for one tenant, in order, over one internal MQTT connection.
 // So they have the same effect as if any other client had sent them.
 //
-// This class does no I/O; actors/client/publishers.h drives it. Times come from a monotonic clock.
+// This class does no I/O; mqtt/client/publishers.h drives it. Times come from a monotonic clock.
 // The caller bounds the number of open requests. Messages wait here, unencoded, while the node does
 // not read, so that a request that times out can tell which of them were never sent.
 #pragma once

@@ -6,12 +6,12 @@
 #include <cstdio>
 
 #include "actors/backup/backup.h"
-#include "actors/operations/json.h"
-#include "actors/operations/units.h"
 #include "actors/process/new_file.h"
 #include "actors/store/restore.h"
 #include "config/keys.h"
 #include "kv/store/files.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/units.h"
 
 namespace skald::tools {
 

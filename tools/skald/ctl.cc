@@ -10,11 +10,11 @@
 #include <cstring>
 #include <utility>
 
-#include "actors/operations/admin_codec.h"
-#include "actors/operations/maintenance.h"
-#include "actors/operations/socket.h"
+#include "actors/net/admin_socket.h"
 #include "config/base/coding.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/maintenance.h"
 #include "tools/skald/backup.h"
 #include "tools/skald/rebalance.h"
 

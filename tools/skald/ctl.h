@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/question.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/question.h"
 #include "tools/skald/operator.h"
 #include "tools/skald/remote_node.h"
 
@@ -27,7 +27,7 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments);
 /// Runs `skald ctl`, and returns the exit code.
 int run_ctl(const CtlArguments& arguments);
 
-/// Connects to the admin socket (actors/operations/socket.h) of the node that uses the data
+/// Connects to the admin socket (actors/net/admin_socket.h) of the node that uses the data
 /// directory `data`. Returns the file descriptor.
 Result<int> connect_to_node(const std::string& data);
 /// Blocks until all bytes are sent. Returns false if the connection closes, or accepts no data for

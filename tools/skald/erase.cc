@@ -4,8 +4,8 @@
 #include <cstdio>
 #include <thread>
 
-#include "actors/operations/json.h"
-#include "actors/operations/overview.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/overview.h"
 #include "tools/skald/set_up.h"
 
 namespace skald::tools {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/operations/descriptor.h"
+#include "mqtt/admin/operations/descriptor.h"
 
 namespace skald::tools {
 

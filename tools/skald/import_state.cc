@@ -13,12 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/clients.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/topics.h"
-#include "actors/operations/users.h"
 #include "config/file.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/clients.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/topics.h"
+#include "mqtt/admin/operations/users.h"
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/codec/reasons.h"
 #include "tools/skald/ctl.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "actors/operations/accounts.h"
-#include "actors/operations/overview.h"
 #include "config/file.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/accounts.h"
+#include "mqtt/admin/operations/overview.h"
 #include "mqtt/mosquitto/dynamic_security.h"
 #include "tools/skald/ctl.h"
 

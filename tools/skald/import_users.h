@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "actors/operations/users.h"
+#include "mqtt/admin/operations/users.h"
 #include "mqtt/auth/emqx_users.h"
 #include "tools/skald/operator.h"
 

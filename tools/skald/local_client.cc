@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <utility>
 
-#include "actors/operations/admin_codec.h"
-#include "actors/operations/socket.h"
+#include "actors/net/admin_socket.h"
 #include "config/base/coding.h"
+#include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/codec/reasons.h"
 #include "tools/skald/ctl.h"
 

@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <string>
 
-#include "actors/operations/clients.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/clients.h"
 #include "mqtt/client/client.h"
 
 namespace skald::tools {

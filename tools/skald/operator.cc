@@ -12,13 +12,13 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/catalog.h"
-#include "actors/operations/json.h"
-#include "actors/operations/recovery.h"
-#include "actors/operations/views.h"
 #include "config/base/units.h"
 #include "config/file.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/recovery.h"
+#include "mqtt/admin/operations/views.h"
 #include "tools/skald/erase.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"

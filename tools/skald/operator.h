@@ -1,6 +1,6 @@
 // The commands that `skald ctl` and `skald console` share. Each turns its arguments into an
 // admin::Question for the node, and prints the answer. They are generated from the table in
-// actors/operations/descriptor.h.
+// mqtt/admin/operations/descriptor.h.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -8,8 +8,8 @@
 #include <functional>
 #include <string>
 
-#include "actors/operations/descriptor.h"
 #include "config/base/result.h"
+#include "mqtt/admin/operations/descriptor.h"
 
 namespace skald::tools {
 

@@ -16,8 +16,8 @@
 #include <thread>
 #include <utility>
 
-#include "actors/operations/overview.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/overview.h"
 #include "tools/skald/ctl.h"
 
 namespace skald::tools {

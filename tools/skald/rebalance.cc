@@ -6,9 +6,9 @@
 #include <thread>
 #include <vector>
 
-#include "actors/operations/maintenance.h"
-#include "actors/operations/views.h"
 #include "balancers/rebalance.h"
+#include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/admin/operations/views.h"
 
 namespace skald::tools {
 

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <thread>
 
-#include "actors/operations/overview.h"
-#include "actors/operations/recovery.h"
-#include "actors/operations/views.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/recovery.h"
+#include "mqtt/admin/operations/views.h"
 #include "tools/skald/set_up.h"
 
 namespace skald::tools {

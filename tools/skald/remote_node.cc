@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "actors/api/api_handler.h"
-#include "actors/operations/admin_codec.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/ranges.h"
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
 #include "config/base/release.h"
+#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/ranges.h"
 
 namespace skald::tools {
 namespace {

@@ -6,10 +6,10 @@
 #include <string>
 #include <thread>
 
-#include "actors/operations/maintenance.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/units.h"
-#include "actors/operations/views.h"
+#include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/units.h"
+#include "mqtt/admin/operations/views.h"
 #include "tools/skald/progress_bar.h"
 
 namespace skald::tools {

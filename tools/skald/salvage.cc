@@ -3,13 +3,13 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "actors/operations/views.h"
 #include "actors/process/clock.h"
 #include "actors/process/new_file.h"
 #include "actors/store/restore.h"
 #include "config/keys.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/overlay_file_system.h"
+#include "mqtt/admin/operations/views.h"
 #include "mqtt/salvage/salvage.h"
 
 namespace skald::tools {

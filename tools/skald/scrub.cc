@@ -5,11 +5,11 @@
 #include <map>
 #include <thread>
 
-#include "actors/operations/json.h"
-#include "actors/operations/maintenance.h"
-#include "actors/operations/overview.h"
-#include "actors/operations/views.h"
 #include "config/base/hex.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/admin/operations/overview.h"
+#include "mqtt/admin/operations/views.h"
 #include "tools/skald/progress_bar.h"
 
 namespace skald::tools {

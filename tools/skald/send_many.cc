@@ -5,9 +5,9 @@
 #include <set>
 #include <thread>
 
-#include "actors/operations/json.h"
 #include "config/base/text.h"
 #include "config/file.h"
+#include "mqtt/admin/operations/json.h"
 #include "mqtt/auth/stored_user.h"
 
 namespace skald::tools {

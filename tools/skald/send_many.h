@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "actors/operations/receipts.h"
+#include "mqtt/admin/operations/receipts.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "actors/operations/json.h"
-#include "actors/operations/trace_view.h"
-#include "actors/operations/views.h"
 #include "config/keys.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/trace_view.h"
+#include "mqtt/admin/operations/views.h"
 
 namespace skald::tools {
 

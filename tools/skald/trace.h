@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "actors/operations/topics.h"
+#include "mqtt/admin/operations/topics.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

@@ -5,9 +5,9 @@
 
 #include "actors/api/openapi.h"
 #include "actors/api/token_hash.h"
-#include "actors/operations/clients.h"
-#include "actors/operations/queues.h"
-#include "actors/operations/topics.h"
+#include "mqtt/admin/operations/clients.h"
+#include "mqtt/admin/operations/queues.h"
+#include "mqtt/admin/operations/topics.h"
 
 namespace skald::api::api_handler_test {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "actors/operations/clients.h"
-#include "actors/operations/topics.h"
+#include "mqtt/admin/operations/clients.h"
+#include "mqtt/admin/operations/topics.h"
 
 namespace skald::api::arguments_test {
 namespace {

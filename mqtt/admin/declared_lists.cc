@@ -1,0 +1,91 @@
+#include "mqtt/admin/declared_lists.h"
+
+#include "config/sinks.h"
+#include "mqtt/admin/operations/queues.h"
+#include "mqtt/admin/operations/streams.h"
+#include "mqtt/queue/names.h"
+#include "mqtt/stream/names.h"
+
+namespace skald::actors {
+namespace {
+
+void take_row(const admin::QueueInfo& row, config::Options& tables, Declared& all) {
+  if (!row.declared || row.name == queue::kDelayedName) return;
+  tables.queues.push_back(admin::options_of(row));
+  all.held[{setup::Kind::queue, row.tenant, row.name}] = {row.waiting + row.claimed, row.bytes,
+                                                          row.oldest_age_s};
+}
+
+void take_row(const admin::StreamInfo& row, config::Options& tables, Declared& all) {
+  if (row.parts.size() < row.partitions) return;
+  tables.streams.push_back(admin::AddStream{{row.tenant, row.name},
+                                            row.filter,
+                                            row.max_bytes,
+                                            row.max_age_s,
+                                            row.replay_rate,
+                                            row.partitions,
+                                            row.key_levels}
+                               .options());
+  const auto fullest = std::ranges::max(row.parts, {}, &admin::PartitionInfo::bytes);
+  all.held[{setup::Kind::stream, row.tenant, row.name}] = {
+      row.messages, fullest.bytes * row.partitions, row.oldest_age_s};
+}
+
+template <class List>
+Status take_pages(const BlockingAsk& ask, std::string_view prefix, auto rows, Declared& all) {
+  config::Options tables;
+  for (List list{{}, std::string(prefix), {}, {}, admin::kRowsMax};;) {
+    const auto page = admin::expect<typename List::Answer>(ask(list));
+    if (!page) return page.error();
+    for (const auto& row : (*page).*rows) {
+      take_row(row, tables, all);
+      list.after_tenant = row.tenant;
+      list.after = row.name;
+    }
+    if (!page->more) break;
+  }
+  all.definitions.merge(config::definitions_of(std::move(tables)));
+  return {};
+}
+
+std::vector<setup::Id> routed(NodeState& node) {
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  node.receivers.refresh(tries, version);
+  std::vector<setup::Id> all;
+  tries.routes.tries().for_each_tenant([&](std::string_view tenant, const auto&) {
+    const auto add = [&](const topic::MapEntry<dist::Group>& entry) {
+      if (!entry.value.is_alias) return;
+      all.push_back({entry.value.queue->is_stream() ? setup::Kind::stream : setup::Kind::queue,
+                     std::string(tenant), std::string(queue::name_in(entry.key()))});
+    };
+    for (const std::string& names : {queue::alias_of("+"), stream::alias_of("+")}) {
+      for (const dist::RouteSet* routes : tries.routes.find_all(tenant, names))
+        routes->groups().for_each(add);
+    }
+  });
+  return all;
+}
+
+}  // namespace
+
+Result<Declared> list_declared(NodeState& node, const BlockingAsk& ask, bool only_of_sinks) {
+  const std::vector<setup::Id> expected = routed(node);
+  Declared all;
+  const auto queues = [&](std::string_view prefix) {
+    return take_pages<admin::ListQueues>(ask, prefix, &admin::Queues::queues, all);
+  };
+  Status done = queues(only_of_sinks ? config::kSinkQueue : "");
+  if (done) {
+    done = only_of_sinks ? queues(config::kSinkDeadQueue)
+                         : take_pages<admin::ListStreams>(ask, "", &admin::Streams::streams, all);
+  }
+  if (!done) return done.error();
+  for (const setup::Id& id : expected) {
+    if (!all.held.contains(id) && (!only_of_sinks || config::is_of_a_sink(id.name)))
+      return Error{"the range of the " + id.title() + " does not answer; try again"};
+  }
+  return all;
+}
+
+}  // namespace skald::actors

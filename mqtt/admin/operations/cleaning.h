@@ -1,0 +1,149 @@
+// The operations (operation.h) that delete in bulk. The dist store drives them
+// (mqtt/stores/cleanups.h).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "config/base/duration.h"
+#include "config/filters.h"
+#include "config/keys.h"
+#include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/units.h"
+#include "mqtt/admin/operations/views.h"
+#include "mqtt/auth/confinement.h"
+#include "mqtt/auth/directory.h"
+
+namespace skald::admin {
+
+/// The things deleted so far, or found by a dry run.
+struct Deleted {
+  std::string tenant;
+  bool dry_run = false;
+  std::uint64_t sessions = 0;
+  std::uint64_t messages = 0;  ///< in these sessions, and in queues
+  std::uint64_t retained = 0;
+  bool more = false;  ///< repeat the request to go on
+  SKALD_RECORD(tenant, dry_run, sessions, messages, retained, more)
+};
+
+struct BulkDeletion {
+  using Answer = Deleted;
+  static constexpr std::string_view kDetails =
+      "It works for about a second. While `more` is true, send the same request to the same node "
+      "within 10 s; each answer has the counts so far.";
+
+  std::string tenant{};
+  bool dry_run = false;
+
+  Parameter dry_run_parameter() { return {"dry_run", &dry_run, "--dry-run", "only count"}; }
+  Status check_tenant() const {
+    if (auth::is_tenant_name(tenant)) return {};
+    return Error{config::quoted(tenant) + " is not a tenant's name"};
+  }
+  static Status check_age(const char* name, const std::string& age) {
+    if (age.empty() || seconds_in(age)) return {};
+    return Error{name + (": " + config::quoted(age)) + " is not a time like 90s, 15m, 24h or 7d"};
+  }
+  /// Splits "TENANT/USER", unless another tenant is named, and checks the tenant.
+  Status take_tenant_from(std::string& user) {
+    if (tenant.empty())
+      tenant = auth::claims_of_login(user).tenant.value_or(std::string(auth::kDefaultTenant));
+    if (user.starts_with(tenant + "/") && user.erase(0, tenant.size() + 1).empty())
+      return Error{"user: the name after the tenant is missing"};
+    return check_tenant();
+  }
+  static std::string counts_text(
+      std::initializer_list<std::pair<std::uint64_t, const char*>> counts) {
+    std::string text;
+    for (const auto& [count, noun] : counts) {
+      if (count > 0)
+        text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + noun +
+                (count == 1 ? "" : "s");
+    }
+    return text.empty() ? "nothing" : text;
+  }
+  static std::string view(const Deleted& answer, const ClusterStatus&) {
+    return (answer.dry_run ? "would delete " : "deleted ") +
+           counts_text({{answer.sessions, "session"},
+                        {answer.messages, "queued message"},
+                        {answer.retained, "retained message"}}) +
+           " in the tenant " + answer.tenant + (answer.more ? " so far\n" : "\n");
+  }
+};
+
+/// On the command line, this is `end` without a client id.
+struct EndSessions : BulkDeletion {
+  static constexpr OperationInfo kInfo{
+      .name = "end-sessions",
+      .help = "end the persistent sessions that meet all conditions",
+      .details = kDetails,
+      .role = config::Role::operate,
+      .confinement = Confinement::by_function,
+      .handler = {Handler::store}};
+
+  std::string prefix{};
+  std::string user{};
+  std::string offline{};
+
+  Parameters parameters() {
+    return {
+        {"tenant", &tenant, {}, "name of a tenant; \"default\" if absent"},
+        {"prefix", &prefix, "--prefix", "sessions whose client id begins with this"},
+        {"user", &user, "--user", "sessions of this user: USER or TENANT/USER"},
+        {"offline", &offline, "--offline", "sessions offline for at least this long, such as 7d"},
+        dry_run_parameter()};
+  }
+  bool has_condition() const { return !(tenant + prefix + user + offline).empty(); }
+  Status confine(const std::string& own) {
+    return has_condition() ? auth::confine_tenant(tenant, own) : check();
+  }
+  Status check() {
+    if (!has_condition()) return Error{"name a prefix, a user, a tenant or a time offline"};
+    if (prefix.size() > UINT16_MAX || user.size() > UINT16_MAX)
+      return Error{"a prefix or user has at most 65535 bytes"};
+    const Status age = check_age("offline", offline);
+    return age ? take_tenant_from(user) : age;
+  }
+};
+
+struct ClearRetained : BulkDeletion {
+  static constexpr OperationInfo kInfo{.name = "clear",
+                                       .help = "delete the retained messages of a topic or filter",
+                                       .details = kDetails,
+                                       .role = config::Role::operate,
+                                       .confinement = Confinement::by_tenant,
+                                       .handler = {Handler::store}};
+
+  std::string filter{};
+  std::string older{};
+
+  Parameters parameters() {
+    return {tenant_parameter(tenant),
+            {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
+            {"older", &older, "--older", "only messages of at least this age, such as 30d"},
+            dry_run_parameter()};
+  }
+  Status check() const {
+    if (const std::string problem = config::filter_problem(filter); !problem.empty())
+      return Error{"the filter " + problem};
+    const Status age = check_age("older", older);
+    return age ? check_tenant() : age;
+  }
+};
+
+struct PurgeTenant : BulkDeletion {
+  static constexpr OperationInfo kInfo{
+      .name = "tenant-purge",
+      .help = "delete a tenant's sessions and messages; the tenant stays",
+      .details = kDetails,
+      .role = config::Role::operate};
+
+  Parameters parameters() {
+    return {{"name", &tenant, "name", "its name", kRequired}, dry_run_parameter()};
+  }
+  Status check() const { return check_tenant(); }
+};
+
+}  // namespace skald::admin

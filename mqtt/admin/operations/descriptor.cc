@@ -1,0 +1,144 @@
+#include "mqtt/admin/operations/descriptor.h"
+
+#include <algorithm>
+
+#include "config/base/assert.h"
+#include "config/base/units.h"
+#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/auth/confinement.h"
+#include "mqtt/auth/directory.h"
+
+namespace skald::admin {
+
+namespace {
+
+template <class Q, class A = typename Q::Answer>
+void describe_answer(Descriptor& to) {
+  to.answer = A{};
+  if constexpr (requires { &Q::view; }) {
+    to.view = [](const Answer& any, const ClusterStatus& status) {
+      return Q::view(any.get<A>(), status);
+    };
+  }
+  if constexpr (requires { &Q::merge; }) {
+    to.merge = [](Answer& whole, Answer& part, const Question& any) {
+      if constexpr (requires { &A::more; }) whole.get<A>().more |= part.get<A>().more;
+      any.get<Q>().merge(whole.get<A>(), part.get<A>());
+    };
+  }
+  if constexpr (requires { &Q::finish; }) {
+    to.finish = [](Answer& whole, const Question& any) {
+      const auto finish = [&] { return any.get<Q>().finish(whole.get<A>()); };
+      if constexpr (std::is_void_v<decltype(finish())>) {
+        finish();
+      } else if (const Status done = finish(); !done) {
+        whole = Refused{done.error().message};
+      }
+    };
+  }
+  if constexpr (requires { &A::scope; }) {
+    to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };
+  } else if constexpr (requires { &A::asked; }) {
+    to.set_scope = [](Answer& any, Scope scope) { any.get<A>().asked = scope.asked; };
+  }
+}
+
+/// Requires: the question has a text parameter of this name.
+std::string& text_parameter(Question& question, std::string_view name) {
+  const Parameters all = descriptor_of(question).parameters(question);
+  const auto found = std::ranges::find(all, name, &Parameter::name);
+  SKALD_ASSERT(found != all.end());
+  return *std::get<std::string*>(found->value);
+}
+
+template <class Q>
+Status confine_question([[maybe_unused]] Question& any,
+                        [[maybe_unused]] const std::string& tenant) {
+  constexpr Confinement kHow = Q::kInfo.confinement;
+  if constexpr (kHow == Confinement::by_tenant) {
+    return auth::confine_tenant(text_parameter(any, "tenant"), tenant);
+  } else if constexpr (kHow == Confinement::by_login) {
+    return auth::confine_login(text_parameter(any, "name"), tenant);
+  } else if constexpr (kHow == Confinement::by_function) {
+    return any.get<Q>().confine(tenant);
+  } else {
+    static_assert(kHow == Confinement::by_accounts && Q::kInfo.handler.way == Handler::records);
+    return {};
+  }
+}
+
+/// Members are detected by name alone, so that one with a wrong signature fails to compile.
+template <class Q>
+Descriptor describe(const char* task) {
+  Descriptor made{Q::kInfo, task, Q{}, Done{}};
+  if constexpr (!std::is_empty_v<Q>)
+    made.parameters = [](Question& any) { return any.get<Q>().parameters(); };
+  if constexpr (requires { &Q::check; })
+    made.check = [](Question& any) { return any.get<Q>().check(); };
+  if constexpr (requires { typename Q::Answer; }) describe_answer<Q>(made);
+  if constexpr (Q::kInfo.confinement != Confinement::forbidden) made.confine = confine_question<Q>;
+  return made;
+}
+
+}  // namespace
+
+std::string Descriptor::text_of(const Answer& answer, const ClusterStatus& status) const {
+  return answer.is<Done>() ? answer.get<Done>().text + "\n" : view(answer, status);
+}
+
+FieldRef Parameter::field() const {
+  FieldRef field = std::visit([](auto* one) { return FieldRef(*one); }, value);
+  field.name = name;
+  return field;
+}
+
+Parameter tenant_parameter(std::string& tenant, std::string_view word) {
+  const char* const help = "name of a tenant; \"default\" if absent";
+  return {"tenant", &tenant, word, help, !kRequired, auth::kDefaultTenant};
+}
+
+Parameter limit_parameter(std::uint64_t& limit) {
+  return {"limit", &limit, "--limit", "rows to show, up to 1000", !kRequired, {}, {1, 1000}};
+}
+
+Parameter yes_parameter(bool& yes) {
+  return {"yes", &yes, "--yes", "also if it erases messages or closes clients"};
+}
+
+const std::vector<Descriptor>& descriptors() {
+  static const std::vector<Descriptor> kAll = [] {
+    std::vector<Descriptor> all;
+    each_task([&all]<class... Operations>(Task<Operations...> task) {
+      (all.push_back(describe<Operations>(task.title)), ...);
+    });
+    return all;
+  }();
+  return kAll;
+}
+
+const Descriptor& descriptor_of(const Question& question) {
+  const auto found = std::ranges::find_if(
+      descriptors(), [&](const Descriptor& one) { return one.question.type() == question.type(); });
+  SKALD_ASSERT(found != descriptors().end());
+  return *found;
+}
+
+const Descriptor* find_descriptor(std::string_view name) {
+  const auto found = std::ranges::find(descriptors(), name, &Descriptor::name);
+  return found == descriptors().end() ? nullptr : &*found;
+}
+
+Status prepare(Question& question) {
+  const Descriptor& descriptor = descriptor_of(question);
+  for (const Parameter& one : descriptor.parameters(question)) {
+    auto* const* text = std::get_if<std::string*>(&one.value);
+    if (text == nullptr) continue;
+    if ((*text)->empty()) **text = one.if_empty;
+    // A number that may be left out is a text parameter.
+    if (const auto number = quantity_in(**text, unit_in_name(one.name)))
+      **text = std::to_string(*number);
+  }
+  return descriptor.check(question);
+}
+
+}  // namespace skald::admin

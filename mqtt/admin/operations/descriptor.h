@@ -1,0 +1,47 @@
+// Descriptor: an operation (operation.h) without its type, for code that treats all alike.
+//
+// Descriptors are immutable, so any thread may read them.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/operation.h"
+
+namespace skald::admin {
+
+/// Its functions require values of the same types as `question` and `answer`.
+struct Descriptor : OperationInfo {
+  const char* task;   ///< the title of its Task
+  Question question;  ///< a question with default parameters
+  Answer answer{};    ///< an empty answer
+  Parameters (*parameters)(Question&) = [](Question&) { return Parameters(); };
+  Status (*check)(Question&) = [](Question&) { return Status(); };
+  /// Restricts the question to `tenant`, or fails if it names another. Null if the operation is
+  /// forbidden to a tenant's token.
+  Status (*confine)(Question&, const std::string& tenant) = nullptr;
+  /// Null if a single actor gives the whole answer.
+  void (*merge)(Answer& whole, Answer& part, const Question&) = nullptr;
+  void (*finish)(Answer& whole, const Question&) = nullptr;
+  /// Null if the answer does not say which nodes gave it.
+  void (*set_scope)(Answer&, Scope) = nullptr;
+  /// Null if the answer is Done, or is never shown; see text_of().
+  std::string (*view)(const Answer&, const ClusterStatus&) = nullptr;
+
+  /// Formats the answer for people. It may also be Done.
+  std::string text_of(const Answer& answer, const ClusterStatus& status) const;
+};
+
+/// All operations, in the order of catalog.h.
+const std::vector<Descriptor>& descriptors();
+const Descriptor& descriptor_of(const Question& question);
+/// Returns null if no descriptor has this name.
+const Descriptor* find_descriptor(std::string_view name);
+
+/// Gives empty parameters their defaults (Parameter::if_empty), and validates the question. The
+/// error is worded for the operator.
+Status prepare(Question& question);
+
+}  // namespace skald::admin

@@ -1,0 +1,100 @@
+// The operation (operation.h) that erases the data of a device (docs/guides/erasure.md).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/operations/cleaning.h"
+
+namespace skald::admin {
+
+/// The things erased so far, or found by a dry run.
+struct Erased {
+  std::string tenant;
+  bool dry_run = false;
+  std::uint64_t sessions = 0;
+  std::uint64_t messages = 0;  ///< in sessions and queues, delayed ones, and wills
+  std::uint64_t retained = 0;
+  std::uint64_t stream_messages = 0;
+  std::uint64_t receipts = 0;
+  std::vector<std::string> clients{};     ///< the ids by which it has searched
+  std::vector<std::string> unsearched{};  ///< data that only a filter or client id can find
+  bool some_remain = false;               ///< its last search has still found something
+  bool more = false;                      ///< repeat the request to go on
+  SKALD_RECORD(tenant, dry_run, sessions, messages, retained, stream_messages, receipts, clients,
+               unsearched, some_remain, more)
+};
+
+struct EraseData : BulkDeletion {
+  using Answer = Erased;
+  static constexpr OperationInfo kInfo{
+      .name = "erase",
+      .help = "erase all data of a client, a user or topics, also from the files",
+      .details =
+          "It erases all that meets any condition. While `more` is true, send the same request to "
+          "the "
+          "same node within 10 s. Afterwards the nodes rewrite their files, until `rewritten` of "
+          "each has reached `rewrites` in `status`.",
+      .role = config::Role::operate,
+      .confinement = Confinement::by_tenant};
+
+  std::vector<std::string> clients{};
+  std::string user{};
+  std::vector<std::string> filters{};
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "--tenant", "name of a tenant; \"default\" if absent"},
+            {"clients", &clients, "--client",
+             "a client id: its session, receipts, and what it has published"},
+            {"user", &user, "--user",
+             "USER or TENANT/USER: its sessions, and the few messages that name their user"},
+            {"filters", &filters, "--filter", "all messages of this topic filter, also in streams"},
+            dry_run_parameter()};
+  }
+  Status check() {
+    constexpr std::size_t kFiltersMax = 100;
+    constexpr std::size_t kClientsBytesMax = 32 << 10;  // each step of the search carries them all
+    if (clients.empty() && user.empty() && filters.empty())
+      return Error{"name a client, a user or a filter"};
+    if (filters.size() > kFiltersMax) return Error{"one command takes up to 100 filters"};
+    for (const std::string& one : filters) {
+      if (const std::string problem = config::filter_problem(one); !problem.empty())
+        return Error{"the filter " + problem};
+    }
+    if (std::ranges::count(clients, "") > 0) return Error{"a client id is empty"};
+    std::size_t clients_bytes = 0;
+    for (const std::string& id : clients) clients_bytes += id.size();
+    if (clients_bytes > kClientsBytesMax) return Error{"one command takes 32 KiB of client ids"};
+    return take_tenant_from(user);
+  }
+  static std::string view(const Erased& answer, const ClusterStatus&) {
+    std::string text = (answer.dry_run ? "would erase " : "erased ") +
+                       counts_text({{answer.sessions, "session"},
+                                    {answer.messages, "queued message"},
+                                    {answer.retained, "retained message"},
+                                    {answer.stream_messages, "stream message"},
+                                    {answer.receipts, "receipt"}}) +
+                       " in the tenant " + answer.tenant;
+    if (answer.more) return text + " so far\n";
+    for (const std::string& one : answer.unsearched)
+      text += "\nnot searched: " + config::escaped(one);
+    return text + "\n";
+  }
+};
+
+/// Erases what loops have only in memory: sessions and their queues, stories, and last values.
+struct ForgetClients {
+  static constexpr OperationInfo kInfo{.name = "forget_clients",
+                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::string tenant{};
+  std::vector<std::string> clients{};
+  std::string user{};
+  std::vector<std::string> filters{};
+
+  Parameters parameters() {
+    return {{"tenant", &tenant}, {"clients", &clients}, {"user", &user}, {"filters", &filters}};
+  }
+};
+
+}  // namespace skald::admin

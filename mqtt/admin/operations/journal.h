@@ -1,0 +1,99 @@
+// The operations (operation.h) that read the journal. Times are in ms since 1970.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/operation.h"
+
+namespace skald::admin {
+
+/// See journal::Event.
+struct JournalEntry {
+  std::uint64_t at_ms = 0;
+  std::string node;
+  std::string kind;
+  std::string text;
+  std::string by;
+  std::string tenant;
+  std::uint64_t count = 1;
+  SKALD_RECORD(at_ms, node, kind, text, by, tenant, count)
+
+  bool operator==(const JournalEntry&) const = default;
+};
+
+struct JournalPage {
+  std::vector<JournalEntry> entries;  ///< in the order in which they were stored
+  bool more = false;
+  std::string next;  ///< pass as `after`
+  SKALD_RECORD(entries, more, next)
+};
+
+struct ReadJournal {
+  using Answer = JournalPage;
+  static constexpr OperationInfo kInfo{
+      .name = "journal",
+      .help = "what has happened on all nodes, and who has changed what",
+      .details =
+          "While `more` is true, ask again with `after` set to `next`; a page may be short or "
+          "empty.",
+      .role = config::Role::read,
+      .handler = {Handler::first_loop}};
+
+  std::string since = "24h";
+  std::string until{};
+  std::string kind{};
+  bool newest_first = false;
+  std::string after{};
+  std::uint64_t limit = kRowsMax;
+
+  Parameters parameters();
+  Status check() const;
+  static std::string view(const JournalPage& answer, const ClusterStatus& status);
+};
+
+/// The stats of all nodes for one step of time.
+struct TimelinePoint {
+  std::uint64_t end_ms = 0;
+  std::uint64_t minutes = 0;  ///< those of the step for which there are stats
+  // At the end of those minutes: the lowest number of nodes and clients, and the most memory.
+  std::uint64_t nodes = 0;
+  std::uint64_t clients = 0;
+  std::uint64_t memory_bytes = 0;
+  // The sums of journal::Counts.
+  std::uint64_t received = 0;
+  std::uint64_t sent = 0;
+  std::uint64_t dropped = 0;
+  std::uint64_t refused = 0;
+  std::uint64_t failed_logins = 0;
+  std::uint64_t cpu_ms = 0;
+  SKALD_RECORD(end_ms, minutes, nodes, clients, memory_bytes, received, sent, dropped, refused,
+               failed_logins, cpu_ms)
+};
+
+struct Timeline {
+  std::uint64_t now_ms = 0;
+  std::uint64_t step_s = 0;
+  std::vector<TimelinePoint> points;  ///< the oldest first
+  SKALD_RECORD(now_ms, step_s, points)
+};
+
+struct ShowTimeline {
+  using Answer = Timeline;
+  static constexpr OperationInfo kInfo{
+      .name = "timeline",
+      .help = "clients and messages of the cluster over time, from the journal",
+      .details = "A point is one minute, or as many as are needed to stay within `limit`.",
+      .role = config::Role::read,
+      .handler = {Handler::first_loop}};
+
+  std::string since = "1h";
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters();
+  static std::string view(const Timeline& answer, const ClusterStatus& status);
+};
+
+}  // namespace skald::admin

@@ -1,0 +1,145 @@
+#include "mqtt/admin/operations/message.h"
+
+#include <utility>
+
+#include "mqtt/admin/operations/topics.h"
+#include "mqtt/auth/base64.h"
+#include "mqtt/codec/limits.h"
+#include "mqtt/codec/reasons.h"
+#include "mqtt/codec/utf8.h"
+#include "mqtt/codec/writer.h"
+
+namespace skald::admin {
+
+namespace {
+
+using Outcome = client::Publisher::Outcome;
+
+bool is_property_text(std::string_view text) {
+  return text.size() <= UINT16_MAX && codec::is_mqtt_string(text);
+}
+
+Status decode_base64(const char* name, std::string& text) {
+  std::optional<std::string> bytes = text.empty() ? std::string() : auth::from_base64(text);
+  if (!bytes) return Error{std::string(name) + " is not base64"};
+  text = std::move(*bytes);
+  return {};
+}
+
+Status check_properties(const Message& message) {
+  if (message.message_expiry_s > UINT32_MAX) return Error{"message_expiry_s is above 4294967295"};
+  if (!is_property_text(message.content_type))
+    return Error{"content_type must be text of at most 65535 bytes"};
+  if (message.response_topic.size() > UINT16_MAX || !codec::is_topic_name(message.response_topic))
+    return Error{"response_topic must be a topic name, without wildcards"};
+  if (message.correlation_data.size() > UINT16_MAX)
+    return Error{"correlation_data has more than 65535 bytes"};
+  if (message.user_properties.size() > codec::kUserPropertiesMax)
+    return Error{"user_properties has more than 1024 entries"};
+  for (const UserProperty& one : message.user_properties) {
+    if (!is_property_text(one.name) || !is_property_text(one.value))
+      return Error{"each name and value in user_properties must be text of at most 65535 bytes"};
+  }
+  return {};
+}
+
+/// Empty if the message is published.
+std::string failure_of(const Outcome& outcome) {
+  switch (outcome.state) {
+    case Outcome::State::unsent:
+      return "the node takes no messages now, so it is not published";
+    case Outcome::State::unanswered:
+      return "the node does not answer; the message may be published all the same";
+    case Outcome::State::sent:
+    case Outcome::State::answered:
+      break;
+  }
+  if (!codec::is_error(outcome.reason)) return {};
+  return std::string("the node refuses it: ") + codec::name(outcome.reason) +
+         (outcome.why.empty() ? "" : " (" + outcome.why + ")");
+}
+
+}  // namespace
+
+Parameters Message::parameters() {
+  return {
+      topic_parameter(topic),
+      {"payload", &payload, "payload", "text"},
+      {"qos", &qos, "--qos", "0, 1 or 2", !kRequired, {}, {0, 2}},
+      {"retain", &retain, "--retain", "retain the message for later subscribers"},
+      {"payload_is_utf8", &payload_is_utf8, "--utf8", "tell receivers that the payload is text"},
+      {"encoding", &encoding, "--encoding", "of payload and correlation data: text or base64"},
+      {"message_expiry_s", &message_expiry_s, "--message-expiry-s",
+       "seconds after which it is no longer delivered; 0: never"},
+      {"content_type", &content_type, "--content-type", "such as application/json"},
+      {"response_topic", &response_topic, "--response-topic", "the topic for an answer"},
+      {.name = "correlation_data",
+       .value = &correlation_data,
+       .word = "--correlation-data",
+       .help = "for the receiver to repeat in its answer",
+       .is_secret = true},
+      {"user_properties", &user_properties, "--user-property", "names and values, in order"}};
+}
+
+Status Message::check() {
+  if (topic::check_name(topic) != topic::Refusal::none || !codec::is_topic_name(topic) || qos > 2)
+    return Error{"invalid topic name or QoS"};
+  if (encoding == "base64") {
+    if (Status done = decode_base64("payload", payload); !done) return done;
+    if (Status done = decode_base64("correlation_data", correlation_data); !done) return done;
+    encoding.clear();
+  }
+  if (!encoding.empty() && encoding != "text") return Error{"encoding must be text or base64"};
+  return check_properties(*this);
+}
+
+client::Publisher::Message Message::outgoing() && {
+  using codec::Property;
+  std::string properties;
+  const auto put = [&properties](Property id, std::string_view value) {
+    if (value.empty()) return;
+    codec::put_id(id, properties);
+    codec::put_string(value, properties);
+  };
+  if (payload_is_utf8) codec::put_byte_property(Property::payload_format_indicator, 1, properties);
+  put(Property::content_type, content_type);
+  put(Property::response_topic, response_topic);
+  put(Property::correlation_data, correlation_data);
+  for (const UserProperty& one : user_properties) {
+    codec::put_id(Property::user_property, properties);
+    codec::put_string(one.name, properties);
+    codec::put_string(one.value, properties);
+  }
+  return {std::move(topic),
+          std::move(payload),
+          std::move(properties),
+          static_cast<std::uint32_t>(message_expiry_s),
+          static_cast<codec::QoS>(qos),
+          retain};
+}
+
+Answer answer_to_publish(const Outcome& outcome, bool clears, bool replaces) {
+  if (std::string failure = failure_of(outcome); !failure.empty())
+    return Refused{std::move(failure)};
+  if (outcome.state == Outcome::State::sent) return Done{"published; QoS 0 has no acknowledgement"};
+  if (clears)
+    return Done{replaces ? "the retained message is cleared" : "the topic had no retained message"};
+  const bool nobody = outcome.reason == codec::ReasonCode::no_matching_subscribers;
+  return Done{nobody ? "published; nobody has subscribed to the topic" : "published"};
+}
+
+BatchPublished answer_to_batch(std::span<const Outcome> outcomes) {
+  BatchPublished answer;
+  for (std::size_t index = 0; index < outcomes.size(); ++index) {
+    const Outcome& one = outcomes[index];
+    if (std::string failure = failure_of(one); !failure.empty()) {
+      answer.failed.push_back({index, std::move(failure), one.state == Outcome::State::unanswered});
+      continue;
+    }
+    ++answer.published;
+    answer.without_subscribers += one.reason == codec::ReasonCode::no_matching_subscribers;
+  }
+  return answer;
+}
+
+}  // namespace skald::admin

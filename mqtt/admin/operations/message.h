@@ -1,0 +1,67 @@
+// A message that an operator publishes, with its MQTT 5 properties.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/operations/operation.h"
+#include "mqtt/client/publisher.h"
+
+namespace skald::admin {
+
+struct UserProperty {
+  std::string name;
+  std::string value;
+  SKALD_RECORD(name, value)
+
+  bool operator==(const UserProperty&) const = default;
+};
+
+/// An empty or zero property is not sent.
+struct Message {
+  std::string topic{};
+  std::string payload{};
+  std::uint64_t qos = 1;
+  bool retain = false;
+  bool payload_is_utf8 = false;
+  std::string encoding{};  ///< of `payload` and `correlation_data`: "text" or "base64"
+  std::uint64_t message_expiry_s = 0;
+  std::string content_type{};
+  std::string response_topic{};
+  std::string correlation_data{};
+  std::vector<UserProperty> user_properties{};
+  SKALD_RECORD(topic, payload, qos, retain, payload_is_utf8, encoding, message_expiry_s,
+               content_type, response_topic, correlation_data, user_properties)
+
+  bool operator==(const Message&) const = default;
+  Parameters parameters();
+  /// Decodes base64, and rejects all that would make a PUBLISH malformed. That would end the
+  /// connection which other requests share. It may be called again.
+  Status check();
+  /// Requires: check() has passed.
+  client::Publisher::Message outgoing() &&;
+};
+
+/// The answer to the publish of one message. `clears` is set if the message is retained and empty,
+/// and `replaces` if its topic had a retained message.
+Answer answer_to_publish(const client::Publisher::Outcome& outcome, bool clears, bool replaces);
+
+struct FailedMessage {
+  std::uint64_t index = 0;  ///< in the batch, from 0
+  std::string reason;
+  bool in_doubt = false;  ///< the message may have been published all the same
+  SKALD_RECORD(index, reason, in_doubt)
+};
+
+struct BatchPublished {
+  std::uint64_t published = 0;
+  std::uint64_t without_subscribers = 0;  ///< of those; known only for QoS 1 and 2
+  std::vector<FailedMessage> failed;
+  SKALD_RECORD(published, without_subscribers, failed)
+};
+
+BatchPublished answer_to_batch(std::span<const client::Publisher::Outcome> outcomes);
+
+}  // namespace skald::admin

@@ -1,0 +1,119 @@
+// The operations (operation.h) that show and explain decisions about permissions.
+#pragma once
+
+#include "config/keys.h"
+#include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/units.h"
+#include "mqtt/admin/operations/views.h"
+#include "mqtt/auth/rights.h"
+#include "mqtt/topic/topic.h"
+
+namespace skald::admin {
+
+struct DenialInfo {
+  NodeId node;
+  std::string tenant;
+  std::string client_id;
+  std::string user;
+  std::string action;  ///< "publish" or "subscribe"
+  std::string topic;
+  std::string rule;  ///< the rule that has decided, in words
+  std::uint64_t count = 0;
+  std::uint64_t ago_ms = 0;  ///< since the last time
+  SKALD_RECORD(node, tenant, client_id, user, action, topic, rule, count, ago_ms)
+};
+
+struct Denials {
+  Scope scope;
+  std::vector<DenialInfo> denials;  ///< the newest first
+  bool more = false;
+  SKALD_RECORD(scope, denials, more)
+};
+
+struct ListDenials {
+  using Answer = Denials;
+  static constexpr OperationInfo kInfo{
+      .name = "denials",
+      .help = "the latest denied publishes and subscriptions, with their rules",
+      .details = "Each event loop keeps a sample of 64 for each tenant.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::parts, Handler::loops, Handler::all}};
+  std::string tenant{};
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "--tenant", "only this tenant"}, limit_parameter(limit)};
+  }
+  void merge(Denials& whole, Denials& part) const {
+    whole.more |= join(whole.denials, part.denials, &DenialInfo::ago_ms, rows_of(limit));
+  }
+  static std::string view(const Denials& answer, const ClusterStatus& status) {
+    if (answer.denials.empty()) return "Nothing was denied.\n" + below(answer.scope, status, false);
+    Rows rows = {{"AGO", "TIMES", "TENANT", "CLIENT", "USER", "ACTION", "TOPIC", "RULE"}};
+    for (const DenialInfo& one : answer.denials) {
+      rows.push_back({duration_text(one.ago_ms / 1000), std::to_string(one.count), one.tenant,
+                      or_dash(one.client_id), or_dash(one.user), one.action, or_dash(one.topic),
+                      or_dash(one.rule)});
+    }
+    return table(rows) + below(answer.scope, status, false) +
+           (answer.more ? "There are more: see --limit and --tenant.\n" : "");
+  }
+};
+
+struct Permission {
+  std::string decision;  ///< "allowed", "denied", or "unknown" if an HTTP service decides
+  std::string rule;
+  std::string user;  ///< "tenant/user"
+  std::string client_id;
+  std::string login;  ///< how the user is supposed to log in, in words
+  SKALD_RECORD(decision, rule, user, client_id, login)
+};
+
+struct ExplainPermission {
+  using Answer = Permission;
+  static constexpr OperationInfo kInfo{
+      .name = "may",
+      .help = "whether a user may publish or subscribe, and which rule decides",
+      .details = "It does not know the rules that a token or a login service gives a client.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_login,
+      .handler = {Handler::first_loop}};
+  std::string name{};
+  std::string action{};
+  std::string topic{};
+  std::string client_id{};
+  std::string by{};
+  std::uint64_t port = 0;
+
+  Parameters parameters() {
+    return {
+        {"name", &name, "user", "USER or TENANT/USER; - for an anonymous client", kRequired},
+        {"action", &action, "action", "publish, subscribe or receive", kRequired},
+        {"topic", &topic, "topic", "a topic, or the filter of a subscription", kRequired},
+        {"client_id", &client_id, "--client-id", "its client id; if absent, one that it may use"},
+        {"by", &by, "--by", "how it logs in: password, certificate, token or service"},
+        {"port", &port, "--listener", "the port of its listener"}};
+  }
+  /// Requires: check() has passed.
+  auth::Action kind() const {
+    return static_cast<auth::Action>(std::ranges::find(auth::kActionNames, action) -
+                                     auth::kActionNames.begin());
+  }
+  Status check() const {
+    if (std::ranges::count(auth::kActionNames, action) == 0)
+      return Error{"the action is publish, subscribe or receive"};
+    const topic::Refusal refusal =
+        action == "subscribe" ? topic::parse_filter(topic).refusal : topic::check_name(topic);
+    if (refusal == topic::Refusal::none || refusal == topic::Refusal::queue_without_filter)
+      return {};
+    return Error{std::string("topic: ") + topic::to_string(refusal)};
+  }
+  static std::string view(const Permission& answer, const ClusterStatus&) {
+    return answer.decision + ": " + config::escaped(answer.rule) + "\n(supposing the user " +
+           config::escaped(answer.user) + " logs in " + answer.login + ", with the client id " +
+           or_dash(answer.client_id) + ")\n";
+  }
+};
+
+}  // namespace skald::admin

@@ -1,0 +1,280 @@
+#include "mqtt/admin/operations/receipts.h"
+
+#include <set>
+
+#include "config/keys.h"
+#include "mqtt/admin/operations/units.h"
+#include "mqtt/admin/operations/views.h"
+#include "mqtt/auth/base64.h"
+#include "mqtt/codec/utf8.h"
+#include "mqtt/inbox/receipt.h"
+
+namespace skald::admin {
+
+namespace {
+
+/// The state and the reason, by inbox::Receipt::Outcome.
+constexpr std::pair<const char*, const char*> kOutcomeWords[] = {
+    {"queued", "the client is offline"},
+    {"unknown", "it may have been sent, and has no ack yet"},
+    {"acknowledged", "the client has received it"},
+    {"refused", "the client has answered with an error"},
+    {"unknown", "it may have been sent, and no ack can come any more"},
+    {"refused", "the client has no right to the topic"},
+    {"refused", "it exceeds the client's Maximum Packet Size"},
+    {"expired", "it has expired unsent"},
+    {"cancelled", "it was taken back unsent"},
+    {"session_ended", "the session has ended before it was sent"},
+    {"refused", "the client has no matching subscription of QoS 1 or 2"},
+    {"refused", "too many messages wait for the client"},
+    {"refused", "the client is not connected, and has no persistent session"}};
+static_assert(std::size(kOutcomeWords) ==
+              1 + static_cast<std::size_t>(highest(inbox::Receipt::Outcome{})));
+
+}  // namespace
+
+Receipts receipts_of(const inbox::ReceiptAnswer& answer, WallTime wall) {
+  Receipts all{{}, answer.result == inbox::ReceiptAnswer::Result::repeated};
+  for (const inbox::Receipt& one : answer.receipts) {
+    const auto [state, reason] = kOutcomeWords[static_cast<std::size_t>(one.outcome)];
+    const auto [payload, bytes] = one.answer.value_or(inbox::Receipt::Answer{});
+    const bool is_text = is_plain_text(payload, "\n\r\t");
+    all.receipts.push_back(
+        {one.id, one.topic, state, one.is_final(), reason, wall.of(one.created_ms),
+         wall.of(one.changed_ms), wall.of(one.expiry_ms), one.answer.has_value(),
+         is_text ? payload : auth::base64(payload, true), is_text ? "text" : "base64", bytes});
+  }
+  return all;
+}
+
+Parameters OneReceipt::of_client() {
+  return {tenant_parameter(client.tenant),
+          {"client", &client.id, "client", "client id", kRequired, {}, {}, true}};
+}
+
+Parameter AwaitedReceipt::wait_parameter() {
+  return {"wait_s",      &wait_s,
+          "--wait",      "seconds to wait for the ack, and for the answer if one was asked for",
+          !kRequired,    {},
+          {0, kMaxWaitS}};
+}
+
+Status OneReceipt::check() const {
+  if (client.id.empty() || client.id.size() > UINT16_MAX)
+    return Error{"a client id has 1 to 65535 bytes"};
+  if (id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
+    return Error{"id must be text of at most 128 bytes"};
+  return {};
+}
+
+Status AwaitedReceipt::check() const {
+  return wait_s > kMaxWaitS ? Error{"wait_s must be 10 at most; ask for the receipt to wait longer"}
+                            : OneReceipt::check();
+}
+
+std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
+  if (answer.receipts.empty()) return "This client has no receipt.\n";
+  Rows rows = {{"ID", "STATE", "SINCE (UTC)", "TOPIC", "REASON"}};
+  for (const ReceiptInfo& one : answer.receipts) {
+    rows.push_back({config::escaped(one.id), one.state, time_text(one.changed_ms),
+                    config::escaped(one.topic),
+                    one.reason + (one.answered ? "; it has answered" : "")});
+  }
+  std::string text = table(rows);
+  if (const ReceiptInfo& one = answer.receipts.front(); !one.payload.empty())
+    text += (one.encoding == "text" ? "answer: " : "answer in Base64: ") +
+            config::escaped(one.payload) + "\n";
+  return text + (answer.repeated ? "This id was used before, so nothing was sent now.\n" : "");
+}
+
+void DirectMessage::add_parameters(Parameters& all) {
+  all.insert(all.end(),
+             {{"topic", &topic, "topic", "a topic to which the client has subscribed", kRequired},
+              {"payload", &payload, "payload", "text"},
+
+              {"qos", &qos, "--qos", "1 or 2", !kRequired, {}, {1, 2}},
+              {"expiry_s", &expiry_s, "--expiry-s", "after this time it is not sent any more"},
+              {"response_topic", &response_topic, "--response-topic",
+               "where the client publishes its answer"}});
+}
+
+Parameters SendMessage::parameters() {
+  Parameters all = of_client();
+  add_parameters(all);
+  all.insert(all.end(), {{"id", &id, "--id", "your own name for it; required for many clients"},
+                         wait_parameter()});
+  return all;
+}
+
+Status SendMessage::check() const {
+  const Status message = check_message();
+  return message ? AwaitedReceipt::check() : message;
+}
+
+Status DirectMessage::check_message() const {
+  const auto is_name = [](const std::string& text) {
+    return topic::check_name(text) == topic::Refusal::none && codec::is_utf8(text);
+  };
+  if (!is_name(topic)) return Error{"topic must be a topic name, without wildcards"};
+  if (!response_topic.empty() && !is_name(response_topic))
+    return Error{"response_topic must be a topic name, without wildcards"};
+  if (qos != 1 && qos != 2) return Error{"qos must be 1 or 2, because QoS 0 has no ack"};
+  if (expiry_s == 0 || expiry_s > UINT32_MAX) return Error{"expiry_s must be from 1 to 4294967295"};
+  return {};
+}
+
+Parameters ShowReceipt::parameters() {
+  Parameters all = of_client();
+  all.insert(all.end(), {{"id", &id, "[id]", "id of the message; the newest ones if absent"},
+                         wait_parameter()});
+  return all;
+}
+
+Parameters CancelMessage::parameters() {
+  Parameters all = of_client();
+  all.push_back({"id", &id, "id", "id of the message", kRequired});
+  return all;
+}
+
+// -- one message to many clients
+
+ClientState state_of(std::string client, const inbox::Receipt* receipt) {
+  if (receipt == nullptr) return {std::move(client), "not_sent", "it has no receipt"};
+  const auto [state, reason] = kOutcomeWords[static_cast<std::size_t>(receipt->outcome)];
+  return {std::move(client), receipt->is_untaken() ? "not_sent" : state, reason};
+}
+
+void ReceiptSum::count(const std::string& state, std::uint64_t more_clients) {
+  auto at = std::ranges::lower_bound(states, state, {}, &StateCount::state);
+  if (at == states.end() || at->state != state) at = states.insert(at, {state});
+  at->clients += more_clients;
+}
+
+Parameters ManyReceipts::parameters() {
+  return {tenant_parameter(tenant),
+          {"id", &id, "id", "your name for the message", kRequired},
+          {"after", &after, "--after", "last client id of the previous page"}};
+}
+
+Status ManyReceipts::check() const {
+  if (id.empty() || id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
+    return Error{"a message to many needs an id, of at most 128 bytes of text"};
+  return {};
+}
+
+Parameters ListReceipts::parameters() {
+  Parameters all = ManyReceipts::parameters();
+  all.insert(all.end(),
+             {{"prefix", &prefix, "--prefix",
+               "the clients whose ids begin with this, also those without a receipt"},
+              {"state", &state, "--state", "list these, instead of all that are not acknowledged"},
+              {"topics", &topics, {}, "only receipts within these topic filters"},
+              limit_parameter(limit)});
+  return all;
+}
+
+Status ListReceipts::check() const {
+  const auto is_it = [this](const auto& words) { return state == words.first; };
+  if (state.empty() || state == "not_sent" || std::ranges::any_of(kOutcomeWords, is_it))
+    return ManyReceipts::check();
+  return Error{
+      "the states are acknowledged, queued, unknown, not_sent, refused, expired, cancelled and "
+      "session_ended"};
+}
+
+void ListReceipts::merge(ReceiptSum& whole, ReceiptSum& part) const {
+  for (const StateCount& one : part.states) whole.count(one.state, one.clients);
+  whole.answered += part.answered;
+  whole.beyond_topics += part.beyond_topics;
+  whole.is_cancelled |= part.is_cancelled;
+  whole.more |= join(whole.clients, part.clients, &ClientState::client, rows_of(limit));
+  whole.searched.insert(whole.searched.end(), part.searched.begin(), part.searched.end());
+}
+
+Status ListReceipts::finish(ReceiptSum& whole) const {
+  const std::vector<std::uint64_t> all = std::exchange(whole.searched, {});
+  if (all.size() == 256 && std::set(all.begin(), all.end()).size() == 256) return {};
+  return Error{"a range has no steady leader, so the sum would be wrong; try again"};
+}
+
+std::string ListReceipts::view(const ReceiptSum& answer, const ClusterStatus& status) {
+  if (answer.states.empty()) return "No client has a receipt with this id.\n";
+  Rows sums = {{"STATE", "CLIENTS"}}, rows = {{"CLIENT", "STATE", "REASON"}};
+  for (const StateCount& one : answer.states)
+    sums.push_back({one.state, std::to_string(one.clients)});
+  for (const ClientState& one : answer.clients)
+    rows.push_back({config::escaped(one.client), one.state, one.reason});
+  return table(sums) +
+         (answer.answered == 0 ? "" : "Answers: " + std::to_string(answer.answered) + "\n") +
+         (answer.is_cancelled ? "The command is cancelled.\n" : "") +
+         (answer.clients.empty() ? "" : "\n" + table(rows) + below({}, status, answer.more));
+}
+
+Status CommandToMany::take(const ReceiptSum& sum) {
+  if (sum.beyond_topics > 0) return Error{"this id belongs to messages beyond the token's topics"};
+  if (sum.states.empty()) return Error{"no client has this prefix"};
+  for (const ClientState& one : sum.clients) clients.push_back(one.client);
+  has_more = sum.more;
+  return {};
+}
+
+/// A list from before the cancel may lack clients, so the first request only stops the command.
+Status CancelForAll::take(const ReceiptSum& sum) {
+  if (sum.states.empty()) return Error{"no client has a receipt with this id"};
+  const Status taken = CommandToMany::take(sum);
+  if (!sum.is_cancelled) clients.clear();
+  has_more |= !sum.is_cancelled;
+  return taken;
+}
+
+std::string CommandToMany::view(const SentToMany& answer, const ClusterStatus&) {
+  return "done for " + std::to_string(answer.done) + " clients" +
+         (answer.repeated == 0 ? "" : "; " + std::to_string(answer.repeated) + " had it already") +
+         (answer.refused == 0 ? "" : "; not possible for " + std::to_string(answer.refused)) +
+         (answer.more ? ", so far\n" : "\n");
+}
+
+Parameters SendToMany::parameters() {
+  Parameters all = ManyReceipts::parameters();
+  add_parameters(all);
+  all.insert(all.end(), {{"prefix", &prefix, "--prefix",
+                          "to all clients whose ids begin with this; %c in a topic is the id"},
+                         {"clients", &clients, {}, "or to these client ids"},
+                         {"rate",
+                          &rate,
+                          "--rate",
+                          "at most so many clients a second",
+                          !kRequired,
+                          {},
+                          {1, 100'000}}});
+  return all;
+}
+
+Status SendToMany::check() {
+  if (prefix.empty() == clients.empty()) return Error{"name either a prefix or a list of clients"};
+  if (rate == 0) return Error{"rate must be at least 1"};
+  for (const std::string& one : clients) {
+    if (one.empty() || one.size() > UINT16_MAX || !codec::is_mqtt_string(one) ||
+        one.starts_with(inbox::kWholeFleet))
+      return Error{config::quoted(one.substr(0, 100)) + " is not the id of a device"};
+  }
+  const std::set sorted(clients.begin(), clients.end());
+  clients.assign(sorted.upper_bound(after), sorted.end());
+  const Status message = check_message();
+  return message ? ManyReceipts::check() : message;
+}
+
+bool confine_to_topics(Question& question, const std::vector<std::string>& topics) {
+  const auto confine = [&]<class Q>(Q* one) {
+    if (one == nullptr) return false;
+    one->topics = topics;
+    if constexpr (std::is_base_of_v<DirectMessage, Q>) {
+      return inbox::is_within(topics, one->topic, one->response_topic);
+    }
+    return true;
+  };
+  return
+      [&]<class... Q>(Task<Q...>) { return (confine(question.get_if<Q>()) || ...); }(kReceiptsTask);
+}
+
+}  // namespace skald::admin

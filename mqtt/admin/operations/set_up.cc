@@ -1,0 +1,121 @@
+#include "mqtt/admin/operations/set_up.h"
+
+#include <algorithm>
+
+#include "config/keys.h"
+#include "config/sinks.h"
+
+namespace skald::admin {
+namespace {
+
+/// The key's option on the command line, such as "--max-bytes".
+std::string_view flag_of(const config::Key& key) {
+  static const std::vector<std::string> kFlags = [] {
+    std::vector<std::string> all;
+    for (const config::Key& one : config::keys())
+      std::ranges::replace(all.emplace_back("--").append(one.name), '_', '-');
+    return all;
+  }();
+  return kFlags[&key - config::keys().data()];
+}
+
+/// Only a node's file can have such a key.
+bool names_path(const config::Key& key) {
+  return key.name.ends_with("_file") || key.name.ends_with("_dir");
+}
+
+}  // namespace
+
+Status ListKeys::check() const {
+  if (kind == "queue" || kind == "stream" || kind == "sink" || kind == "bridge") return {};
+  return Error{"kind must be queue, stream, sink or bridge"};
+}
+
+KeyList ListKeys::answer() const {
+  KeyList found;
+  for (const config::Key& key : config::keys()) {
+    if (key.section != kind || names_path(key)) continue;
+    found.keys.push_back({std::string(key.name), std::string(config::type_name(key)),
+                          std::string(key.unit), std::string(key.doc),
+                          std::vector<std::string>(key.choices.begin(), key.choices.end()),
+                          config::default_of(key), key.secret == config::Secret::whole});
+    if (kind == config::kSinkSection)
+      found.keys.back().sink_types = config::types_with_key(key.name);
+  }
+  return found;
+}
+
+std::string SetUpCommand::view(const Differences& answer, const ClusterStatus&) {
+  std::string text = answer.differences.empty() ? "no change\n" : "";
+  for (const Difference& one : answer.differences) {
+    const auto id = config::DefinitionId::of_path(one.kind + "/" + one.tenant + "/" + one.name);
+    text += one.action + " " + (id ? id->title() : one.kind);
+    text += (one.loss.empty() ? "" : ": this ") + one.loss + "\n";
+    for (const std::string& key : one.keys) text += "    " + key + "\n";
+  }
+  for (const std::string& note : answer.notes) text += "note: " + note + "\n";
+  return text;
+}
+
+Parameters DiffSetUp::parameters() {
+  return {{.name = "toml",
+           .value = &toml,
+           .help = "the tables, as in a node's file",
+           .required = true,
+           .is_secret = true},
+          {"file", &file, "file", "the file's name; on the command line, - is standard input",
+           !kRequired, "toml"},
+          {"prune", &prune, "--prune", "delete what the file lacks, of the kinds that it has"}};
+}
+
+Parameters ApplySetUp::parameters() {
+  Parameters all = DiffSetUp::parameters();
+  all.push_back(yes_parameter(yes));
+  return all;
+}
+
+Parameters EditDefinition::parameters() {
+  Parameters all{{"name", &id.name, "name", "its name", kRequired}};
+  if (action > set) return all;
+  for (const config::Key* key : config::keys_of(id.kind)) {
+    if (names_path(*key)) continue;
+    Parameter& one = all.emplace_back(Parameter{key->name.data()});
+    const std::string name(key->name);
+    config::type_name(*key) == "list" ? one.value = &lists[name] : one.value = &texts[name];
+    one.word = flag_of(*key);
+    one.help = key->doc.data();
+    one.is_secret = key->secret != config::Secret::no;
+  }
+  if (action == set) all.push_back({"unset", &unset, "--unset", "keys that get their defaults"});
+  all.push_back(yes_parameter(yes));
+  return all;
+}
+
+Status EditDefinition::check() const {
+  for (const std::string& key : unset) {
+    if (std::ranges::count(config::keys_of(id.kind), key, &config::Key::name) == 0)
+      return Error{"unset: a " + std::string(id.section()) + " has no key " + config::quoted(key)};
+  }
+  return {};
+}
+
+config::Definition EditDefinition::edited(config::Definition present) const {
+  for (const std::string& key : unset) present.erase(key);
+  for (const auto& [key, text] : texts) {
+    if (!text.empty()) present[key] = {text};
+  }
+  for (const auto& [key, list] : lists) {
+    if (!list.empty()) present[key] = list;
+  }
+  if (action == pause || action == resume) present["paused"] = {action == pause ? "true" : "false"};
+  if (action == add && id.kind == config::DefinitionKind::sink && !present.contains("type")) {
+    const std::string_view url = config::text_in(present, "url");
+    present["type"] = {url.empty()                   ? "mqtt"
+                       : url.starts_with("postgres") ? "postgresql"
+                       : url.starts_with("kafka")    ? "kafka"
+                                                     : "http"};
+  }
+  return present;
+}
+
+}  // namespace skald::admin

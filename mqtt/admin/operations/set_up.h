@@ -1,0 +1,224 @@
+// The operations (operation.h) on the cluster's definitions (docs/guides/set-up.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "config/definition.h"
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/operation.h"
+
+namespace skald::admin {
+
+struct Exported {
+  std::string toml;
+  SKALD_RECORD(toml)
+};
+
+struct ExportSetUp {
+  using Answer = Exported;
+  static constexpr OperationInfo kInfo{
+      .name = "export",
+      .help = "print tenants, roles, queues, streams, sinks, bridges and backups as TOML",
+      .details = "Secrets and paths are hidden.",
+      .role = config::Role::read,
+      .handler = {Handler::set_up}};
+
+  static std::string view(const Exported& answer, const ClusterStatus&) { return answer.toml; }
+};
+
+/// A row of the key table (config/keys.h), from which the page makes a field of a form.
+struct KeyInfo {
+  std::string name;
+  std::string type;  ///< see config::type_name()
+  std::string unit;
+  std::string help;
+  std::vector<std::string> choices;
+  std::vector<std::string> default_value;  ///< see config::DefinitionValue
+  bool secret = false;                     ///< as a whole
+  std::vector<std::string> sink_types{};   ///< those that have the key; empty: all
+  SKALD_RECORD(name, type, unit, help, choices, default_value, secret, sink_types)
+};
+
+struct KeyList {
+  std::vector<KeyInfo> keys;
+  SKALD_RECORD(keys)
+};
+
+struct ListKeys {
+  using Answer = KeyList;
+  static constexpr OperationInfo kInfo{
+      .name = "keys",
+      .details = "The keys of a kind of definition that commands can set, with types and defaults.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_function};
+
+  std::string kind;
+
+  Parameters parameters() {
+    return {{"kind", &kind, {}, "queue, stream, sink or bridge", kRequired}};
+  }
+  Status check() const;
+  /// The keys are the same for all tenants.
+  Status confine(const std::string&) { return {}; }
+  KeyList answer() const;
+};
+
+struct KeyValue {
+  std::string name;
+  std::vector<std::string> value;  ///< see config::DefinitionValue
+  SKALD_RECORD(name, value)
+};
+
+struct DefinitionInfo {
+  std::string kind;
+  std::string name;
+  std::vector<KeyValue> keys{};  ///< those that do not have their defaults
+  SKALD_RECORD(kind, name, keys)
+};
+
+struct DefinitionList {
+  std::vector<DefinitionInfo> definitions;
+  SKALD_RECORD(definitions)
+};
+
+struct ListDefinitions {
+  using Answer = DefinitionList;
+  static constexpr OperationInfo kInfo{
+      .name = "definitions",
+      .details = "The keys of all sinks and bridges, as in `export`. ",
+      .role = config::Role::read,
+      .handler = {Handler::set_up}};
+};
+
+struct Difference {
+  std::string kind;
+  std::string tenant;  ///< only of a queue or stream
+  std::string name;
+  std::string action;             ///< "add", "change" or "delete"
+  std::vector<std::string> keys;  ///< such as "max_age_s = 60, was 5"
+  std::string loss{};             ///< the messages that it erases, or the clients that it closes
+  SKALD_RECORD(kind, tenant, name, action, keys, loss)
+};
+
+struct Differences {
+  std::vector<Difference> differences{};
+  std::vector<std::string> notes{};
+  bool more = false;  ///< repeat the request to go on
+  SKALD_RECORD(differences, notes, more)
+};
+
+/// A command that answers with what it has changed, or would change.
+struct SetUpCommand {
+  using Answer = Differences;
+  static constexpr OperationInfo info(const char* command, const char* help,
+                                      const char* details = "") {
+    return {.name = command,
+            .help = help,
+            .details = details,
+            .role = config::Role::operate,
+            .handler = {Handler::set_up}};
+  }
+
+  static std::string view(const Differences& answer, const ClusterStatus&);
+};
+
+struct DiffSetUp : SetUpCommand {
+  static constexpr OperationInfo kInfo =
+      info("diff", "show what `apply` would change; exit code 1 if anything");
+
+  std::string toml;
+  std::string file;
+  bool prune = false;
+
+  Parameters parameters();
+};
+
+struct ApplySetUp : DiffSetUp {
+  static constexpr OperationInfo kInfo =
+      info("apply", "give the cluster the definitions of a TOML file",
+           "Nothing changes unless all of them are valid. While `more` is true, send it again.");
+
+  bool yes = false;
+
+  Parameters parameters();
+};
+
+/// A command for one sink or bridge. Its parameters follow from config::keys_of().
+struct EditDefinition : SetUpCommand {
+  enum Action : std::uint8_t { add, set, pause, resume, remove };
+
+  EditDefinition(config::DefinitionKind kind, Action what) : id{kind}, action(what) {}
+  Parameters parameters();
+  Status check() const;
+  /// `present` with the given keys. Without it, a sink's type follows from its URL.
+  config::Definition edited(config::Definition present) const;
+
+  config::DefinitionId id;
+  Action action;
+  std::map<std::string, std::string> texts{};  ///< by key; empty: not given
+  config::Definition lists{};
+  std::vector<std::string> unset{};
+  bool yes = false;
+};
+
+inline constexpr const char* kSinkEdits[][2] = {
+    {"sink-add", "add a sink; without a URL it is a rule"},
+    {"sink-set", "change some keys of a sink or rule"},
+    {"sink-pause", "stop sending; its queue goes on filling"},
+    {"sink-resume", "send again"},
+    {"sink-remove", "delete a sink or rule; messages that it has not sent stay in its queue"}};
+inline constexpr const char* kBridgeEdits[][2] = {
+    {"bridge-add", "add a bridge to another broker"},
+    {"bridge-set", "change some keys of a bridge"},
+    {"bridge-pause", "disconnect it; both brokers keep its messages"},
+    {"bridge-resume", "connect it again"},
+    {"bridge-remove", "delete a bridge; messages that it has not sent stay in its session"}};
+
+template <EditDefinition::Action kAction>
+struct EditSink : EditDefinition {
+  static constexpr OperationInfo kInfo = info(kSinkEdits[kAction][0], kSinkEdits[kAction][1]);
+  EditSink() : EditDefinition(config::DefinitionKind::sink, kAction) {}
+};
+template <EditDefinition::Action kAction>
+struct EditBridge : EditDefinition {
+  static constexpr OperationInfo kInfo = info(kBridgeEdits[kAction][0], kBridgeEdits[kAction][1]);
+  EditBridge() : EditDefinition(config::DefinitionKind::bridge, kAction) {}
+};
+
+struct Count {
+  std::uint64_t count = 0;
+  SKALD_RECORD(count)
+};
+struct Counting {
+  using Answer = Count;
+  void merge(Count& whole, Count& part) const { whole.count += part.count; }
+};
+
+/// Internal: counts the clients that would be closed if the roles had these rules.
+struct CountBarred : Counting {
+  static constexpr OperationInfo kInfo{.name = "count_barred",
+                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::vector<std::string> roles{};
+  std::vector<std::string> rules{};
+
+  Parameters parameters() { return {{"roles", &roles}, {"rules", &rules}}; }
+};
+
+/// Internal: counts the nodes that do not obey this revision of the records yet.
+struct CountBehind : Counting {
+  static constexpr OperationInfo kInfo{.name = "count_behind",
+                                       .handler = {Handler::parts, Handler::own, Handler::all}};
+
+  std::uint64_t revision = 0;
+
+  Parameters parameters() { return {{"revision", &revision}}; }
+};
+
+inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, ListKeys, ListDefinitions, CountBarred,
+                      CountBehind>
+    kSetUpTask{"The set-up"};
+
+}  // namespace skald::admin

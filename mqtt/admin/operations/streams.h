@@ -1,0 +1,217 @@
+// The operations (operation.h) on streams, and the reading of their past.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "config/options.h"
+#include "mqtt/admin/operations/chart.h"
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/message.h"
+#include "mqtt/admin/operations/operation.h"
+#include "mqtt/stream/types.h"
+
+namespace skald::admin {
+
+struct PartitionInfo {
+  std::uint64_t index = 0;
+  NodeId node;  ///< the leader of its range
+  std::uint64_t first_offset = 0;
+  std::uint64_t next_offset = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t oldest_age_s = 0;
+  std::uint64_t refused = 0;   ///< for lack of room; their publishers were told
+  std::uint64_t dropped = 0;   ///< QoS 0, for lack of room
+  std::uint64_t skipped = 0;   ///< offsets between those two that a restore has left out
+  std::uint64_t appended = 0;  ///< it counts messages, and does not leap with the offsets
+  SKALD_RECORD(index, node, first_offset, next_offset, bytes, oldest_age_s, refused, dropped,
+               skipped, appended)
+};
+
+struct StreamInfo {
+  std::string tenant;
+  std::string name;
+  std::string filter;
+  std::uint64_t max_bytes = 0;
+  std::uint64_t max_age_s = 0;
+  std::uint64_t replay_rate = 0;
+  std::uint64_t partitions = 0;
+  std::uint64_t key_levels = 0;
+  std::vector<PartitionInfo> parts{};  ///< those whose leaders have answered
+  // These sum up `parts`.
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t oldest_age_s = 0;
+  std::uint64_t appended = 0;
+  std::uint64_t refused = 0;
+  std::uint64_t dropped = 0;
+  SKALD_RECORD(tenant, name, filter, max_bytes, max_age_s, replay_rate, partitions, key_levels,
+               parts, messages, bytes, oldest_age_s, appended, refused, dropped)
+};
+
+/// Makes one row of those that name the same stream, and fills in the sums. Keeps `limit` streams,
+/// and returns true if there were more.
+bool unite(std::vector<StreamInfo>& rows, std::uint64_t limit);
+
+struct Streams {
+  Scope scope;
+  std::vector<StreamInfo> streams;
+  bool more = false;
+  SKALD_RECORD(scope, streams, more)
+};
+
+struct ListStreams {
+  using Answer = Streams;
+  static constexpr OperationInfo kInfo{.name = "streams",
+                                       .help = "streams, and how much they keep",
+                                       .role = config::Role::read,
+                                       .confinement = Confinement::by_tenant,
+                                       .handler = {Handler::parts, Handler::inbox, Handler::all}};
+
+  std::string tenant;
+  std::string prefix;
+  std::string after_tenant;
+  std::string after;
+  std::uint64_t limit = kRowsUsual;
+
+  Parameters parameters();
+  Status check();
+  void merge(Streams& whole, Streams& part) const;
+  static std::string view(const Streams& answer, const ClusterStatus& status);
+};
+
+/// The parameters of all commands for one stream.
+struct OneStream {
+  static constexpr OperationInfo info(const char* command, const char* help) {
+    return {.name = command,
+            .help = help,
+            .details = "Returns when it is in effect on all nodes.",
+            .role = config::Role::operate,
+            .confinement = Confinement::by_tenant,
+            .handler = {Handler::first_loop}};
+  }
+
+  std::string tenant;
+  std::string name;
+
+  Parameters parameters() {
+    return {tenant_parameter(tenant), {"name", &name, "name", "name of the stream", kRequired}};
+  }
+};
+
+struct AddStream : OneStream {
+  static constexpr OperationInfo kInfo =
+      info("stream-add", "keep what is published to a filter from now on");
+
+  std::string filter;
+  std::uint64_t max_bytes = config::StreamOptions{}.max_bytes;
+  std::uint64_t max_age_s = config::StreamOptions{}.max_age_s;
+  std::uint64_t replay_rate = 0;
+  std::uint64_t partitions = config::StreamOptions{}.partitions;
+  std::uint64_t key_levels = 0;
+
+  Parameters parameters();
+  Status check() const;
+  /// Requires: check() has passed.
+  config::StreamOptions options() const;
+};
+
+struct SetStream : OneStream {
+  static constexpr OperationInfo kInfo =
+      info("stream-set", "change the filter or limits of a stream; omitted ones stay");
+
+  // Empty: unchanged.
+  std::string max_bytes;
+  std::string max_age_s;
+  std::string replay_rate;
+  std::string filter{};
+
+  Parameters parameters();
+  Status check() const { return change() ? Status() : change().error(); }
+  Result<stream::Change> change() const;
+};
+
+struct PurgeStream : OneStream {
+  static constexpr OperationInfo kInfo = info("stream-purge", "erase all messages of a stream");
+};
+struct DeleteStream : OneStream {
+  static constexpr OperationInfo kInfo = info("stream-delete", "delete a stream with its messages");
+};
+
+struct PastMessage {
+  /// Longer payloads are cut.
+  static constexpr std::size_t kPayloadMax = 1 << 20;
+
+  std::string time;               ///< of its receipt, in RFC 3339
+  std::uint64_t received_ms = 0;  ///< the same, since 1970
+  std::string topic;
+  std::string payload;
+  std::string encoding;     ///< "text", or "base64" if the payload is not plain text
+  std::uint64_t bytes = 0;  ///< of the whole payload
+  std::uint64_t qos = 0;
+  bool retain = false;
+  std::uint64_t partition = 0;
+  std::uint64_t offset = 0;
+  // The properties of MQTT 5; empty or false: not sent.
+  std::string content_type{};
+  bool payload_is_utf8 = false;
+  std::string response_topic{};
+  std::string correlation_data{};  ///< always in Base64
+  std::vector<UserProperty> user_properties{};
+  SKALD_RECORD(time, received_ms, topic, payload, encoding, bytes, qos, retain, partition, offset,
+               content_type, payload_is_utf8, response_topic, correlation_data, user_properties)
+};
+
+/// Requires: `message` comes from a stream.
+PastMessage past_message(const mqtt::Publication& message, std::uint32_t partition,
+                         stream::Offset offset);
+
+struct History {
+  std::string stream;
+  std::vector<PastMessage> messages;
+  bool more = false;
+  std::string next;    ///< pass as `after`
+  std::string format;  ///< as it was asked for
+  SKALD_RECORD(stream, messages, more, next, format)
+};
+
+/// The page as JSON lines or CSV, by its `format`.
+std::string lines_of(const History& page, bool with_titles);
+
+/// Fails unless it is a valid filter without a prefix of groups or streams.
+Status check_topics_filter(const std::string& filter);
+
+struct ShowHistory {
+  using Answer = History;
+  static constexpr OperationInfo kInfo{
+      .name = "history",
+      .help = "the past messages of a topic or filter, from a stream",
+      .details =
+          "While `more` is true, ask again with `after` set to `next`; a page may be short or "
+          "empty. With the format jsonl or csv, the body has only the messages, and the header "
+          "Skald-Next has `next` if there are more.",
+      .role = config::Role::watch,
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::first_loop}};
+
+  std::string tenant;
+  std::string filter;
+  std::string since;
+  std::string until;
+  bool newest_first = false;
+  std::string stream;
+  std::string after;
+  std::uint64_t limit = kRowsUsual;
+  std::string format;
+
+  Parameters parameters();
+  Status check() const;
+  static std::string view(const History& answer, const ClusterStatus& status);
+};
+
+inline constexpr Task<ShowHistory, ShowChart, ListStreams, AddStream, SetStream, PurgeStream,
+                      DeleteStream>
+    kStreamsTask{"Streams"};
+
+}  // namespace skald::admin

@@ -1,0 +1,86 @@
+// The operation (operation.h) that shows the budgets and their holders (docs/guides/room.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/operation.h"
+
+namespace skald::admin {
+
+/// One budget of one node.
+struct BudgetInfo {
+  std::string budget;
+  NodeId node;
+  std::string unit;  ///< "bytes" or "count"
+  std::uint64_t size = 0;
+  std::uint64_t free = 0;
+  bool full = false;            ///< a tenant has used up its share, or nothing is free
+  std::uint64_t full_in_s = 0;  ///< at the present rate; 0: not in sight, or full already
+  bool counts = true;           ///< false while the node is drained, or its disk refuses writes
+  SKALD_RECORD(budget, node, unit, size, free, full, full_in_s, counts)
+};
+
+/// A tenant's part of a budget, on the node where it has the least room.
+struct ShareInfo {
+  std::string budget;
+  std::string tenant;
+  NodeId node;
+  std::string unit;
+  std::uint64_t held = 0;
+  std::uint64_t share = 0;  ///< at which it stops, if no other tenant grows
+  bool full = false;
+  std::uint64_t full_in_s = 0;
+  bool counts = true;
+  SKALD_RECORD(budget, tenant, node, unit, held, share, full, full_in_s, counts)
+};
+
+/// A persistent session, a queue or the partition of a stream that has messages.
+struct HolderInfo {
+  std::string kind;  ///< "session", "queue" or "stream"
+  std::string tenant;
+  std::string name;
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;
+  bool connected = false;          ///< it has a client or consumer
+  std::uint64_t used_percent = 0;  ///< of its nearest limit: its own, or a share of disk or memory
+  SKALD_RECORD(kind, tenant, name, messages, bytes, connected, used_percent)
+};
+
+struct RoomUsage {
+  Scope scope;
+  std::vector<BudgetInfo> budgets;
+  std::vector<ShareInfo> tenants;   ///< by budget, and the largest first
+  std::vector<HolderInfo> holders;  ///< the largest first
+  SKALD_RECORD(scope, budgets, tenants, holders)
+};
+
+/// Rounds down, and stops at 100.
+std::uint64_t percent_of(std::uint64_t part, std::uint64_t whole);
+
+struct ShowUsage {
+  using Answer = RoomUsage;
+  static constexpr OperationInfo kInfo{
+      .name = "usage",
+      .help = "each budget, its largest tenants and holders, and when it will be full",
+      .details =
+          "`limit` applies to the holders, and to the tenants of each budget. With a `tenant`, "
+          "`budgets` is empty. `full_in_s` is 0 if that is not in sight, or if `full` is true.",
+      .role = config::Role::read,
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::parts, Handler::own | Handler::inbox, Handler::all}};
+
+  std::string tenant{};
+  std::uint64_t limit = 5;
+
+  Parameters parameters() {
+    return {{"tenant", &tenant, "--tenant", "only this tenant"}, limit_parameter(limit)};
+  }
+  bool includes(std::string_view name) const { return tenant.empty() || tenant == name; }
+  void merge(RoomUsage& whole, RoomUsage& part) const;
+  static std::string view(const RoomUsage& answer, const ClusterStatus& status);
+};
+
+}  // namespace skald::admin

@@ -1,0 +1,378 @@
+#include "mqtt/admin/set_up_commands.h"
+
+#include <absl/strings/str_join.h>
+
+#include <thread>
+
+#include "actors/loop/envelope.h"
+#include "actors/messages/admin.h"
+#include "config/load.h"
+#include "config/sinks.h"
+#include "mqtt/admin/declared_lists.h"
+#include "mqtt/admin/known_tenants.h"
+#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/auth/explain.h"
+#include "mqtt/records/state.h"
+#include "mqtt/setup/secrets.h"
+#include "mqtt/sink/rule_chains.h"
+
+namespace skald::actors {
+namespace {
+
+/// The command of an operator that takes the step. Requires: it is about a queue or stream.
+admin::Question command_for(const setup::Step& step) {
+  const admin::OneStream name{step.id.tenant, step.id.name};
+  const bool is_queue = step.id.kind == setup::Kind::queue;
+  if (!step.after && is_queue) return admin::UndeclareQueue{name.tenant, name.name};
+  if (!step.after) return admin::DeleteStream{name};
+  const config::Options alone = config::options_with(step.id, *step.after);
+  if (is_queue) return admin::declaration_of(alone.queues.front());
+  const config::StreamOptions& one = alone.streams.front();
+  if (!step.before) {
+    return admin::AddStream{name,          one.filter,      one.max_bytes,
+                            one.max_age_s, one.replay_rate, one.partitions,
+                            one.key_levels};
+  }
+  return admin::SetStream{name, std::to_string(one.max_bytes), std::to_string(one.max_age_s),
+                          std::to_string(one.replay_rate), one.filter};
+}
+
+/// The two queues of the step's sink: that of its dead letters, and its own.
+setup::Definitions queues_of(const setup::Step& step) {
+  config::Options queues;
+  if (step.id.kind == setup::Kind::sink) {
+    queues.queues =
+        config::all_queues(config::options_with(step.id, step.after ? *step.after : *step.before));
+  }
+  return config::definitions_of(std::move(queues));
+}
+
+/// One command, from reading the cluster to its answer.
+class SetUpCommand {
+ public:
+  SetUpCommand(NodeState& node, const BlockingAsk& ask) : node_(node), ask_(ask) {}
+
+  Result<admin::Answer> run(const admin::ExportSetUp&) {
+    if (const Status known = read(false); !known) return known.error();
+    for (auto& [id, one] : present_.definitions) one = setup::concealed(id, std::move(one));
+    return admin::Answer(admin::Exported{config::toml_of(present_.definitions)});
+  }
+
+  Result<admin::Answer> run(const admin::ListDefinitions&) {
+    admin::DefinitionList found;
+    for (const auto& [id, one] : setup::all_in(*node_.records.newest())) {
+      if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
+      found.definitions.push_back({std::string(id.section()), id.name});
+      for (const auto& [key, value] : setup::concealed(id, one))
+        found.definitions.back().keys.push_back({key, value});
+    }
+    return admin::Answer(std::move(found));
+  }
+
+  Result<admin::Answer> run(const admin::DiffSetUp& diff) { return answer_after(compare(diff)); }
+
+  Result<admin::Answer> run(const admin::ApplySetUp& apply) {
+    const Status planned = compare(apply);
+    return answer_after(planned ? take_steps(apply.yes, true) : planned);
+  }
+
+  Result<admin::Answer> run(const admin::EditDefinition& edit) {
+    if (const Status known = read(true); !known) return known.error();
+    const auto found = present_.definitions.find(edit.id);
+    const bool exists = found != present_.definitions.end(), adds = edit.action == edit.add;
+    if (exists == adds) {
+      return Error{adds ? "the " + edit.id.title() + " exists already; `set` changes it"
+                        : "there is no " + edit.id.title()};
+    }
+    const setup::Definition shown =
+        adds ? setup::Definition() : setup::concealed(edit.id, found->second);
+    const Status planned = edit.action == edit.remove ? plan({}, {edit.id})
+                                                      : plan({{edit.id, edit.edited(shown)}}, {});
+    return answer_after(planned ? take_steps(edit.yes, adds) : planned);
+  }
+
+ private:
+  static constexpr std::uint64_t kAwaitUs = 5'000'000;
+  /// After this time it stops counting, or answers `more`, because requests have a time limit.
+  static constexpr std::uint64_t kWorkUs = 3'000'000;
+
+  Result<admin::Answer> answer_after(const Status& done) {
+    if (!done) return done.error();
+    return admin::Answer(std::move(answer_));
+  }
+
+  /// Returns false if `is_done` has not become true in time.
+  bool await(const std::function<bool()>& is_done) const {
+    const std::uint64_t until_us = Clock::monotonic_us() + kAwaitUs;
+    while (!is_done()) {
+      if (Clock::monotonic_us() >= until_us || ask_.is_stopping()) return false;
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    return true;
+  }
+
+  Status read_declared(bool only_of_sinks) {
+    Result<Declared> found = Error{};
+    await([&] { return (found = list_declared(node_, ask_, only_of_sinks)).ok(); });
+    if (!found) return found.error();
+    declared_ = std::move(*found);
+    return {};
+  }
+
+  Status read(bool only_of_sinks) {
+    if (!await([this] { return node_.has_lease() && node_.file_outcome.newest(); }))
+      return Error{"this node does not reach all ranges of its cluster; `status` tells why"};
+    if (const Status known = read_declared(only_of_sinks); !known) return known;
+    const auto rules = node_.tenant_rules.newest();
+    const records::TableRef table = node_.records.newest();
+    present_ = {setup::all_in(*table), rules->users->with(table), rules->file};
+    for (const auto& one : declared_.definitions) {
+      if (!config::is_of_a_sink(one.first.name)) present_.definitions.insert(one);
+    }
+    return {};
+  }
+
+  Status compare(const admin::DiffSetUp& diff) {
+    const auto wanted = config::load_definitions({diff.file, diff.toml});
+    if (!wanted) return wanted.error();
+    if (const Status known = read(false); !known) return known;
+    if (!wanted->left_out.empty())
+      answer_.notes.push_back("left out, because each node has its own: " + wanted->left_out);
+    std::set<std::string_view> spared;
+    for (const auto& [id, one] : present_.definitions) {
+      if (diff.prune && !wanted->sections.contains(id.section())) spared.insert(id.section());
+    }
+    if (!spared.empty())
+      answer_.notes.push_back(
+          "not pruned, because the file has none: " +
+          absl::StrJoin(std::vector<std::string>(spared.begin(), spared.end()), ", "));
+    return plan(wanted->definitions, diff.prune ? setup::pruned_by(*wanted, present_.definitions)
+                                                : std::vector<setup::Id>());
+  }
+
+  Status plan(const setup::Definitions& wanted, const std::vector<setup::Id>& deleted) {
+    auto steps = setup::plan(wanted, deleted, present_);
+    if (!steps) return steps.error();
+    steps_ = std::move(*steps);
+    planned_us_ = Clock::monotonic_us();
+    admin::CountBarred roles;
+    for (const setup::Step& step : steps_) {
+      if (!step.changes()) continue;
+      const Result<std::string> loss = loss_of(step, roles);
+      if (!loss) return loss.error();
+      answer_.differences.push_back({std::string(step.id.section()), step.id.tenant, step.id.name,
+                                     !step.before ? "add"
+                                     : step.after ? "change"
+                                                  : "delete",
+                                     step.lines(), *loss});
+    }
+    return {};
+  }
+
+  /// `roles` has those of earlier steps, because a client may need only one of its roles.
+  Result<std::string> loss_of(const setup::Step& step, admin::CountBarred& roles) {
+    if (step.id.holds_messages()) return setup::loss_of(step, declared_.held[step.id]);
+    if (step.id.kind == setup::Kind::sink)
+      return setup::loss_of(step, declared_.held[queues_of(step).rbegin()->first]);
+    if (step.id.kind == setup::Kind::tenant) return loss_in_tenant(step);
+    if (step.id.kind != setup::Kind::role || !step.after) return std::string();
+    const std::string rules = absl::StrJoin(step.after->at("rules"), "\n");
+    for (const std::string& warning : auth::rule_warnings(rules))
+      answer_.notes.push_back(step.id.title() + ": " + warning);
+    if (!step.before) return std::string();
+    if (!has_time_to_count()) return std::string("can close clients, which were not counted");
+    roles.roles.push_back(step.id.name);
+    roles.rules.push_back(rules);
+    const auto barred = admin::expect<admin::Count>(ask_(roles));
+    if (!barred) return barred.error();
+    const std::uint64_t before = std::exchange(barred_, barred->count);
+    return barred_ > before ? "closes " + std::to_string(barred_ - before) + " clients" : "";
+  }
+
+  Result<std::string> loss_in_tenant(const setup::Step& step) {
+    const std::string& tenant = step.id.name;
+    const bool deletes = !step.after && tenant != auth::kDefaultTenant;
+    const auto offline_s = setup::offline_s_ended_by(step);
+    if (!deletes && (!offline_s || (!step.before && !check_tenant_exists(tenant, node_))))
+      return std::string();
+    const std::string closes = deletes ? "closes its clients, and " : "";
+    admin::Question count = admin::PurgeTenant{{tenant, true}};
+    if (!deletes)
+      count = admin::EndSessions{
+          {tenant, true}, {}, {}, *offline_s == 0 ? "" : std::to_string(*offline_s) + "s"};
+    while (has_time_to_count()) {
+      const auto all = admin::expect<admin::Deleted>(ask_(count));
+      if (!all) return all.error();
+      if (all->more) continue;
+      if (!deletes && all->sessions == 0) return std::string();
+      return closes + "erases up to " + std::to_string(all->sessions) + " sessions and " +
+             std::to_string(all->messages + all->retained) + " messages";
+    }
+    return closes + "can erase sessions and messages, which were not counted";
+  }
+
+  bool has_time_to_count() const { return Clock::monotonic_us() < planned_us_ + kWorkUs; }
+
+  Status take_steps(bool is_confirmed, bool is_whole) {
+    admin::Differences losses{answer_.differences};
+    std::erase_if(losses.differences, [](const auto& one) { return one.loss.empty(); });
+    if (!is_confirmed && !losses.differences.empty())
+      return Error{admin::SetUpCommand::view(losses, {}) + admin::Refused::kNeedsYes};
+    std::size_t taken = 0;
+    const std::uint64_t until_us = Clock::monotonic_us() + kWorkUs;
+    for (const setup::Step& step : steps_) {
+      answer_.more = taken > 0 && step.changes() && Clock::monotonic_us() > until_us;
+      if (answer_.more) break;
+      if (const Status done = take(step, is_whole); !done) {
+        std::ignore = commit();
+        return Error{step.id.title() + ": " + done.error().message +
+                     (taken == 0 ? "" : "; `diff` shows what is still to do")};
+      }
+      taken += step.changes();
+    }
+    answer_.differences.resize(taken);
+    if (const Status stored = commit(); !stored) return stored;
+    await_nodes();
+    for (const setup::Step& step : steps_) {
+      if (step.changes() && taken-- == 0) break;
+      if (step.changes() && step.id.kind >= setup::Kind::sink) follow_up(step);
+    }
+    return {};
+  }
+
+  Status take(const setup::Step& step, bool is_whole) {
+    const bool is_in_range = step.id.holds_messages() && step.changes();
+    if (setup::bytes_of(changes_) >= setup::kBatchBytes || (is_in_range && is_news_)) {
+      if (const Status stored = commit(); !stored) return stored;
+    }
+    if (is_in_range) {
+      await_nodes();
+      const auto done = admin::expect<admin::Done>(ask_(command_for(step)));
+      if (!done) return done.error();
+    }
+    is_news_ |= step.changes() && !is_in_range;
+    return setup::record(step, is_whole, *present_.users->with(node_.records.newest()),
+                         *present_.file, changes_);
+  }
+
+  Status commit() {
+    if (changes_.empty()) return {};
+    const Result<std::string> error = ask_.await([this](auto answer) {
+      send_to(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
+              RecordsWanted{std::exchange(changes_, {}), {}, {}, [answer](const Status& done) {
+                              answer(done ? "" : done.error().message);
+                            }});
+    });
+    return !error ? error.error() : error->empty() ? Status() : Error{*error};
+  }
+
+  /// Waits until all nodes obey the limits, sinks and bridges that were committed.
+  void await_nodes() {
+    if (!std::exchange(is_news_, false)) return;
+    const admin::CountBehind question{{}, records::revision_of(*node_.records.newest())};
+    await([&] {
+      const auto behind = admin::expect<admin::Count>(ask_(question));
+      return behind && behind->count == 0;
+    });
+  }
+
+  /// Waits until a sink or bridge gets the messages that follow the answer, and tidies up.
+  void follow_up(const setup::Step& step) {
+    const auto note = [&](const std::string& text) {
+      answer_.notes.push_back(step.id.title() + ": " + text);
+    };
+    const auto options = node_.tenant_rules.newest()->options;
+    const auto lacks = setup::lacking_in(*options);
+    if (lacks.contains(step.id)) note("this node cannot run it: " + lacks.at(step.id));
+    if (step.id.kind == setup::Kind::bridge) {
+      if (step.after && !step.after->contains("paused") && !is_up(step.id.name))
+        note("it is not connected yet; `bridges` tells why");
+      return;
+    }
+    const setup::Definitions queues = queues_of(step);
+    const bool is_known = await([&] {
+      return read_declared(true) &&
+             (!step.after || std::ranges::includes(declared_.definitions, queues));
+    });
+    if (!is_known) return note("its queue has not followed yet; `status` tells why");
+    for (const std::string& warning : sink::warnings_of_chains(*options)) {
+      if (std::ranges::count(answer_.notes, warning) == 0) answer_.notes.push_back(warning);
+    }
+    if (step.after) return;
+    for (const auto& [id, definition] : queues) {
+      const std::uint64_t left = declared_.held[id].messages;
+      if (left == 0) std::ignore = ask_(admin::UndeclareQueue{id.tenant, id.name});
+      if (left > 0) note(std::to_string(left) + " messages stay in the " + id.title());
+    }
+  }
+
+  bool is_up(const std::string& bridge) {
+    const auto has_connected = [&] {
+      const auto all = admin::expect<admin::Bridges>(ask_(admin::ListBridges{}));
+      return all && std::ranges::any_of(all->bridges, [&](const admin::BridgeInfo& one) {
+               return one.name == bridge && one.up;
+             });
+    };
+    // All bridges connect at once, so one wait in vain is enough.
+    if (!awaits_bridges_) return has_connected();
+    awaits_bridges_ = await(has_connected);
+    return awaits_bridges_;
+  }
+
+  NodeState& node_;
+  const BlockingAsk& ask_;
+  Declared declared_;
+  setup::Present present_;
+  std::vector<setup::Step> steps_;
+  records::Changes changes_;
+  admin::Differences answer_;
+  std::uint64_t barred_ = 0;
+  std::uint64_t planned_us_ = 0;
+  bool is_news_ = false;  // records have changed since await_nodes()
+  bool awaits_bridges_ = true;
+};
+
+}  // namespace
+
+void SetUpCommands::submit(admin::Question command, std::function<void(admin::Answer)> done) {
+  constexpr std::uint64_t kWaitUs = 10'000'000;  // later, its requester might miss the answer
+  if (waiting_ == kWaitingMax)
+    return done(admin::Refused{"too many commands about the set-up wait; try again"});
+  ++waiting_;
+  if (!thread_) thread_.emplace().start();
+  thread_->submit([this, command = std::move(command), done = std::move(done),
+                   until_us = Clock::monotonic_us() + kWaitUs] {
+    Result<admin::Answer> answer =
+        Error{"other commands about the set-up took too long; try again"};
+    admin::with_operation(command, [&]<class Q>(const Q& one) {
+      if constexpr (Q::kInfo.handler.way == admin::Handler::set_up) {
+        if (Clock::monotonic_us() < until_us) answer = SetUpCommand(node_, ask_).run(one);
+      }
+    });
+    --waiting_;
+    done(answer ? std::move(*answer) : admin::Refused{answer.error().message});
+  });
+}
+
+Status check_is_tenants_own(const admin::Question& command, NodeState& node) {
+  std::optional<setup::Id> id;
+  const auto take = [&id](setup::Kind kind, const auto* one) {
+    if (one != nullptr) id = {kind, one->tenant, one->name.substr(one->name.rfind('/') + 1)};
+  };
+  take(setup::Kind::queue, command.get_if<admin::DeclareQueue>());
+  take(setup::Kind::queue, command.get_if<admin::UndeclareQueue>());
+  take(setup::Kind::stream, command.get_if<admin::SetStream>());
+  take(setup::Kind::stream, command.get_if<admin::DeleteStream>());
+  const setup::Origin origin = id ? setup::origin_in(*node.records.newest(), *id) : setup::Origin();
+  if (!origin.is_applied && !origin.is_in_a_file()) return {};
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  node.receivers.refresh(tries, version);
+  const bool is_queue = id->kind == setup::Kind::queue;
+  if (tries.routes.find(
+          id->tenant, is_queue ? queue::alias_of(id->name) : stream::alias_of(id->name)) == nullptr)
+    return {};
+  return Error{"the operator's configuration declares the " + id->title()};
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,32 @@
+// Answers queries from operators and the monitor about the queues in the inbox ranges that this
+// node leads. Runs on the store's thread. A listing scans up to kLedAtOnce queues per call, and
+// returns the position at which to resume.
+#pragma once
+
+#include <string>
+
+#include "kv/host/store.h"
+#include "mqtt/admin/operations/gathering.h"
+#include "mqtt/admin/operations/integrations.h"
+#include "mqtt/admin/operations/queues.h"
+#include "mqtt/admin/operations/topics.h"
+#include "mqtt/admin/operations/usage.h"
+#include "mqtt/admin/stats.h"
+
+namespace skald::actors {
+
+admin::Part part(host::Store& store, const admin::ListQueues& question, const std::string& resume);
+admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume);
+/// Reports the lag of sinks.
+admin::Part part(host::Store& store, const admin::ListSinks& question, const std::string& resume);
+/// Lists the queues that match a topic, and their members. Omits members that the event loops
+/// already report.
+admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume);
+
+/// Lists the queues that have messages.
+admin::Part holding_queues(host::Store& store, const admin::ShowUsage& question,
+                           const std::string& resume);
+
+QueuesReport report_queues(host::Store& store);
+
+}  // namespace skald::actors

@@ -1,0 +1,34 @@
+// Serves snapshots of a store's ranges to `skald ctl backup`, one page per request.
+//
+// Owned by the store actor. At most range::RangeCopies::kOpenMax snapshots are open at a time.
+#pragma once
+
+#include <cstddef>
+#include <set>
+
+#include "kv/host/store.h"
+#include "kv/range/range_copies.h"
+#include "mqtt/admin/operations/gathering.h"
+#include "mqtt/admin/operations/ranges.h"
+
+namespace skald::actors {
+
+class StoreBackups {
+ public:
+  explicit StoreBackups(host::Store& store) : store_(store), copies_(store.data()) {}
+
+  admin::Part answer(const admin::CopyRange& question);
+  /// Closes the snapshots that no backup is reading any more.
+  void tick();
+  std::size_t size() const { return copies_.size(); }
+
+ private:
+  void open(const range::RangeCopies::Key& key);
+
+  host::Store& store_;
+  range::RangeCopies copies_;
+  // Snapshots that will be opened once the voters confirm that this node still leads the range.
+  std::set<range::RangeCopies::Key> confirming_;
+};
+
+}  // namespace skald::actors

@@ -1,0 +1,369 @@
+// A store's answers to operators and the monitor: its replicas, the persistent sessions of the
+// ranges that it leads, pending requests, and stats. One call scans a bounded number of sessions.
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "actors/messages/admin.h"
+#include "actors/messages/requests.h"
+#include "actors/process/clock.h"
+#include "config/base/hex.h"
+#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/operations/message_row.h"
+#include "mqtt/admin/stats.h"
+#include "mqtt/admin/store/queue_queries.h"
+#include "mqtt/admin/store/store_commands.h"
+#include "mqtt/admin/store/stream_queries.h"
+#include "mqtt/inbox/keys.h"
+#include "mqtt/stores/dist_service.h"
+#include "mqtt/stores/inbox_peers.h"
+#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stores/retain_service.h"
+
+namespace skald::actors {
+
+namespace {
+
+constexpr std::size_t kAtOnce = 200;
+constexpr std::size_t kWeighedAtOnce = 1000;  // most of them need no row
+constexpr std::size_t kIdDigits = 16;
+constexpr std::uint64_t kLongWaitMs = 1000;
+constexpr std::uint32_t kFetchBytes = 1 << 20;
+
+admin::ClientInfo describe_stored(const inbox::Session& session) {
+  admin::ClientInfo info;
+  const inbox::Name name = inbox::name_of(session.key());
+  info.name = {name.tenant, name.client_id};
+  info.user = session.user();
+  info.persistent = true;
+  info.since_ms = session.online() ? 0 : Clock::wall_time().of(session.left_ms);
+  info.last_reason = inbox::word_for(session.reason);
+  info.expires_s = session.expiry_s;
+  info.subscriptions = session.inbox->subscriptions.size();
+  info.queued = session.inbox->traffic().messages.size();
+  info.queued_bytes = session.inbox->traffic().counted_bytes;
+  return info;
+}
+
+bool fits(const admin::ListClients& question, const admin::ClientInfo& info) {
+  return (question.tenant.empty() || info.name.tenant == question.tenant) &&
+         question.fits_id(info.name.id) && info.user.starts_with(question.user) &&
+         info.name > question.after;
+}
+
+/// Scans up to `left` sessions of the ranges that this node leads, after `resume`, and visits the
+/// persistent ones. Returns where to resume (a range id and a session's key), or empty at the end.
+std::string each_session(host::Store& store, const std::string& resume, std::size_t left,
+                         absl::FunctionRef<void(const inbox::Session&)> visit) {
+  if (store.host() == nullptr) return {};
+  for (const auto& [id, range] : store.host()->ranges()) {
+    const std::string number = hex_id(id.value);
+    const bool goes_on = resume.starts_with(number);
+    if (!goes_on && number < resume) continue;
+    if (!range->initialised() || range->needs_rebuild() || !range->leads_up_to_date()) continue;
+    std::string_view last = goes_on ? std::string_view(resume).substr(kIdDigits) : "";
+    stores::inbox_of(*range).visit_sessions(last, [&](const inbox::Session& session) {
+      if (session.inbox != nullptr) visit(session);
+      last = session.key();
+      return --left > 0;
+    });
+    if (left == 0) return number + std::string(last);
+  }
+  return {};
+}
+
+admin::Part part(host::Store& store, const admin::ListClients& question,
+                 const std::string& resume) {
+  admin::Clients found;
+  // A search by address finds nothing here, because offline clients have no address.
+  if (!question.address.empty()) return {std::move(found), {}};
+  std::string next = each_session(store, resume, kAtOnce, [&](const inbox::Session& session) {
+    if (question.state == (session.online() ? "away" : "connected")) return;
+    admin::ClientInfo one = describe_stored(session);
+    // Normally the `connected` flag comes from the row that the client's event loop reports. That
+    // row has no queue size, so it may miss the page when the list is sorted by queue size. In
+    // that case, set the flag here too.
+    one.connected = session.online() && !question.sort.empty();
+    if (one.connected) one.node = session.epoch->epoch.node;
+    if (fits(question, one)) found.clients.push_back(std::move(one));
+  });
+  return {std::move(found), std::move(next)};
+}
+
+/// Scans the queues, the streams, and then the sessions. A position in the last two begins with its
+/// mark.
+admin::Part part(host::Store& store, const admin::ShowUsage& question, const std::string& resume) {
+  constexpr char kAtStreams = '$', kAtSessions = '/';
+  if (resume.starts_with(kAtStreams)) {
+    admin::Part streams = holding_streams(store, question, resume.substr(1));
+    streams.resume.insert(0, 1, streams.resume.empty() ? kAtSessions : kAtStreams);
+    return streams;
+  }
+  if (!resume.starts_with(kAtSessions)) {
+    admin::Part queues = holding_queues(store, question, resume);
+    if (queues.resume.empty()) queues.resume.push_back(kAtStreams);
+    return queues;
+  }
+  const std::uint64_t most = admin::rows_of(question.limit);
+  std::multimap<std::uint64_t, const inbox::Session*> largest;
+  const auto weigh = [&](const inbox::Session& session) {
+    const inbox::Traffic& traffic = session.inbox->traffic();
+    if (traffic.messages.empty() ||
+        (largest.size() == most && traffic.counted_bytes <= largest.begin()->first) ||
+        !question.includes(inbox::name_of(session.key()).tenant))
+      return;
+    largest.emplace(traffic.counted_bytes, &session);
+    if (largest.size() > most) largest.erase(largest.begin());
+  };
+  const std::string next = each_session(store, resume.substr(1), kWeighedAtOnce, weigh);
+  admin::RoomUsage found;
+  for (const auto& [bytes, session] : largest) {
+    const inbox::Name name = inbox::name_of(session->key());
+    found.holders.push_back({"session", name.tenant, name.client_id,
+                             session->inbox->traffic().messages.size(), bytes, session->online()});
+  }
+  return {std::move(found), next.empty() ? next : kAtSessions + next};
+}
+
+const inbox::Session* find_stored(host::Store& store, const admin::ClientName& name) {
+  const inbox::Name known{name.tenant, name.id};
+  range::Range* range = store.placement().led_here(inbox::inbox_prefix(known));
+  const inbox::Session* session =
+      range == nullptr ? nullptr : stores::inbox_of(*range).session(known);
+  return session == nullptr || session->inbox == nullptr ? nullptr : session;
+}
+
+admin::Part part(host::Store& store, const admin::ShowClient& question, const std::string&) {
+  admin::ClientDetail found;
+  const inbox::Session* session = find_stored(store, question.name);
+  if (session == nullptr) return {std::move(found), {}};
+  found.client.push_back(describe_stored(*session));
+  session->inbox->subscriptions.for_each([&](std::string_view filter,
+                                             const inbox::Subscription& one) {
+    if (filter <= question.after || found.subscriptions.size() > admin::rows_of(question.limit))
+      return;
+    found.subscriptions.push_back({std::string(filter), static_cast<std::uint64_t>(one.options.qos),
+                                   one.id, one.options.no_local, one.options.retain_as_published});
+  });
+  return {std::move(found), {}};
+}
+
+admin::Part part(host::Store& store, const admin::ShowQueue& question, const std::string&) {
+  admin::Queue found;
+  const inbox::Name name{question.name.tenant, question.name.id};
+  if (find_stored(store, question.name) == nullptr) return {std::move(found), {}};
+  found.found = true;
+  const MessagesFetched fetched = stores::fetch_messages(
+      {.name = name,
+       .session = 0,
+       .from = question.after + 1,
+       .max_messages = static_cast<std::uint32_t>(admin::rows_of(question.limit)),
+       .max_bytes = kFetchBytes},
+      store.placement().led_here(inbox::inbox_prefix(name)), store);
+  for (const inbox::Message& message : fetched.messages) {
+    admin::QueuedMessage& row = found.messages.emplace_back();
+    row.seq = message.seq;
+    row.qos = static_cast<std::uint64_t>(message.qos);
+    describe(*message.publication, row);
+  }
+  found.more = !fetched.at_tail;
+  return {std::move(found), {}};
+}
+
+/// Lists requests that have waited at least kLongWaitMs, for another node's answer or for a commit.
+admin::Part part(host::Store& store, const admin::ListWaits& question, const std::string&) {
+  admin::Waits found;
+  for (const host::Requests::Open& request : store.requests().all()) {
+    const std::uint64_t waits_ms = store.now_ms() - std::min(store.now_ms(), request.since_ms);
+    if (waits_ms < kLongWaitMs || request.is_answered) continue;
+    if (found.waits.size() == admin::rows_of(question.limit)) break;
+    found.waits.push_back(
+        {store.node(), "request", "to the store " + store.options().name, waits_ms,
+         request.at ? "node " + hex_id(request.at.value) + " has not answered"
+                    : std::string("no majority of the range's copies has committed it")});
+  }
+  return {std::move(found), {}};
+}
+
+admin::Part part(host::Store& store, const admin::ListCopies&, const std::string&) {
+  admin::Copies found;
+  if (store.host() == nullptr || store.condition() == landscape::Condition::log_only)
+    return {std::move(found), {}};
+  for (const auto& [id, range] : store.host()->ranges()) {
+    if (!range->initialised()) continue;
+    const raft::MemoryLog& log = range->durable_log();
+    found.copies.push_back({.node = store.node(),
+                            .store = store.options().name,
+                            .range = id,
+                            .led = static_cast<bool>(range->raft().leader()),
+                            .conf_ver = range->epoch().conf_ver,
+                            .term = log.term(log.last_index()).value_or(0),
+                            .last = log.last_index()});
+  }
+  return {std::move(found), {}};
+}
+
+std::uint64_t follower_lag(host::Store& store) {
+  std::uint64_t lag = 0;
+  for (const auto& [id, replica] : store.replicas()) {
+    const raft::Raft& raft = replica->range().raft();
+    if (!raft.leads()) continue;
+    raft::Index least = raft.commit();
+    for (const auto& [follower, progress] : raft.progress())
+      least = std::min(least, progress.match);
+    lag += raft.commit() - least;
+  }
+  return lag;
+}
+
+/// Adds the tenants that have changed, or all.
+void report_tenants(stores::Service& service, bool wants_all, StoreReport& to) {
+  auto names = std::exchange(service.changed_tenants(), {});
+  if (service.kind() == StoreKind::dist) return;
+  const bool is_inbox = service.kind() == StoreKind::inbox;
+  const auto name_all = [&names](const auto&... usages) {
+    (std::ranges::for_each(usages, [&names](const auto& one) { names.insert(one.first); }), ...);
+  };
+  std::vector<range::Range*> ranges;
+  for (const auto& [id, replica] : service.store().replicas()) {
+    if (!replica->has_machine()) continue;
+    range::Range& range = *ranges.emplace_back(&replica->range());
+    if (!wants_all) continue;
+    is_inbox ? name_all(stores::inbox_of(range).usages(), stores::inbox_of(range).queues().usages())
+             : name_all(stores::retained_of(range).usages());
+  }
+  for (const std::string& name : names) {
+    const auto add_own = [&name]<class T>(T& sum, const auto& usages) {
+      if (const auto found = usages.find(name); found != usages.end())
+        broker::add_fields<T>(sum, found->second);
+    };
+    if (!is_inbox) {
+      auto& sum = to.retained.emplace_back(name, retain::StateMachine::Usage{}).second;
+      for (range::Range* range : ranges) add_own(sum, stores::retained_of(*range).usages());
+      continue;
+    }
+    InboxStats& sum = to.inboxes.emplace_back(name, InboxStats{}).second;
+    for (range::Range* range : ranges) {
+      add_own(range->leads_up_to_date() ? sum.led : sum.inboxes, stores::inbox_of(*range).usages());
+      add_own(sum.queues, stores::inbox_of(*range).queues().usages());
+    }
+    broker::add_fields(sum.inboxes, sum.led);
+  }
+}
+
+/// Requires: the store's data is open.
+StatList stats_of_store(stores::Service& service) {
+  host::Store& store = service.store();
+  std::uint64_t ranges = 0, routes = 0, intents = 0, disk_bytes = 0;
+  for (const auto& [id, replica] : store.replicas()) {
+    ranges += replica->range().initialised() ? 1 : 0;
+    if (!replica->has_machine()) continue;
+    if (service.kind() == StoreKind::dist) routes += stores::routes_of(replica->range()).size();
+    if (service.kind() != StoreKind::inbox) continue;
+    inbox::StateMachine& machine = stores::inbox_of(replica->range());
+    intents += machine.outbox_size() + machine.evictions().size();
+  }
+  if (!store.options().in_memory) {
+    for (const store::ReplicaRecord& record : store.data().replicas())
+      disk_bytes += store.data().approximate_bytes(record.extents);
+  }
+  const store::DataCounters data = store.data().counters();
+  const stores::InboxPeers* peers = service.sessions();
+  const stores::Cleanups* cleanups = service.cleanups();
+  return {
+      {"skald_store_ranges", "ranges with a replica here", ranges},
+      {"skald_store_operations_total", "operations that the inbox replicas here have applied",
+       service.operations()},
+      {"skald_store_messages_skipped_total",
+       "messages of QoS 0 for persistent sessions that were dropped at a crowded link to another "
+       "node",
+       peers == nullptr ? 0 : peers->shed()},
+      {"skald_store_follower_lag_entries",
+       "committed log entries that the slowest copy lacks, summed over the ranges that this node "
+       "leads",
+       follower_lag(store)},
+      {"skald_store_requests_waiting", "requests not answered yet", store.requests().size()},
+      {"skald_store_routes", "routes of filters to nodes, groups and inboxes", routes},
+      {"skald_store_intents",
+       "pending work that inbox ranges have recorded for other ranges, such as wills and route "
+       "removals",
+       intents},
+      {"skald_store_memory_bytes",
+       "memory of the store's memtables and block cache; without a data directory, of all its data",
+       store.data().memory_bytes()},
+      {"skald_store_unflushed_bytes", "bytes of log that the next start would replay",
+       store.maintenance().unflushed_bytes()},
+      {"skald_store_behind",
+       "1 while publishers are slowed, because they outrun flushes or compactions",
+       store.maintenance().is_behind()},
+      {"skald_store_disk_bytes", "approximate size of the store's data on disk", disk_bytes},
+      {"skald_store_batches_total", "batches of writes applied", data.batches},
+      {"skald_store_writes_total", "keys written or deleted", data.writes},
+      {"skald_store_flushes_total", "flushes requested", data.flushes},
+      {"skald_store_garbage_intervals",
+       "intervals of keys that wait to be deleted in the background", data.garbage_intervals},
+      {"skald_store_deletions", "bulk deletions and purges of deleted tenants that are under way",
+       cleanups == nullptr ? 0 : cleanups->size()},
+  };
+}
+
+}  // namespace
+
+admin::Part query_store(host::Store& store, const std::string& node_name,
+                        const PartWanted& wanted) {
+  if (const auto* recover = wanted.what->get_if<admin::RecoverRange>()) {
+    return {recover_range(store, *recover, node_name), {}};
+  }
+  admin::Part found;
+  admin::with_operation(*wanted.what, [&](const auto& one) {
+    if constexpr (requires { part(store, one, wanted.resume); })
+      found = part(store, one, wanted.resume);
+  });
+  return found;
+}
+
+std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command) {
+  const auto find = [&store](const auto* change) -> std::optional<broker::AwaySession> {
+    const inbox::Session* session = change ? find_stored(store, change->name) : nullptr;
+    if (session == nullptr || session->online()) return std::nullopt;
+    return broker::AwaySession{inbox::name_of(session->key()), std::string(session->user()),
+                               session->incarnation,
+                               session->inbox->subscriptions.find(change->filter)};
+  };
+  if (const auto* add = command.get_if<admin::SubscribeClient>()) return find(add);
+  return find(command.get_if<admin::UnsubscribeClient>());
+}
+
+StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList& streams) {
+  host::Store& store = service.store();
+  StoreReport report;
+  report.store = static_cast<std::uint16_t>(service.kind());
+  report.failing = store.host() == nullptr;
+  report.elections = store.elections();
+  if (store.is_reopening()) return report;
+  report.stats = stats_of_store(service);
+  report_tenants(service, wanted.is_first, report);
+  if (service.kind() != StoreKind::inbox) return report;
+  for (const auto& [id, replica] : store.replicas()) {
+    if (!replica->has_machine()) continue;
+    std::vector<inbox::LostSession> lost = stores::inbox_of(replica->range()).take_lost();
+    // Only the leader reports them, so that the cluster counts each session once.
+    if (replica->range().leads_up_to_date())
+      std::ranges::move(lost, std::back_inserter(report.lost_sessions));
+  }
+  report.queues = report_queues(store);
+  if (store.now_ms() >= streams.until_ms) {
+    std::uint64_t partitions = 0;
+    for (const auto& [id, replica] : store.replicas())
+      partitions +=
+          replica->has_machine() ? stores::inbox_of(replica->range()).streams().size() : 0;
+    streams = {std::make_shared<std::vector<admin::StreamInfo>>(
+                   report_streams(store, QueuesReport::kListedMax)),
+               store.now_ms() + std::min(partitions, StreamList::kPartitionsMax)};
+  }
+  report.queues.streams = streams.rows;
+  return report;
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,22 @@
+// Answers queries from operators and the monitor about the partitions of streams that this node
+// leads. Runs on the store's thread. A listing scans up to kLedAtOnce partitions per call, and
+// returns the position at which to resume.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kv/host/store.h"
+#include "mqtt/admin/operations/gathering.h"
+#include "mqtt/admin/operations/streams.h"
+#include "mqtt/admin/operations/usage.h"
+
+namespace skald::actors {
+
+admin::Part part(host::Store& store, const admin::ListStreams& question, const std::string& resume);
+/// Lists the partitions that have messages, as `NAME/INDEX`.
+admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question,
+                            const std::string& resume);
+std::vector<admin::StreamInfo> report_streams(host::Store& store, std::size_t most);
+
+}  // namespace skald::actors
