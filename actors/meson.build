@@ -34,8 +34,7 @@ shell_units = {
     '../mqtt/admin/store/store_queries.cc', 'store/store_setup.cc', '../mqtt/admin/store/stream_queries.cc')],
   'cluster_shells': [warm_unit, files(
     'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
-    'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc',
-    '../mqtt/tenant/usage_exchange.cc')],
+    'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc')],
   'admin_shells': [cold_unit, files(
     'admin/admin_actor.cc', 'admin/admin_gathering.cc', '../mqtt/admin/declared_lists.cc',
     '../mqtt/admin/own_parts.cc', '../mqtt/admin/room_answers.cc', '../mqtt/admin/set_up_commands.cc',

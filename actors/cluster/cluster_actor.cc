@@ -28,8 +28,7 @@ ClusterActor::ClusterActor(caf::actor_config& config, NodeState& node, cluster::
     : Pinned(config),
       node_(node),
       main_(std::move(main)),
-      cluster_(std::move(start), node.options, *this),
-      usage_exchange_(node.usage, node.budgets) {}
+      cluster_(std::move(start), node.options, *this) {}
 
 Handlers ClusterActor::make_handlers() {
   ticker_.emplace(loop().base(), timing::kClusterTickMs * Clock::time_scale(), [this] {
@@ -83,7 +82,8 @@ Handlers ClusterActor::make_handlers() {
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](HandOver) {
             cluster_.leave();
-            usage_exchange_.leave(cluster_.gossip(), node_.clock.now_ms());
+            node_.usage.leave();  // its clients will need its share on other nodes
+            tell_usage();
             carry_out();
             return HandedOver{};
           },
@@ -110,7 +110,7 @@ void ClusterActor::close() {
 
 void ClusterActor::tick() {
   collect();
-  usage_exchange_.tell(cluster_.gossip(), node_.clock.now_ms());
+  tell_usage();
   if (const auto rules = node_.tenant_rules.newer(rules_version_)) {
     cluster_.gossip().set(sink::kListGossipKey, sink::list_of(*rules->options));
     lacks_ = setup::Runners::entry_of(*rules->options);
@@ -275,9 +275,7 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   if (ready.margin) node_.margin = *ready.margin;
   if (ready.symptoms) node_.problems->add(std::move(*ready.symptoms));
   node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
-  const gossip::Gossip& gossip = cluster_.gossip();
-  if (ready.registry_changed)
-    usage_exchange_.learn(gossip.registry(), cluster_.peers().members_heard());
+  if (ready.registry_changed) learn_usage();
   if (!ready.news.empty())
     return send(main_, ClusterChanged{std::move(ready.news), std::move(then)});
   if (then) then({});
@@ -291,6 +289,23 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
     node_.balancers.set_on(one.name, is_on);
     if (one.failure && !one.failure->empty()) node_.balancers.answered(one.name, *one.failure);
     if (is_on) send(one.actor, ViewChanged{view});
+  }
+}
+
+void ClusterActor::tell_usage() {
+  tenant::UsageExchange::tell(cluster_.gossip(), node_.usage.news(node_.clock.now_ms()));
+  cluster_.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets.report());
+}
+
+void ClusterActor::learn_usage() {
+  const gossip::Registry& registry = cluster_.gossip().registry();
+  const gossip::Nodes heard = cluster_.peers().members_heard();
+  node_.budgets.hear(registry.values(tenant::StorageBudgets::kGossipKey, heard));
+  for (tenant::UsageExchange::Update& one : usage_exchange_.learn(registry, heard)) {
+    if (!one.decoded)
+      log_warning("cluster: node {:x}: {}", one.node.value, one.decoded.error().message);
+    one.is_whole ? node_.usage.heard(one.node, std::move(one.use))
+                 : node_.usage.heard_changes(one.node, one.use);
   }
 }
 

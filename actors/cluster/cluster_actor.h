@@ -79,11 +79,13 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   void carry_out(std::function<void(const Status&)> then = nullptr);
   void show(StoreKind store, const std::shared_ptr<const balancers::View>& view);
   void exchange_lacks();
+  void tell_usage();
+  void learn_usage();
 
   NodeState& node_;
   caf::actor main_;
   cluster::Cluster cluster_;
-  UsageExchange usage_exchange_;
+  tenant::UsageExchange usage_exchange_;
   std::string lacks_;                // see setup::Runners
   std::uint64_t rules_version_ = 0;  // of the configuration whose sinks were gossiped
   std::optional<Ticker> ticker_;

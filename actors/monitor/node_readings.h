@@ -23,7 +23,7 @@ class NodeReadings {
 
   const NodeState& node_;
   // The warnings are computed again only when one of these two changes.
-  std::shared_ptr<const TenantRules> files_;
+  setup::RulesRef files_;
   std::uint64_t revision_ = 0;
   std::vector<std::string> role_warnings_;
 };

@@ -20,29 +20,31 @@ constexpr std::chrono::milliseconds kPoll{5};
 }  // namespace
 
 void RulesInForce::begin() {
-  users_ = node_.users;
-  file_ = std::make_shared<const setup::File>(node_.options, *users_);
-  publish(true);
-  node_.usage.set_limits(*options_);
+  set_files(node_.users, node_.options);
+  node_.usage.set_limits(options());
 }
 
 void RulesInForce::set(auth::DirectoryRef users, config::Options options) {
-  users_ = std::move(users);
-  options.node.role = node_.options.node.role;  // that needs a restart
-  file_ = std::make_shared<const setup::File>(std::move(options), *users_);
-  publish(true);
+  set_files(std::move(users), std::move(options));
   apply();
 }
 
+void RulesInForce::set_files(auth::DirectoryRef users, config::Options options) {
+  in_force_.set_files(std::move(users), std::move(options), *node_.records.newest(),
+                      node_.author());
+  node_.tenant_rules.publish(in_force_.rules());
+}
+
 std::string RulesInForce::await_edits() {
+  const setup::FileRef file = rules().file;
   const auto before = node_.file_outcome.newest();
-  if (before && before->file != file_ && before->file->definitions == file_->definitions &&
+  if (before && before->file != file && before->file->definitions == file->definitions &&
       before->conflicts.empty() && !node_.has_lease())
     return {};
   for (const std::uint64_t until_us = Clock::cluster_us() + timing::kAwaitCommitsUs;
        Clock::cluster_us() < until_us; core_.take_mail(kPoll)) {
     const auto outcome = node_.file_outcome.newest();
-    if (!outcome || outcome->file != file_) continue;
+    if (!outcome || outcome->file != file) continue;
     std::string lines;
     for (const auto& one : outcome->conflicts) {
       if (one.is_new) lines += "\n" + one.title + ": " + one.detail;
@@ -56,7 +58,7 @@ void RulesInForce::await_queues_of_sinks() {
   const std::uint64_t until_us = Clock::cluster_us() + timing::kGatherUs;
   dispatch::ReceiverTries tries;
   std::uint64_t version = 0;
-  for (const config::SinkOptions& sink : options_->sinks) {
+  for (const config::SinkOptions& sink : options().sinks) {
     const config::QueueOptions wanted = config::queue_of(sink);
     const auto is_declared = [&] {
       node_.receivers.refresh(tries, version);
@@ -71,20 +73,18 @@ void RulesInForce::await_queues_of_sinks() {
 
 bool RulesInForce::take_records() {
   const records::TableRef table = node_.records.newest();
-  const std::uint64_t now = records::revision_of(*table);
-  if (std::exchange(revision_, now) == now) return false;
-  const bool has_changed = publish(false);
+  const setup::RulesInForce::News news = in_force_.take(*table, node_.author());
+  if (news.has_options) node_.tenant_rules.publish(in_force_.rules());
   if (records::has_had_users(*table) && !std::exchange(has_stored_users_, true)) {
-    log_who_is_let_in(*users_->with(table), node_.options);
+    log_who_is_let_in(*rules().users->with(table), node_.options);
   }
-  tenant::Changes newer = tenant::changes_in(table->all(records::Kind::limit));
-  if (newer == changes_) return has_changed;
-  changes_ = std::move(newer);
-  log_warning(
-      "limits of tenants that differ from the configuration, because operators have "
-      "changed them: {}",
-      changes_.size());
-  return true;
+  if (news.has_limits) {
+    log_warning(
+        "limits of tenants that differ from the configuration, because operators have "
+        "changed them: {}",
+        in_force_.changes().size());
+  }
+  return news.has_options || news.has_limits;
 }
 
 bool RulesInForce::look() {
@@ -104,25 +104,14 @@ void RulesInForce::log_conflicts() {
   logged_ = outcome->conflicts;
 }
 
-/// Returns false if the options are as before.
-bool RulesInForce::publish(bool has_new_file) {
-  config::Options options = setup::in_force(*file_, *node_.records.newest(), node_.author());
-  if (!has_new_file && options == *options_) return false;
-  options_ = std::make_shared<const config::Options>(std::move(options));
-  node_.tenant_rules.publish(
-      std::make_shared<const TenantRules>(TenantRules{users_, options_, file_}));
-  return true;
-}
-
 void RulesInForce::publish_expiry_limits() {
   node_.expiry_limits.publish(std::make_shared<const tenant::ExpiryLimits>(
-      tenant::expiry_limits_of(tenant::with_changes(options_->tenants, changes_))));
+      tenant::expiry_limits_of(in_force_.with_changes().tenants)));
 }
 
 void RulesInForce::tell() {
-  config::Options options = *options_;
-  options.tenants = tenant::with_changes(std::move(options.tenants), changes_);
-  const NewRules rules{users_, std::make_shared<const config::Options>(std::move(options))};
+  const NewRules rules{in_force_.rules()->users,
+                       std::make_shared<const config::Options>(in_force_.with_changes())};
   node_.usage.set_limits(*rules.options);
   publish_expiry_limits();
   core_.send(node_.authenticator, rules);

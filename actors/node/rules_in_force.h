@@ -1,5 +1,4 @@
-// The users, limits, sinks and bridges in effect on this node: its files, the cluster's
-// definitions, and the limits that operators have changed at run time.
+// Runs setup::RulesInForce, and passes its rules on to the actors.
 //
 // Used from the main thread only.
 #pragma once
@@ -33,29 +32,25 @@ class RulesInForce {
   /// Reads and applies the records. Call it a few times a second while the node serves. Returns
   /// true if options() may have changed.
   bool look();
-  std::uint64_t revision() const { return revision_; }
+  std::uint64_t revision() const { return in_force_.revision(); }
   /// Sends the current rules to the loops and the authenticator, without waiting. Call it after
   /// creating those actors, because they start with the rules from the node's startup.
   void tell();
-  NewRules configured() const { return {users_, options_}; }
-  const config::Options& file() const { return file_->options; }
-  const config::Options& options() const { return *options_; }
+  NewRules configured() const { return {rules().users, rules().options}; }
+  const config::Options& file() const { return rules().file->options; }
+  const config::Options& options() const { return *rules().options; }
 
  private:
-  bool publish(bool has_new_file);
+  const setup::Rules& rules() const { return *in_force_.rules(); }
+  void set_files(auth::DirectoryRef users, config::Options options);
   void log_conflicts();
   void publish_expiry_limits();
   void apply();
 
   NodeState& node_;
   CoreActors& core_;
-  auth::DirectoryRef users_;
-  setup::FileRef file_;
+  setup::RulesInForce in_force_;
   std::vector<setup::FileOutcome::Conflict> logged_;
-  // The options in force, without the operators' changes in changes_.
-  std::shared_ptr<const config::Options> options_;
-  tenant::Changes changes_;
-  std::uint64_t revision_ = 0;  // of the records that were last read
   // The records have had stored users, and we have logged who may connect as a result.
   bool has_stored_users_ = false;
 };

@@ -52,7 +52,7 @@
 #include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
-#include "mqtt/setup/in_force.h"
+#include "mqtt/setup/rules_in_force.h"
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/outlook.h"
 
@@ -117,14 +117,6 @@ class WaitsFor {
   std::string what_;
 };
 
-/// The users of the files, and the setup::in_force() options. `options` does not include the limits
-/// that operators have changed at run time, which take precedence.
-struct TenantRules {
-  auth::DirectoryRef users;
-  std::shared_ptr<const config::Options> options;
-  setup::FileRef file{};
-};
-
 struct NodeState {
   config::Options options;
   Clock clock;
@@ -169,7 +161,7 @@ struct NodeState {
     return expiries.warnings(static_cast<std::int64_t>(Clock::wall_ms() / 1000));
   }
   TenantUsage usage;
-  Published<TenantRules> tenant_rules;            // published by the main thread
+  Published<setup::Rules> tenant_rules;           // published by the main thread
   Published<tenant::ExpiryLimits> expiry_limits;  // likewise, once the node serves
   // The users, bans and other records that operators have stored. Published by the dist store;
   // never null.

@@ -3,7 +3,8 @@ budget_sources = files('budget.cc')
 budget_lib = static_library('skald_budget', budget_sources,
   include_directories: root, implicit_include_directories: false, dependencies: [absl_map])
 budget = declare_dependency(link_with: budget_lib, dependencies: [absl_map])
-tenant_sources = files('storage_budgets.cc', 'changes.cc', 'node_use.cc', 'usage.cc', 'outlook.cc')
+tenant_sources = files('storage_budgets.cc', 'changes.cc', 'node_use.cc', 'usage.cc', 'outlook.cc',
+  'usage_exchange.cc')
 tenant_lib = static_library('skald_tenant', tenant_sources,
   include_directories: root, implicit_include_directories: false, dependencies: [config, budget])
 tenant = declare_dependency(link_with: tenant_lib, dependencies: [config, budget])

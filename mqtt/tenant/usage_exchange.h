@@ -1,45 +1,69 @@
-// Exchanges the tenants' resource usage and the free room with the other nodes, so that limits
-// apply cluster-wide.
+// Exchanges the tenants' usage with the other nodes, so that limits apply to the whole cluster.
 //
 // Each node publishes its usage as an entry in the gossip registry, so a lost message only delays
-// an update. A second entry has the changes since the first (tenant::UseNews).
+// an update. A second entry has the changes since the first (UseNews).
 //
 // The usage of an unreachable node is not counted, because its clients are reconnecting to other
-// nodes and need the quota there. Owned by the cluster actor.
+// nodes and need the quota there. A pure value, owned by the cluster actor.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
 
-#include "actors/state/tenant_usage.h"
 #include "config/base/ids.h"
-#include "gossip/gossip.h"
-#include "mqtt/tenant/storage_budgets.h"
+#include "config/base/result.h"
+#include "mqtt/tenant/node_use.h"
 
-namespace skald::actors {
+namespace skald::tenant {
 
 class UsageExchange {
  public:
-  /// Both must outlive this object.
-  UsageExchange(TenantUsage& usage, tenant::StorageBudgets& budgets)
-      : usage_(usage), budgets_(budgets) {}
+  /// The argument for Usage::heard() or, if it has only changes, for Usage::heard_changes().
+  struct Update {
+    NodeId node;
+    bool is_whole = true;
+    NodeUse use{};
+    Status decoded{};  ///< if it has failed, `use` is empty
+  };
 
-  /// Announces this node's usage if it has changed since the last call.
-  void tell(gossip::Gossip& gossip, std::uint64_t now_ms);
-  /// Releases this node's share of the tenants' limits, and tells the other nodes. Call it when
-  /// this node's clients are about to move there.
-  void leave(gossip::Gossip& gossip, std::uint64_t now_ms) {
-    usage_.leave();
-    tell(gossip, now_ms);
+  /// Announces the result of Usage::news() through a gossip::Gossip.
+  static void tell(auto& gossip, const std::optional<UseNews>& news) {
+    if (!news) return;
+    if (news->is_whole) gossip.set(kWholeKey, encode(*news));
+    gossip.set(kChangesKey, news->is_whole ? "" : encode(*news));
   }
-  /// Reads the other nodes' usage. Call it after a gossip update, and when a node appears or is
-  /// lost. `heard`: the cluster members that this node currently hears from.
-  void learn(const gossip::Registry& registry, const gossip::Nodes& heard);
+  /// Reads a gossip::Registry. Call it when that has changed, and when a node appears or is lost.
+  /// `heard` are the members of the cluster that this node hears from.
+  std::vector<Update> learn(const auto& registry, const auto& heard) {
+    std::map<NodeId, Entries> all;
+    for (const NodeId node : heard) {
+      const auto* whole = registry.find(node, kWholeKey);
+      if (whole == nullptr) continue;
+      all[node].whole = {whole->version, whole->value};
+      if (const auto* changes = registry.find(node, kChangesKey))
+        all[node].changes = {changes->version, changes->value};
+    }
+    return learn(all);
+  }
 
  private:
-  TenantUsage& usage_;
-  tenant::StorageBudgets& budgets_;
-  std::map<NodeId, gossip::Version> counted_;  // the newest of each node's entries in `usage_`
+  static constexpr std::string_view kWholeKey = "tenants";
+  static constexpr std::string_view kChangesKey = "tenants.changes";
+  struct Entry {
+    std::uint64_t version = 0;
+    std::string_view value;
+  };
+  struct Entries {
+    Entry whole;
+    Entry changes;
+  };
+
+  std::vector<Update> learn(const std::map<NodeId, Entries>& all);
+
+  std::map<NodeId, std::uint64_t> counted_;  // the version of each node's newest entry
 };
 
-}  // namespace skald::actors
+}  // namespace skald::tenant

@@ -55,8 +55,8 @@ class Member {
   Member(caf::actor_system& system, LocalSwitch& local_switch, std::uint64_t number)
       : system_(system), network_(local_switch, NodeId{number}), self_(system) {
     state_.records.publish(std::make_shared<const records::Table>());
-    state_.tenant_rules.publish(std::make_shared<const TenantRules>(
-        TenantRules{{}, std::make_shared<const config::Options>(state_.options)}));
+    state_.tenant_rules.publish(std::make_shared<const setup::Rules>(
+        setup::Rules{{}, std::make_shared<const config::Options>(state_.options)}));
     state_.epoch = {NodeId{number}, EpochNumber{1}};
     state_.problems = std::make_shared<problem::Watch>(NodeId{number}, "node", number);
     state_.journal = std::make_shared<journal::Buffer>("node");
