@@ -40,6 +40,7 @@
 #include "actors/sink/sinks.h"
 #include "actors/state/core_actors.h"
 #include "actors/state/node_state.h"
+#include "actors/state/node_view.h"
 #include "actors/store/ballasted_disk.h"
 #include "actors/store/disk_watch.h"
 #include "actors/store/log_writer.h"
@@ -52,6 +53,7 @@
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
+#include "mqtt/admin/health.h"
 #include "mqtt/auth/load_directory.h"
 #include "mqtt/journal/buffer.h"
 #include "mqtt/node/lifecycle.h"
@@ -171,7 +173,7 @@ class Node {
   }
   bool has_left() const { return lifecycle_->has_left(); }
 
-  bool is_alive() const { return state_.is_alive(); }
+  bool is_alive() { return admin::is_alive(NodeView(state_)); }
 
   /// Set if the node has failed only in order to start again, as a new Node. It has then emptied
   /// its data directory to join another cluster, or has a permit() to do so.

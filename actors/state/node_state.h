@@ -242,12 +242,6 @@ struct NodeState {
   caf::actor authenticator;
   caf::actor acceptor;
 
-  /// False if a loop or a store has hung for so long that only a restart helps.
-  bool is_alive() const {
-    if (!state().has_loops()) return true;  // the node is still waiting for other nodes
-    constexpr std::uint64_t kTimeoutUs = 20'000'000;
-    return Clock::monotonic_us() - answered_us.load(std::memory_order_relaxed) < kTimeoutUs;
-  }
   std::array<caf::actor, 4> stores;  // by StoreKind
   /// The cluster time until which this node may serve. Unlimited without a cluster.
   std::uint64_t act_until_us() const {

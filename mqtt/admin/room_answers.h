@@ -3,16 +3,16 @@
 
 #include <vector>
 
-#include "actors/state/node_state.h"
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/usage.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 /// This node's budgets and their largest tenants, as of the monitor's last round.
-admin::RoomUsage list_budgets(const admin::ShowUsage& question, const NodeState& node);
+RoomUsage list_budgets(const ShowUsage& question, const Node& node);
 /// Sets HolderInfo::used_percent, which the stores do not know.
-void add_holder_shares(admin::RoomUsage& usage, NodeState& node);
+void add_holder_shares(RoomUsage& usage, const Node& node);
 /// For ClusterStatus::room.
-std::vector<admin::BottleneckInfo> list_bottlenecks(const NodeState& node);
+std::vector<BottleneckInfo> list_bottlenecks(const Node& node);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -7,7 +7,7 @@
 #include "config/keys.h"
 #include "mqtt/admin/known_tenants.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -32,14 +32,14 @@ config::TenantSettings settings_of(const Tables& tables, const std::string& tena
 /// Usage summed over all nodes, for each limit that is counted.
 using Used = std::map<TenantKey, std::uint64_t>;
 
-Used used_by_all(NodeState& node, const std::string& tenant) {
+Used used_by_all(const Node& node, const std::string& tenant) {
   Used used;
-  for (const tenant::Usage::Limited& one : node.usage.limited(1, tenant)) {
+  for (const tenant::Usage::Limited& one : node.limited(tenant)) {
     if (one.tenant == tenant) used[one.total] = one.used_by_all;
   }
   // The usage of retained messages comes from the retain range. That range already counts them in
   // order to enforce their limits.
-  if (const auto readings = node.readings.find(tenant)) {
+  if (const auto readings = node.readings_of(tenant)) {
     used[TenantKey::total_retain_topics] = readings->retained;
     used[TenantKey::total_retain_message_space_bytes] = readings->retained_bytes;
   }
@@ -48,26 +48,24 @@ Used used_by_all(NodeState& node, const std::string& tenant) {
 
 }  // namespace
 
-std::function<session::Limits(const std::string&)> session_limits(const NodeState& node) {
-  const auto rules = node.tenant_rules.newest();
+std::function<session::Limits(const std::string&)> session_limits(const Node& node) {
+  const auto rules = node.rules();
   if (!rules) return {};
-  const tenant::Changes changes =
-      tenant::changes_in(node.records.newest()->all(records::Kind::limit));
+  const tenant::Changes changes = tenant::changes_in(node.records()->all(records::Kind::limit));
   return [rules, in_force = by_name(tenant::with_changes(rules->options->tenants, changes))](
              const std::string& tenant) {
     return session::limits_of(rules->options->mqtt, settings_of(in_force, tenant));
   };
 }
 
-admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
-  const auto rules = node.tenant_rules.newest();
-  if (!rules) return admin::Refused{"this node does not serve yet"};
+Answer list_limits(const ListLimits& question, const Node& node) {
+  const auto rules = node.rules();
+  if (!rules) return Refused{"this node does not serve yet"};
   if (!question.tenant.empty()) {
     const Status known = check_tenant_may_exist(question.tenant, node);
-    if (!known) return admin::Refused{known.error().message};
+    if (!known) return Refused{known.error().message};
   }
-  const tenant::Changes changes =
-      tenant::changes_in(node.records.newest()->all(records::Kind::limit));
+  const tenant::Changes changes = tenant::changes_in(node.records()->all(records::Kind::limit));
   const Tables configured = by_name(rules->options->tenants);
   Tables in_force = by_name(tenant::with_changes(rules->options->tenants, changes));
   if (!question.tenant.empty()) {
@@ -76,7 +74,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
     in_force = std::move(one);
   }
   const config::TenantSettings home;
-  admin::Limits found{.asked = node.epoch.node, .limits = {}};
+  Limits found{.asked = node.id(), .limits = {}};
   for (const auto& [tenant, settings] : in_force) {
     const Used used = used_by_all(node, tenant);
     const config::TenantSettings before = settings_of(configured, tenant);
@@ -87,7 +85,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
       const bool is_set = changed || settings.get(key) != home.get(key);
       const bool is_asked = is_set || !question.tenant.empty();
       if (row.support != config::Support::honoured || !is_asked) continue;
-      found.more = found.limits.size() == admin::kRowsMax;
+      found.more = found.limits.size() == kRowsMax;
       if (found.more) return found;
       const auto use = used.find(key);
       found.limits.push_back({.tenant = tenant,
@@ -102,7 +100,7 @@ admin::Answer list_limits(const admin::ListLimits& question, NodeState& node) {
   return found;
 }
 
-Status check_limit(const admin::SetLimit& command, const NodeState& node) {
+Status check_limit(const SetLimit& command, const Node& node) {
   if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known;
   const Result<TenantKey> limit = tenant::find_limit(command.name);
   if (!limit) return limit.error();
@@ -111,4 +109,4 @@ Status check_limit(const admin::SetLimit& command, const NodeState& node) {
   return value ? Status() : Status(value.error());
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "actors/process/entropy.h"
 #include "config/file.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/accounts.h"
@@ -40,7 +41,8 @@ Result<std::string> read_user_lines(const std::string& file, const admin::Import
     if (user.hash.empty()) {
       admin::UserFields fields;
       fields.password = user.password;
-      if (const Status hashed = admin::hash_password(fields); !hashed) return hashed.error();
+      if (const Status hashed = admin::hash_password(fields, actors::random_u64); !hashed)
+        return hashed.error();
       user.hash = fields.hash;
     }
     lines.append(user.number - number, '\n').append(user.line());

@@ -1,5 +1,4 @@
 // Implements the commands of accounts.h.
-#include "actors/process/entropy.h"
 #include "config/base/coding.h"
 #include "config/base/hex.h"
 #include "config/base/text.h"
@@ -19,9 +18,9 @@ using Exists = auth::AccountEditor::Exists;
 constexpr std::size_t kUserSecretBytes = 16;
 constexpr std::size_t kTokenSecretBytes = 32;
 
-std::string random_bytes(std::size_t count) {
+std::string random_bytes(std::size_t count, const RandomBits& random) {
   std::string bytes;
-  while (bytes.size() < count) put_be64(bytes, actors::random_u64());
+  while (bytes.size() < count) put_be64(bytes, random());
   return bytes;
 }
 
@@ -40,6 +39,7 @@ std::string words_for(const Deletion& deletion) {
 /// A visitor with one overload for each account command.
 struct Edits {
   auth::AccountEditor& editor;
+  const RandomBits& random;
   std::uint64_t now_ms;
   WallTime wall;
   bool has_public_metrics;
@@ -58,7 +58,7 @@ struct Edits {
         edit.access_token.emplace();
       std::optional<std::string>& secret =
           edit.access_token && edit.access_token->empty() ? edit.access_token : edit.secret;
-      secret = hex_text(random_bytes(kUserSecretBytes));
+      secret = hex_text(random_bytes(kUserSecretBytes, random));
       const Result<std::string> login = editor.login_of(edit.login);
       if (!login) return login.error();
       saved.secrets.push_back({*login, *secret});
@@ -166,7 +166,7 @@ struct Edits {
                 words_for(q) + "; its data is being purged");
   }
   Answer operator()(const AddToken& q) {
-    const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes));
+    const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes, random));
     const Status set = editor.add_token(q.name, q.role, hex_text(auth::digest_of(secret)), q.tenant,
                                         q.topics, q.expires, wall.of(now_ms));
     if (!set) return Refused{set.error().message};
@@ -201,7 +201,11 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
   editor.confine_to(accounts.tenant);
   Answer answer = Refused{"no actor answers this"};
   const std::string& role = accounts.files.auth.default_role;
-  Edits edit{editor, accounts.now_ms, accounts.wall, accounts.files.admin.public_metrics,
+  Edits edit{editor,
+             accounts.random,
+             accounts.now_ms,
+             accounts.wall,
+             accounts.files.admin.public_metrics,
              accounts.users.has_access_list() ? "it follows the ACL file"
              : accounts.users.default_roles().depend_on_listener()
                  ? "it gets the default role of its listener"
@@ -219,9 +223,9 @@ UserFields* with_password(Question& command) {
   return user != nullptr && !user->password.empty() ? user : nullptr;
 }
 
-Status hash_password(UserFields& user) {
-  const auto hash = auth::PasswordHash::argon2id(std::exchange(user.password, {}),
-                                                 random_bytes(auth::PasswordHash::kSaltBytes));
+Status hash_password(UserFields& user, const RandomBits& random) {
+  const auto hash = auth::PasswordHash::argon2id(
+      std::exchange(user.password, {}), random_bytes(auth::PasswordHash::kSaltBytes, random));
   if (!hash) return hash.error();
   user.hash = hash->text();
   return {};

@@ -1,11 +1,11 @@
 // Answers operators' questions and commands about users, roles, tenants, tokens and bans
 // (admin::Handler::records), using the node's configuration files and stored records.
 //
-// These functions are pure, except that they generate random secrets. auth::AccountEditor decides
-// which edits are valid.
+// These functions are pure. auth::AccountEditor decides which edits are valid.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 
 #include "config/base/release.h"
@@ -17,6 +17,9 @@
 
 namespace skald::admin {
 
+/// Gives bits that nobody can guess.
+using RandomBits = std::function<std::uint64_t()>;
+
 struct Accounts {
   const auth::Directory& users;  ///< users from both the files and the stored records
   const config::Options& files;
@@ -24,6 +27,7 @@ struct Accounts {
   WallTime wall{};
   std::uint32_t level = kOldestLevel;  ///< the cluster's level
   std::string tenant{};  ///< the only tenant that the requester may see and change; empty: all
+  RandomBits random{};   ///< for new secrets
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().
@@ -36,6 +40,6 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
 /// Returns the command's user fields if they contain a clear-text password; otherwise null.
 UserFields* with_password(Question& command);
 /// Replaces the password by its hash, which takes tens of milliseconds.
-Status hash_password(UserFields& user);
+Status hash_password(UserFields& user, const RandomBits& random);
 
 }  // namespace skald::admin

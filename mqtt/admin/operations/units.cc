@@ -1,17 +1,15 @@
 #include "mqtt/admin/operations/units.h"
 
+#include <absl/time/time.h>
+
 #include <cstdio>
-#include <ctime>
 
 namespace skald::admin {
 
 std::string time_text(std::uint64_t ms) {
-  const auto seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm parts{};
-  gmtime_r(&seconds, &parts);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &parts);
-  return text;
+  return absl::FormatTime("%Y-%m-%d %H:%M:%S",
+                          absl::FromUnixSeconds(static_cast<std::int64_t>(ms / 1000)),
+                          absl::UTCTimeZone());
 }
 
 std::string moment_text(std::uint64_t ms) {
