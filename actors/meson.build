@@ -7,7 +7,7 @@ log_sources = files('process/log.cc')  # a part of the library of net/, the lowe
 subdir('net')
 subdir('api')
 subdir('http')
-actors_dependencies = [config, net, operations, api, http_server, store, range, route, landscape,
+actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape,
   liveness,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
   tenant, broker, services, lifecycle, problems, bridge, caf,
@@ -21,35 +21,32 @@ shell_units = {
   'runtime': [[], fail_point_sources + files(
     'client/client_stream.cc', 'client/lookup.cc', 'http/client.cc', 'loop/actor_stats.cc',
     'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
-    'loop/ticker.cc', 'process/event_log.cc', 'process/allocator.cc', 'process/background.cc',
-    'process/clock.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
+    'loop/ticker.cc', 'process/allocator.cc', 'process/background.cc', 'process/clock.cc',
+    'process/event_log.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
   'broker_shells': [[], files(
     'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',
-    '../mqtt/admin/loop/journal_queries.cc', 'broker/loop_actor.cc', '../mqtt/admin/loop/loop_queries.cc',
-    'broker/route_keeper_actor.cc', '../mqtt/admin/loop/story_queries.cc', '../mqtt/admin/loop/traffic_queries.cc')],
+    'broker/loop_actor.cc', 'broker/route_keeper_actor.cc')],
   'store_shells': [[], files(
-    '../mqtt/admin/stats.cc', 'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
-    '../mqtt/admin/store/queue_queries.cc', 'store/replica_actor.cc', '../mqtt/admin/store/retained_lists.cc',
-    'store/store_actor.cc', '../mqtt/admin/store/store_commands.cc', '../mqtt/admin/store/store_backup.cc',
-    '../mqtt/admin/store/store_queries.cc', 'store/store_setup.cc', '../mqtt/admin/store/stream_queries.cc')],
+    'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
+    'store/replica_actor.cc', 'store/store_actor.cc', 'store/store_setup.cc')],
   'cluster_shells': [warm_unit, files(
     'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
     'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc')],
   'admin_shells': [cold_unit, files(
-    'admin/admin_actor.cc', 'admin/admin_gathering.cc', '../mqtt/admin/declared_lists.cc',
-    '../mqtt/admin/own_parts.cc', '../mqtt/admin/room_answers.cc', '../mqtt/admin/set_up_commands.cc',
-    '../mqtt/admin/tenant_limits.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
-    'backup/scheduled_backups.cc', '../mqtt/client/operator_client.cc', '../mqtt/client/publishers.cc',
-    'monitor/live_messages.cc', 'monitor/metrics_text.cc', 'monitor/monitor.cc',
-    'monitor/monitor_api.cc', 'monitor/node_readings.cc', 'monitor/tenant_metrics.cc',
-    'monitor/sys_topics.cc', '../mqtt/admin/audit_log.cc', '../mqtt/admin/known_tenants.cc')],
+    '../mqtt/admin/audit_log.cc', '../mqtt/admin/declared_lists.cc',
+    '../mqtt/admin/own_parts.cc', '../mqtt/admin/set_up_commands.cc',
+    '../mqtt/client/operator_client.cc', '../mqtt/client/publishers.cc', 'admin/admin_actor.cc',
+    'admin/admin_gathering.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
+    'backup/scheduled_backups.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
+    'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/node_readings.cc',
+    'monitor/sys_topics.cc', 'monitor/tenant_metrics.cc')],
   'node': [cold_unit, files(
     'broker/authenticator.cc', 'broker/token_checker.cc', 'node/certificates_in_force.cc',
     'node/clock_watch.cc', 'node/config_warnings.cc', 'node/node.cc', 'node/rules_in_force.cc',
     'process/capacity.cc', 'process/new_file.cc', 'process/service_manager.cc',
     'process/shell_command.cc', 'process/signals.cc', 'process/watched_files.cc',
-    'state/core_actors.cc', 'store/ballasted_disk.cc', 'store/disk_watch.cc', 'store/holdings.cc',
-    'store/node_directory.cc', 'store/restore.cc', 'store/scrubber.cc')],
+    'state/core_actors.cc', 'store/ballasted_disk.cc', 'store/disk_watch.cc',
+    'store/holdings.cc', 'store/node_directory.cc', 'store/restore.cc', 'store/scrubber.cc')],
   'console': [cold_unit, files(
     'console/console_certificate.cc', 'console/console_client.cc', 'console/console_gateway.cc',
     'console/console_listener.cc', 'console/console_system.cc')],

@@ -5,6 +5,7 @@
 
 #include "balancers/guards.h"
 #include "config/base/random.h"
+#include "kv/range/child_id.h"
 
 namespace skald::balancers {
 namespace {
@@ -47,15 +48,11 @@ bool has_damaged_replica(const View& view, const range::Descriptor& range) {
 
 }  // namespace
 
-RangeId child_of(RangeId range, std::uint64_t boundary_ver) {
-  return RangeId{Random(Random(range.value).next() ^ boundary_ver).next()};
-}
-
 Command split_in_half(const range::Descriptor& range) {
   const auto [begin, end] = hashes_in(range.boundary);
   return {range.id, range.epoch,
           range::SplitAt{std::string(1, static_cast<char>((begin + end) / 2)),
-                         child_of(range.id, range.epoch.boundary_ver)}};
+                         range::child_of(range.id, range.epoch.boundary_ver)}};
 }
 
 std::vector<Command> range_split(const View& view, const SplitLimits& limits) {
@@ -72,7 +69,7 @@ std::vector<Command> range_split(const View& view, const SplitLimits& limits) {
     } else if (hint && !membership_of(range->second).is_changing) {
       const range::Epoch epoch = range->second.epoch;
       commands.push_back(
-          {id, epoch, range::SplitAt{*hint, child_of(id, epoch.boundary_ver)},
+          {id, epoch, range::SplitAt{*hint, range::child_of(id, epoch.boundary_ver)},
            "it has " + std::to_string((load.stored.bytes_below + load.stored.bytes_above) >> 20) +
                " MiB, and takes " + std::to_string(load.operations_per_s) + " operations and " +
                std::to_string(load.bytes_per_s >> 20) + " MiB a second"});

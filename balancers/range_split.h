@@ -26,9 +26,4 @@ std::vector<Command> range_split(const View& view, const SplitLimits& limits);
 /// The command that splits an inbox range in the middle of its keys.
 Command split_in_half(const range::Descriptor& range);
 
-/// Returns the id of the new range that a split of `range` creates. Every split raises
-/// `boundary_ver`, so successive splits get different ids. A retried command gets the same id, so
-/// it cannot create a second range.
-RangeId child_of(RangeId range, std::uint64_t boundary_ver);
-
 }  // namespace skald::balancers

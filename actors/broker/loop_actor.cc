@@ -116,7 +116,7 @@ Handlers LoopActor::make_handlers() {
       [this](const Commanded& stored) {
         broker_.file_edits().on_stored(stored.answer.is<admin::Done>());
       },
-      [this](ReportWanted) { return report(); },
+      [this](admin::ReportWanted) { return report(); },
       [this](const PartWanted& wanted) { input([&] { query(wanted); }); },
       [this](const WriteJournal& write) { input([&] { write_journal(write); }); },
       [this](const Announce& one) {
@@ -139,7 +139,7 @@ void LoopActor::query(const PartWanted& wanted) {
                      actor = wanted.actor](admin::Part part) {
     send_to(to, PartInfo{question, actor, std::move(part)});
   };
-  LoopQueries(broker_, node_, loop().index()).query(wanted, done);
+  admin::LoopQueries(broker_, view_, loop().index()).query(wanted, done);
 }
 
 void LoopActor::write_journal(const WriteJournal& write) {
@@ -407,15 +407,15 @@ void LoopActor::serve(const Accepted& socket) {
 
 void LoopActor::execute(const OperatorCommand& command) {
   const auto from = caf::actor_cast<caf::actor>(current_sender());
-  LoopQueries(broker_, node_, loop().index())
+  admin::LoopQueries(broker_, view_, loop().index())
       .execute(command.command, [from, requester = command.requester](admin::Answer answer) {
         send_to(from, Commanded{requester, std::move(answer)});
       });
 }
 
-LoopReport LoopActor::report() {
+broker::LoopReport LoopActor::report() {
   log_.events().tell_left_out(node_.clock.now_ms());
-  LoopReport report = broker_.report(true);
+  broker::LoopReport report = broker_.report(true);
   report.stats.push_back({"skald_handshakes_waiting",
                           "new sockets that wait for their turn to be read",
                           tls_line_.size() + plain_line_.size()});

@@ -22,7 +22,7 @@
 #include "actors/messages/admin.h"
 #include "actors/messages/loop.h"
 #include "actors/messages/sockets.h"
-#include "actors/state/node_state.h"
+#include "actors/state/node_view.h"
 #include "mqtt/admin/stats.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/handshake_queue.h"
@@ -93,7 +93,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   bool end_if_gone(const Accepted& socket);
   void serve(const Accepted& socket);
   void drop(const Accepted& socket);
-  LoopReport report();
+  broker::LoopReport report();
   void query(const PartWanted& wanted);
   void write_journal(const WriteJournal& write);
   void execute(const OperatorCommand& command);
@@ -107,6 +107,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   void hear(const PeerFrames& frames);
 
   NodeState& node_;
+  const NodeView view_{node_};
   ConnectionLog log_;
   broker::Broker broker_;
   broker::HandshakeQueue<Accepted> tls_line_{broker::kTlsHandshakesPerRound};

@@ -15,7 +15,7 @@ namespace skald::actors {
 
 namespace {
 
-StatList node_stats(NodeState& node, const NodeSummary& summary) {
+StatList node_stats(NodeState& node, const admin::NodeSummary& summary) {
   const tenant::BudgetUse memory = node.budgets.nodes().front().memory;
   std::uint64_t stored = memory.unlisted;
   for (const auto& [tenant, held] : memory.held) stored += held;
@@ -257,7 +257,7 @@ void add_voters(NodeState& node, Families& out) {
   if (voters) out.number({}, static_cast<double>(node.margin));
 }
 
-void add_sinks(NodeState& node, const QueuesReport& queues, Families& out) {
+void add_sinks(NodeState& node, const admin::QueuesReport& queues, Families& out) {
   for (const admin::SinkInfo& sink : node.sinks.all()) {
     out.add({{"sink", sink.name}}, sink_stats(sink));
     out.add({{"sink", sink.name}, {"message", sink.blocked_id}},
@@ -285,7 +285,7 @@ void add_bridges(NodeState& node, Families& out) {
 }
 
 /// Adds metrics for each tenant-wide limit that is set, such as its value and its current use.
-void add_limited(NodeState& node, const NodeSummary& summary, Families& out) {
+void add_limited(NodeState& node, const admin::NodeSummary& summary, Families& out) {
   using Total = config::TenantKey;
   for (const tenant::Usage::Limited& one : node.usage.limited(kMetricTenants)) {
     const auto found = summary.tenants.find(one.tenant);
@@ -368,8 +368,8 @@ void add_problems(const problem::Watch& watch, Families& out) {
 
 }  // namespace
 
-std::string metrics_text(NodeState& node, const NodeSummary& summary,
-                         const std::vector<StoreReport>& stores, const EventCounts& events,
+std::string metrics_text(NodeState& node, const admin::NodeSummary& summary,
+                         const std::vector<admin::StoreReport>& stores, const EventCounts& events,
                          const StatList& own) {
   Families out;
   out.add({{"version", kRelease.version}, {"node", node.options.node.name}},

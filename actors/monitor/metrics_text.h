@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "actors/process/event_log.h"
 #include "mqtt/admin/stats.h"
 
 namespace skald::actors {
@@ -14,8 +15,8 @@ namespace skald::actors {
 struct NodeState;
 
 /// `stores` are in the order of kStoreKinds. `events` and `own` are those of the monitor itself.
-std::string metrics_text(NodeState& node, const NodeSummary& summary,
-                         const std::vector<StoreReport>& stores, const EventCounts& events,
+std::string metrics_text(NodeState& node, const admin::NodeSummary& summary,
+                         const std::vector<admin::StoreReport>& stores, const EventCounts& events,
                          const StatList& own);
 
 }  // namespace skald::actors

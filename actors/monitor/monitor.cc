@@ -114,17 +114,17 @@ Handlers Monitor::make_handlers() {
   set_tokens({rules->users, rules->options});
   node_.readings.clear();
   tick();
-  return {[this](LoopReport& report) {
-            LoopReport& kept = loops_[report.loop];
-            take_tenants(report, summary_, before_);
+  return {[this](admin::LoopReport& report) {
+            admin::LoopReport& kept = loops_[report.loop];
+            admin::take_tenants(report, summary_, before_);
             std::ranges::move(kept.sys_tenants, std::back_inserter(report.sys_tenants));
             kept = std::move(report);
             heard(kept.loop, kept.symptoms);
           },
-          [this](StoreReport& report) {
+          [this](admin::StoreReport& report) {
             // Subtract 1 to skip the meta store, which has no stats.
             const std::size_t index = report.store - 1U;
-            take_tenants(report, summary_, before_);
+            admin::take_tenants(report, summary_, before_);
             note_elections(stores_[index], report);
             stores_[index] = std::move(report);
             note_lost_sessions();
@@ -159,7 +159,7 @@ void Monitor::tick() {
     if (asked_us_[part] != 0) continue;
     asked_us_[part] = Clock::monotonic_us();
     send(part < loops_.size() ? node_.loop_actors[part] : node_.stores[part - loops_.size() + 1],
-         ReportWanted{history_.empty()});
+         admin::ReportWanted{history_.empty()});
   }
   has_asked_loops_ = asked_us_.front() != 0;
 }
@@ -196,7 +196,7 @@ void Monitor::watch() {
          Announce{topic_of(change), payload_of(change, node_.options.node.name)});
 }
 
-void Monitor::note_elections(const StoreReport& before, const StoreReport& now) {
+void Monitor::note_elections(const admin::StoreReport& before, const admin::StoreReport& now) {
   if (before.store == 0 || now.elections <= before.elections) return;
   node_.journal->add({.kind = journal::Kind::election,
                       .text = fmt::format("this node has replaced the lost leader of a range of {}",
@@ -207,10 +207,10 @@ void Monitor::note_elections(const StoreReport& before, const StoreReport& now) 
 
 void Monitor::complete() {
   node_.answered_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
-  add_drops(node_.drops.take(), summary_, before_);
-  sum_up(loops_, stores_, summary_);
+  admin::add_drops(node_.drops.take(), summary_, before_);
+  admin::sum_up(loops_, stores_, summary_);
   for (const auto& [name, change] : before_) {
-    const TenantSummary& now = *change.first;
+    const admin::TenantSummary& now = *change.first;
     note_drops(std::string(name), change.second, now);
     now.stats.clients > 0 ? void(fleets_[name] = now.stats.clients) : void(fleets_.erase(name));
     const session::Counters& traffic = now.stats.traffic;
@@ -237,7 +237,7 @@ void Monitor::publish_outlook() {
   tenant::BudgetReading delivery{"delivery_memory", Rule::live};
   tenant::BudgetReading transit{"transit_memory", Rule::live};
   Rule of_connections = Rule::rests;
-  for (const LoopReport& loop : loops_) {
+  for (const admin::LoopReport& loop : loops_) {
     delivery.parts.push_back(loop.delivery_memory);
     transit.parts.push_back(loop.transit_memory);
     if (loop.shares_connections) of_connections = Rule::live;
@@ -254,7 +254,7 @@ void Monitor::publish_outlook() {
 }
 
 void Monitor::publish_stats() {
-  const TenantSummary whole = whole_of(summary_);
+  const admin::TenantSummary whole = admin::whole_of(summary_);
   const session::Counters& traffic = whole.stats.traffic;
   const ProcessStats process = process_stats();
   constexpr std::uint64_t kStepS = 10;
@@ -311,7 +311,7 @@ void Monitor::publish_stats() {
 /// the last round. This is an estimate (session::MostAffected). Empty if there is no candidate.
 std::string Monitor::most_affected(std::string_view tenant) const {
   const session::MostAffected* found = nullptr;
-  for (const LoopReport& loop : loops_) {
+  for (const admin::LoopReport& loop : loops_) {
     const session::MostAffected& one = loop.most_affected;
     const bool more = found == nullptr || one.lead > found->lead;
     if (one.tenant == tenant && more) found = &one;
@@ -320,8 +320,8 @@ std::string Monitor::most_affected(std::string_view tenant) const {
 }
 
 /// Logs at most one line per second for each tenant and reason, however many messages were dropped.
-void Monitor::note_drops(const std::string& name, const TenantSummary& before,
-                         const TenantSummary& now) {
+void Monitor::note_drops(const std::string& name, const admin::TenantSummary& before,
+                         const admin::TenantSummary& now) {
   const auto note = [&](mqtt::Drop reason, const char* label, std::optional<EventKind> kind,
                         bool names_receiver) {
     const std::uint64_t count =
@@ -345,7 +345,7 @@ void Monitor::note_drops(const std::string& name, const TenantSummary& before,
 }
 
 void Monitor::note_lost_sessions() {
-  for (StoreReport& store : stores_) {
+  for (admin::StoreReport& store : stores_) {
     for (const inbox::LostSession& one : std::exchange(store.lost_sessions, {})) {
       const std::string client = escaped(one.name.client_id);
       if (one.replaced_by) {
@@ -403,7 +403,7 @@ SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const SysValu
   return all;
 }
 
-void Monitor::take_sys(std::string_view tenant, const TenantSummary& summary,
+void Monitor::take_sys(std::string_view tenant, const admin::TenantSummary& summary,
                        std::uint64_t passed_ms, SysUpdate::Values& news) {
   const std::uint64_t uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
   const bool is_read = sys_readers_.contains(tenant);
@@ -417,7 +417,7 @@ void Monitor::take_sys(std::string_view tenant, const TenantSummary& summary,
                        .sockets_total = summary_.connections_total,
                        .memory_bytes = process.resident_bytes,
                        .memory_bytes_max = process.resident_bytes_max};
-    at->second.take(whole_of(summary_), &node, uptime_s, passed_ms);
+    at->second.take(admin::whole_of(summary_), &node, uptime_s, passed_ms);
   } else {
     at->second.take(summary, nullptr, uptime_s, passed_ms);
   }
@@ -445,7 +445,7 @@ void Monitor::publish_sys() {
   for (const auto& [name, change] : before_) {
     if (!sys_->by_tenant.contains(name)) take_sys(name, *change.first, 0, *update);
   }
-  for (LoopReport& loop : loops_) {  // they may have missed a change
+  for (admin::LoopReport& loop : loops_) {  // they may have missed a change
     for (std::string& name : std::exchange(loop.sys_tenants, {})) {
       std::ranges::move(sys_->values_of(name), std::back_inserter(*update));
       sys_readers_.insert(std::move(name));

@@ -80,16 +80,17 @@ class Monitor final : public Pinned {
   void heard(std::size_t part, std::vector<problem::Symptom>& symptoms);
   void complete();
   void watch();
-  void note_elections(const StoreReport& before, const StoreReport& now);
+  void note_elections(const admin::StoreReport& before, const admin::StoreReport& now);
   void note_refusal(const http::Request& request, const std::optional<http::Response>& response,
                     const std::optional<config::ApiToken>& token = {});
   std::string most_affected(std::string_view tenant) const;
-  void note_drops(const std::string& name, const TenantSummary& before, const TenantSummary& now);
+  void note_drops(const std::string& name, const admin::TenantSummary& before,
+                  const admin::TenantSummary& now);
   void note_disks();
   void note_lost_sessions();
   void publish_sys();
-  void take_sys(std::string_view tenant, const TenantSummary& summary, std::uint64_t passed_ms,
-                SysUpdate::Values& news);
+  void take_sys(std::string_view tenant, const admin::TenantSummary& summary,
+                std::uint64_t passed_ms, SysUpdate::Values& news);
   void publish_stats();
   void publish_outlook();
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
@@ -134,11 +135,11 @@ class Monitor final : public Pinned {
   bool has_asked_loops_ = false;  // a node that does not serve yet has only stores
   NodeReadings readings_{node_};
   journal::Minute totals_;  // of the last round
-  std::vector<LoopReport> loops_;
-  std::vector<StoreReport> stores_;
+  std::vector<admin::LoopReport> loops_;
+  std::vector<admin::StoreReport> stores_;
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
-  NodeSummary summary_;
-  TenantsBefore before_;                              // of this round
+  admin::NodeSummary summary_;
+  admin::TenantsBefore before_;                       // of this round
   std::map<std::string_view, std::uint64_t> fleets_;  // the clients of each tenant that has any
   const std::uint64_t counts_since_ms_ = Clock::wall_ms();
   tenant::Outlook outlook_;

@@ -21,8 +21,8 @@ std::string two_decimals(double value) {
 
 }  // namespace
 
-void SysTopics::take(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
-                     std::uint64_t passed_ms) {
+void SysTopics::take(const admin::TenantSummary& tenant, const SysNode* node,
+                     std::uint64_t uptime_s, std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
   const std::uint64_t connected = tenant.stats.clients;
   // After a node fails, its sessions still count as online until the cluster declares it dead (ends
@@ -67,7 +67,7 @@ void SysTopics::take(const TenantSummary& tenant, const SysNode* node, std::uint
   if (passed_ms != 0) add_loads(tenant, node, passed_ms);
 }
 
-void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node,
+void SysTopics::add_loads(const admin::TenantSummary& tenant, const SysNode* node,
                           std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
   const std::uint64_t counts[kLoads] = {traffic.packets_received,

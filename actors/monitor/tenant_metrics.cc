@@ -6,7 +6,7 @@ namespace skald::actors {
 
 namespace {
 
-StatList tenant_stats(const TenantSummary& t) {
+StatList tenant_stats(const admin::TenantSummary& t) {
   const session::Counters& traffic = t.stats.traffic;
   return {
       {"skald_clients_connected", "connected clients", t.stats.clients},
@@ -112,7 +112,7 @@ void add_record(auto record, Labels labels, const char* label, const char* name,
   }
 }
 
-void add_tenant(const std::string& name, const TenantSummary& tenant, Families& out) {
+void add_tenant(const std::string& name, const admin::TenantSummary& tenant, Families& out) {
   const Labels labels{{"tenant", name}};
   out.add(labels, tenant_stats(tenant));
   for (const auto& [reason, label] : mqtt::kDropReasons) {
@@ -121,12 +121,12 @@ void add_tenant(const std::string& name, const TenantSummary& tenant, Families& 
               "messages that did not reach a receiver; each is counted on one node",
               tenant.stats.traffic.dropped[reason]}});
   }
-  add_record(counts_of(tenant.queues.counters), labels, "kind", "skald_queues_handled_total",
+  add_record(admin::counts_of(tenant.queues.counters), labels, "kind", "skald_queues_handled_total",
              "sum of skald_queue_handled_total over all queues and groups with a replica on this "
              "node, including deleted ones",
              out);
-  add_record(drops_of(tenant.queues.counters), labels, "reason", "skald_queues_dropped_total",
-             "skald_queue_dropped_total, likewise", out);
+  add_record(admin::drops_of(tenant.queues.counters), labels, "reason",
+             "skald_queues_dropped_total", "skald_queue_dropped_total, likewise", out);
 }
 
 void add_queue(const admin::QueueInfo& queue, Families& out) {
@@ -142,8 +142,8 @@ void add_queue(const admin::QueueInfo& queue, Families& out) {
 
 }  // namespace
 
-void add_tenant_metrics(const NodeSummary& summary, Families& out) {
-  const QueuesReport& queues = summary.queues;
+void add_tenant_metrics(const admin::NodeSummary& summary, Families& out) {
+  const admin::QueuesReport& queues = summary.queues;
   std::size_t listed = 0;
   for (auto at = summary.tenants.begin(); at != summary.tenants.end() && listed < kMetricTenants;
        ++at, ++listed)

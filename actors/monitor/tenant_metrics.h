@@ -10,6 +10,6 @@ namespace skald::actors {
 
 constexpr std::size_t kMetricTenants = 1000;
 
-void add_tenant_metrics(const NodeSummary& summary, Families& out);
+void add_tenant_metrics(const admin::NodeSummary& summary, Families& out);
 
 }  // namespace skald::actors

@@ -15,8 +15,7 @@
 #include "config/base/assert.h"
 #include "config/base/fail_point.h"
 #include "kv/timing.h"
-#include "mqtt/admin/operations/ranges.h"
-#include "mqtt/admin/store/receipt_queries.h"
+#include "mqtt/admin/store/store_commands.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/record_writer.h"
 
@@ -36,8 +35,7 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
       service_(*setup_->service),
       store_(service_.store()),
       port_(port_of(service_.kind())),
-      flush_barrier_(store_.data(), setup_->log),
-      backups_(store_) {}
+      flush_barrier_(store_.data(), setup_->log) {}
 
 // -- inputs ---------------------------------------------------------------------------------------
 
@@ -85,8 +83,8 @@ Handlers StoreActor::make_handlers() {
             service_.serve(serves.epoch);
           },
           // A Tick only wakes the event loop, so that the store continues to apply log entries.
-          [](Tick) {}, [this](ReportWanted wanted) { return report(wanted); },
-          [this](StatusWanted wanted) { return look_at_ranges(service_, wanted); },
+          [](Tick) {}, [this](admin::ReportWanted wanted) { return report(wanted); },
+          [this](StatusWanted wanted) { return admin::look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },
           [this](const PartWanted& wanted) { query(wanted); },
@@ -132,8 +130,7 @@ void StoreActor::tick() {
   collect();
   store_.fail(flush_barrier_.status());
   store_.tick();
-  backups_.tick();
-  retained_lists_.tick();
+  queries_.tick();
 }
 
 void StoreActor::collect() {
@@ -160,8 +157,8 @@ void StoreActor::manage(const ManageRange& wanted) {
 }
 
 void StoreActor::command(const OperatorCommand& wanted) {
-  run_command(
-      service_, node_, wanted.command,
+  admin::run_command(
+      service_, view_, wanted.command,
       [this, who = current_sender()->address(), id = wanted.requester](admin::Answer answer) {
         send(caf::actor_cast<caf::actor>(who), Commanded{id, std::move(answer)});
       });
@@ -178,23 +175,14 @@ void StoreActor::write_records(RecordsWanted& wanted) {
 }
 
 void StoreActor::query(PartWanted wanted) {
-  wanted.away = find_away(store_, *wanted.what);
+  wanted.away = queries_.find_away(*wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
     return send_for(sender(), serves_.loop_actors.front(), std::move(wanted));
-  if (const auto* list = wanted.what->get_if<admin::ListRetained>())
-    return send(sender(), PartInfo{wanted.question, wanted.actor,
-                                   retained_lists_.answer(wanted.question, *list)});
-  if (const auto* list = wanted.what->get_if<admin::ListReceipts>())
-    return send(sender(), PartInfo{wanted.question, wanted.actor,
-                                   list_receipts(service_, *list, wanted.resume)});
-  const auto* copy = wanted.what->get_if<admin::CopyRange>();
-  send(sender(), PartInfo{wanted.question, wanted.actor,
-                          copy != nullptr ? backups_.answer(*copy)
-                                          : query_store(store_, node_.options.node.name, wanted)});
+  send(sender(), PartInfo{wanted.question, wanted.actor, queries_.answer(wanted)});
 }
 
-StoreReport StoreActor::report(ReportWanted wanted) {
-  StoreReport report = report_of(service_, wanted, streams_);
+admin::StoreReport StoreActor::report(admin::ReportWanted wanted) {
+  admin::StoreReport report = queries_.report(wanted);
   node_.drops.take_from(service_.drops());
   report.failing = report.failing || setup_->log.failing();
   report.symptoms = symptoms_.look(*node_.tenant_rules.newest()->options, node_.usage);
@@ -202,7 +190,7 @@ StoreReport StoreActor::report(ReportWanted wanted) {
       {"skald_store_failing", "1 while the store cannot write to its disk", report.failing},
       {"skald_store_elections_total",
        "elections that this node has won after a range had lost its leader", report.elections},
-      {"skald_store_copies", "copies of ranges that are open for backups", backups_.size()},
+      {"skald_store_copies", "copies of ranges that are open for backups", queries_.copies()},
       {"skald_store_tick_delay_max_seconds",
        "longest delay of the store's timer for Raft, leases and liveness since the node "
        "started",

@@ -23,13 +23,10 @@
 #include "actors/messages/admin.h"
 #include "actors/messages/cluster.h"
 #include "actors/messages/lifecycle.h"
-#include "actors/state/node_state.h"
+#include "actors/state/node_view.h"
 #include "actors/store/flush_barrier.h"
 #include "actors/store/store_setup.h"
-#include "mqtt/admin/stats.h"
-#include "mqtt/admin/store/retained_lists.h"
-#include "mqtt/admin/store/store_backup.h"
-#include "mqtt/admin/store/store_commands.h"
+#include "mqtt/admin/store/store_queries.h"
 #include "mqtt/stores/store_symptoms.h"
 
 namespace skald::actors {
@@ -54,7 +51,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void command(const OperatorCommand& wanted);
   void write_records(RecordsWanted& wanted);
   void query(PartWanted wanted);
-  StoreReport report(ReportWanted wanted);
+  admin::StoreReport report(admin::ReportWanted wanted);
   void on_round() noexcept override;
   void deliver(host::Mail mail);
 
@@ -77,9 +74,8 @@ class StoreActor final : public Pinned, private Loop::Client {
   stores::StoreSymptoms symptoms_{service_};
   const Port port_;
   FlushBarrier flush_barrier_;
-  StoreBackups backups_;
-  StreamList streams_;
-  RetainedLists retained_lists_{node_, store_};
+  const NodeView view_{node_};
+  admin::StoreQueries queries_{view_, service_};
   std::optional<Ticker> ticker_;
   std::optional<Alarm> alarm_;
   std::map<RangeId, caf::actor> replicas_;

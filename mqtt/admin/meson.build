@@ -1,1 +1,20 @@
 subdir('operations')
+# A unit for each core that it reads, so that an edit of that core rebuilds only its queries.
+admin_units = {
+  'loop_queries': [warm_unit, files('loop/journal_queries.cc', 'loop/loop_queries.cc',
+    'loop/story_queries.cc', 'loop/traffic_queries.cc')],
+  'store_queries': [warm_unit, files('store/queue_queries.cc', 'store/retained_lists.cc',
+    'store/store_backup.cc', 'store/store_commands.cc', 'store/store_queries.cc',
+    'store/stream_queries.cc')],
+  'admin': [cold_unit, files('known_tenants.cc', 'room_answers.cc', 'stats.cc',
+    'tenant_limits.cc')],
+}
+admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
+admin_libs = []
+foreach name, unit : admin_units
+  admin_libs += static_library('skald_' + name, unit[1], override_options: unit[0],
+    include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
+    dependencies: admin_dependencies)
+endforeach
+# Whoever uses it also links `broker` and `services`, with or without guards.
+admin = declare_dependency(link_with: admin_libs, dependencies: admin_dependencies)

@@ -2,7 +2,7 @@
 
 #include "config/base/store_kind.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -19,7 +19,7 @@ void change_tenant(std::string_view name, NodeSummary& summary, TenantsBefore& b
 
 }  // namespace
 
-admin::QueueCounts counts_of(const queue::Counters& counters) {
+QueueCounts counts_of(const queue::Counters& counters) {
   return {.appended = counters.appended,
           .settled = counters.settled,
           .returned = counters.returned,
@@ -28,7 +28,7 @@ admin::QueueCounts counts_of(const queue::Counters& counters) {
           .dead_letters = counters.dead_letters};
 }
 
-admin::QueueDrops drops_of(const queue::Counters& counters) {
+QueueDrops drops_of(const queue::Counters& counters) {
   return {.full = counters.dropped_full,
           .oldest = counters.dropped_oldest,
           .expired = counters.dropped_expired,
@@ -79,7 +79,7 @@ void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>
         sum.of_loops.push_back(loop.stats[i]);
       }
     }
-    for (std::size_t i = 0; i < kEventKinds; ++i) sum.events[i] += loop.events[i];
+    for (std::size_t i = 0; i < broker::kEventKinds; ++i) sum.events[i] += loop.events[i];
     sum.connections += loop.connections;
     sum.connections_total += loop.connections_total;
     sum.connections_by_loop.push_back(loop.connections);
@@ -89,4 +89,4 @@ void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>
   }
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

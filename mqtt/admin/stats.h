@@ -11,17 +11,18 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/process/event_log.h"
 #include "mqtt/admin/operations/queues.h"
 #include "mqtt/admin/operations/streams.h"
+#include "mqtt/broker/monitoring/events.h"
 #include "mqtt/broker/monitoring/stats.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/queue/machine.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/session.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
+using broker::EventCounts;
 using broker::LoopReport;
 using broker::TenantStats;
 
@@ -35,7 +36,7 @@ struct QueuesReport {
 
   /// Up to kListedMax queues from the ranges that this node leads. Declared queues are preferred,
   /// then the largest groups. The number is limited because queue names become metric labels.
-  std::vector<admin::QueueInfo> listed;
+  std::vector<QueueInfo> listed;
   std::uint64_t not_listed = 0;
   std::uint64_t led_messages = 0;  ///< in the queues that this node leads, except those of sinks
   // Number of publishers and former members that queues remember in order to recognize repeated
@@ -44,8 +45,8 @@ struct QueuesReport {
   std::uint64_t forgotten = 0;
   /// Up to kListedMax streams, each with the partitions that this node leads. If there are very
   /// many partitions, reports share one list for some seconds.
-  std::shared_ptr<const std::vector<admin::StreamInfo>> streams =
-      std::make_shared<std::vector<admin::StreamInfo>>();
+  std::shared_ptr<const std::vector<StreamInfo>> streams =
+      std::make_shared<std::vector<StreamInfo>>();
 };
 /// The usage of one tenant in all inbox replicas of this node.
 struct InboxStats {
@@ -91,8 +92,8 @@ struct NodeSummary {
 };
 
 /// The counters of queues, under the names that operators see.
-admin::QueueCounts counts_of(const queue::Counters& counters);
-admin::QueueDrops drops_of(const queue::Counters& counters);
+QueueCounts counts_of(const queue::Counters& counters);
+QueueDrops drops_of(const queue::Counters& counters);
 /// The stats of the whole node, as if it were one tenant; includes traffic that belongs to no
 /// tenant.
 TenantSummary whole_of(const NodeSummary& summary);
@@ -106,4 +107,4 @@ void add_drops(const mqtt::DropsByTenant& drops, NodeSummary& to, TenantsBefore&
 void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,
             NodeSummary& sum);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -14,17 +14,18 @@ BOOST_AUTO_TEST_SUITE(drops)
 BOOST_AUTO_TEST_CASE(each_reason_is_in_each_sum) {
   for (const auto& [reason, label] : mqtt::kDropReasons) {
     BOOST_TEST_INFO_SCOPE(label);
-    NodeSummary summary;
-    TenantsBefore before;
-    LoopReport of_loop;
-    of_loop.tenants.emplace_back("t", TenantStats{}).second.traffic.dropped[reason] = 3;
-    take_tenants(of_loop, summary, before);
+    admin::NodeSummary summary;
+    admin::TenantsBefore before;
+    admin::LoopReport of_loop;
+    of_loop.tenants.emplace_back("t", admin::TenantStats{}).second.traffic.dropped[reason] = 3;
+    admin::take_tenants(of_loop, summary, before);
     mqtt::DropsByTenant of_store;
     of_store.add("t", reason, 10);
     of_store.add("other", reason, 100);
-    add_drops(of_store, summary, before);
+    admin::add_drops(of_store, summary, before);
 
-    BOOST_TEST(whole_of(summary).dropped() == 113U);  // for `ctl stats`, the page and the journal
+    BOOST_TEST(admin::whole_of(summary).dropped() ==
+               113U);  // for `ctl stats`, the page and the journal
 
     SysTopics sys;
     sys.take(summary.tenants.at("t"), nullptr, 1, 60'000);
@@ -48,7 +49,7 @@ BOOST_AUTO_TEST_CASE(each_drop_of_a_queue_has_its_reason) {
   for (const auto& [counter, reason] : queue::kDropCounters) {
     queue::Counters counters;
     counters.*counter = 1;
-    admin::QueueDrops shown = drops_of(counters);
+    admin::QueueDrops shown = admin::drops_of(counters);
     const std::string label = mqtt::kDropReasons[static_cast<std::size_t>(reason)].label;
     for (const admin::FieldRef& field : shown.fields())
       BOOST_TEST(field.number() == (field.name == label ? 1U : 0U), label);

@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "kv/range/child_id.h"
 #include "tests/balancers/scene.h"
 
 namespace skald::balancers::range_split_test {
@@ -57,8 +58,8 @@ BOOST_AUTO_TEST_CASE(who_does_not_lead_it_plans_nothing) {
 BOOST_AUTO_TEST_CASE(a_repeated_command_makes_no_second_range) {
   const Scene scene = busy(5000);
   BOOST_TEST((range_split(scene.look(), kLimits) == range_split(scene.look(), kLimits)));
-  BOOST_TEST((child_of(RangeId{1}, 1) != child_of(RangeId{1}, 2)));
-  BOOST_TEST((child_of(RangeId{1}, 1) != child_of(RangeId{2}, 1)));
+  BOOST_TEST((range::child_of(RangeId{1}, 1) != range::child_of(RangeId{1}, 2)));
+  BOOST_TEST((range::child_of(RangeId{1}, 1) != range::child_of(RangeId{2}, 1)));
 }
 
 BOOST_AUTO_TEST_CASE(there_are_not_more_ranges_than_allowed) {

@@ -2,16 +2,15 @@
 
 #include <algorithm>
 
-#include "actors/process/clock.h"
-
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
-admin::Timeline timeline_of(broker::JournalCalls::Minutes minutes, std::uint64_t points_max) {
+Timeline timeline_of(broker::JournalCalls::Minutes minutes, std::uint64_t points_max,
+                     std::uint64_t wall_ms) {
   // Other nodes may not have written the minute that has just ended.
   constexpr std::uint64_t kWrittenMs = 4000;
-  admin::Timeline line{Clock::wall_ms(), journal::kMinuteMs / 1000, {}};
+  Timeline line{wall_ms, journal::kMinuteMs / 1000, {}};
   minutes.erase(minutes.upper_bound(line.now_ms - kWrittenMs), minutes.end());
   if (minutes.empty()) return line;
   const std::uint64_t first_ms = minutes.begin()->first;
@@ -20,7 +19,7 @@ admin::Timeline timeline_of(broker::JournalCalls::Minutes minutes, std::uint64_t
   for (const auto& [end_ms, sum] : minutes) {
     if (line.points.empty() || step_of(line.points.back().end_ms) != step_of(end_ms))
       line.points.push_back({.nodes = sum.nodes.size(), .clients = sum.all.clients});
-    admin::TimelinePoint& point = line.points.back();
+    TimelinePoint& point = line.points.back();
     point.end_ms = end_ms;
     ++point.minutes;
     point.nodes = std::min<std::uint64_t>(point.nodes, sum.nodes.size());
@@ -38,18 +37,18 @@ admin::Timeline timeline_of(broker::JournalCalls::Minutes minutes, std::uint64_t
 
 }  // namespace
 
-void read_journal(broker::JournalCalls& journal, const admin::ReadJournal& question,
-                  std::function<void(admin::Answer)> done) {
+void read_journal(broker::JournalCalls& journal, const ReadJournal& question,
+                  std::function<void(Answer)> done) {
   journal.read_events(
       {.since = question.since,
        .until = question.until,
        .after = question.after,
        .newest_first = question.newest_first,
-       .limit = admin::rows_of(question.limit)},
+       .limit = rows_of(question.limit)},
       [done = std::move(done),
        wanted = question.kind](const Result<broker::JournalCalls::Events>& page) {
-        if (!page) return done(admin::Refused{page.error().message});
-        admin::JournalPage found{{}, page->more, page->next};
+        if (!page) return done(Refused{page.error().message});
+        JournalPage found{{}, page->more, page->next};
         for (const journal::Event& one : page->events) {
           const std::string kind(journal::kKindNames[static_cast<std::size_t>(one.kind)]);
           if (wanted.empty() || kind == wanted)
@@ -60,14 +59,14 @@ void read_journal(broker::JournalCalls& journal, const admin::ReadJournal& quest
       });
 }
 
-void read_timeline(broker::JournalCalls& journal, const admin::ShowTimeline& question,
-                   std::function<void(admin::Answer)> done) {
+void read_timeline(broker::JournalCalls& journal, const ShowTimeline& question, const Node& node,
+                   std::function<void(Answer)> done) {
   journal.read_minutes(question.since,
-                       [done = std::move(done), most = admin::rows_of(question.limit)](
+                       [&node, done = std::move(done), most = rows_of(question.limit)](
                            Result<broker::JournalCalls::Minutes> minutes) {
-                         minutes ? done(timeline_of(std::move(*minutes), most))
-                                 : done(admin::Refused{minutes.error().message});
+                         minutes ? done(timeline_of(std::move(*minutes), most, node.wall_ms()))
+                                 : done(Refused{minutes.error().message});
                        });
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -3,14 +3,15 @@
 
 #include <functional>
 
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/journal.h"
 #include "mqtt/broker/streams/journal_calls.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
-void read_journal(broker::JournalCalls& journal, const admin::ReadJournal& question,
-                  std::function<void(admin::Answer)> done);
-void read_timeline(broker::JournalCalls& journal, const admin::ShowTimeline& question,
-                   std::function<void(admin::Answer)> done);
+void read_journal(broker::JournalCalls& journal, const ReadJournal& question,
+                  std::function<void(Answer)> done);
+void read_timeline(broker::JournalCalls& journal, const ShowTimeline& question, const Node& node,
+                   std::function<void(Answer)> done);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -5,7 +5,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "actors/process/clock.h"
 #include "config/keys.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/loop/journal_queries.h"
@@ -32,7 +31,7 @@
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/topic/delayed.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -44,7 +43,7 @@ bool is_connected(const broker::Connection& connection) {
   return connection.session().state() == Session::State::connected && !connection.closed;
 }
 
-bool is_called(const broker::Connection& connection, const admin::ClientName& name) {
+bool is_called(const broker::Connection& connection, const ClientName& name) {
   return is_connected(connection) && connection.session().client_id() == name.id &&
          connection.session().tenant() == name.tenant;
 }
@@ -66,32 +65,32 @@ std::string state_of(const Session& session, broker::Broker& broker) {
   return state;
 }
 
-/// Tells an operator whether this client can receive messages on `topic` (for admin::ShowRoute).
+/// Tells an operator whether this client can receive messages on `topic` (for ShowRoute).
 const char* way_to(const Session& session, std::string_view topic) {
   if (!session.may_receive(topic)) return "not at all: no right to the topic";
   return session.drops_qos0() ? "connected, but too slow for QoS 0" : "connected";
 }
 
 void add_subscription(const std::string& filter, const codec::SubscriptionOptions& options,
-                      std::uint32_t id, admin::ClientDetail& to) {
+                      std::uint32_t id, ClientDetail& to) {
   to.subscriptions.push_back({filter, static_cast<std::uint64_t>(options.qos), id, options.no_local,
                               options.retain_as_published});
 }
 
-admin::Answer answer_of(codec::ReasonCode code, bool subscribes) {
+Answer answer_of(codec::ReasonCode code, bool subscribes) {
   if (codec::is_error(code) || code == codec::ReasonCode::no_subscription_existed)
-    return admin::Refused{std::string(admin::Refused::kNotDone) + codec::name(code)};
-  if (!subscribes) return admin::Done{"unsubscribed"};
-  return admin::Done{"subscribed with QoS " + std::to_string(static_cast<int>(code))};
+    return Refused{std::string(Refused::kNotDone) + codec::name(code)};
+  if (!subscribes) return Done{"unsubscribed"};
+  return Done{"subscribed with QoS " + std::to_string(static_cast<int>(code))};
 }
 
 /// Returns nullopt unless the question changes a subscription. Leaves `done` unset.
-std::optional<std::pair<admin::ClientName, broker::Subscriptions::OperatorChange>>
-subscription_change(const admin::Question& question) {
+std::optional<std::pair<ClientName, broker::Subscriptions::OperatorChange>> subscription_change(
+    const Question& question) {
   using Change = broker::Subscriptions::OperatorChange;
-  if (const auto* add = question.get_if<admin::SubscribeClient>())
+  if (const auto* add = question.get_if<SubscribeClient>())
     return std::pair(add->name, Change{add->filter, static_cast<codec::QoS>(add->qos), {}});
-  if (const auto* remove = question.get_if<admin::UnsubscribeClient>())
+  if (const auto* remove = question.get_if<UnsubscribeClient>())
     return std::pair(remove->name, Change{remove->filter, std::nullopt, {}});
   return std::nullopt;
 }
@@ -109,17 +108,17 @@ std::string LoopQueries::each(const std::string& resume, Visit visit) {
   return left == 0 ? std::string() : std::to_string(left);
 }
 
-admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) const {
+ClientInfo LoopQueries::describe(const broker::Connection& connection) const {
   const Session& session = connection.session();
   const mqtt::TimeMs now_ms = broker_.now_ms();
-  admin::ClientInfo info;
+  ClientInfo info;
   info.name = {std::string(session.tenant()), session.client_id()};
   if (connection.identity()) info.user = connection.identity()->user;
   info.connected = true;
-  info.node = node_.epoch.node;
+  info.node = node_.id();
   info.address = text_of(connection.peer());
   info.listener = connection.peer().local_port;
-  info.since_ms = Clock::wall_time().of(connection.connected_ms());
+  info.since_ms = node_.wall_time().of(connection.connected_ms());
   info.counts = counts_row(broker_.connections().counts(connection.position));
   info.version = session.is_v5() ? "5" : codec::name(session.version());
   info.keep_alive_s = session.keep_alive_s();
@@ -140,10 +139,11 @@ admin::ClientInfo LoopQueries::describe(const broker::Connection& connection) co
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ListClients& question, const std::string& resume) {
-  admin::Clients found;
+Part LoopQueries::part(const ListClients& question, const std::string& resume) {
+  Clients found;
   if (question.state == "away") return {std::move(found), {}};
-  if (resume.empty()) found.clients = remembered_clients(*broker_.stories(), question);
+  if (resume.empty())
+    found.clients = remembered_clients(*broker_.stories(), question, node_.wall_time());
   std::string next = each(resume, [&](const broker::Connection& connection) {
     const Session& session = connection.session();
     const bool fits =
@@ -162,26 +162,26 @@ admin::Part LoopQueries::part(const admin::ListClients& question, const std::str
 /// Reports 0 waiting and handled messages for each session, because connection actors are driven by
 /// socket events, not by their mailboxes.
 template <>
-admin::Part LoopQueries::part(const admin::ListSessions& question, const std::string& resume) {
-  admin::Actors found;
+Part LoopQueries::part(const ListSessions& question, const std::string& resume) {
+  Actors found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_connected(connection)) return;
     const Session& session = connection.session();
     std::string name = config::escaped(std::string(session.tenant()) + "/" + session.client_id());
     if (name <= question.after) return;
     found.actors.push_back(
-        {node_.epoch.node, "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
+        {node_.id(), "session", "loop " + std::to_string(loop_), 0, 0, std::move(name)});
   });
   return {std::move(found), std::move(next)};
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ShowClient& question, const std::string& resume) {
-  admin::ClientDetail found;
-  if (resume.empty()) found.story = story_of(*broker_.stories(), question.name, node_.epoch.node);
+Part LoopQueries::part(const ShowClient& question, const std::string& resume) {
+  ClientDetail found;
+  if (resume.empty()) found.story = story_of(*broker_.stories(), question.name, node_);
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name)) return;
-    const admin::ClientInfo& one = found.client.emplace_back(describe(connection));
+    const ClientInfo& one = found.client.emplace_back(describe(connection));
     found.story.push_back(
         {one.since_ms, "connected", one.node, one.address, one.user, {}, {}, one.since_ms});
     if (const auto shown = connection.certificate()) {
@@ -192,7 +192,7 @@ admin::Part LoopQueries::part(const admin::ShowClient& question, const std::stri
     const Session::Subscriptions* all = connection.session().subscriptions();
     if (all == nullptr || connection.session().persistent()) return;
     for (auto one = all->upper_bound(question.after); one != all->end(); ++one) {
-      if (found.subscriptions.size() > admin::rows_of(question.limit)) break;
+      if (found.subscriptions.size() > rows_of(question.limit)) break;
       add_subscription(one->first, one->second.options, one->second.id, found);
     }
   });
@@ -200,20 +200,20 @@ admin::Part LoopQueries::part(const admin::ShowClient& question, const std::stri
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ShowQueue& question, const std::string& resume) {
-  admin::Queue found;
+Part LoopQueries::part(const ShowQueue& question, const std::string& resume) {
+  Queue found;
   std::string next = each(resume, [&](const broker::Connection& connection) {
     if (!is_called(connection, question.name) || connection.session().persistent()) return;
     found.found = true;
-    const std::size_t most = question.after + admin::rows_of(question.limit) + 1;
+    const std::size_t most = question.after + rows_of(question.limit) + 1;
     std::uint64_t number = 0;  // position in the queue, used in place of a sequence number
     connection.session().visit_queued(most,
                                       [&](const mqtt::Publication& publication, codec::QoS qos) {
                                         if (++number <= question.after) return;
-                                        admin::QueuedMessage& row = found.messages.emplace_back();
+                                        QueuedMessage& row = found.messages.emplace_back();
                                         row.seq = number;
                                         row.qos = static_cast<std::uint64_t>(qos);
-                                        actors::describe(publication, row);
+                                        admin::describe(publication, node_.wall_time(), row);
                                       });
   });
   return {std::move(found), std::move(next)};
@@ -222,18 +222,16 @@ admin::Part LoopQueries::part(const admin::ShowQueue& question, const std::strin
 /// Lists this loop's transient sessions that have a subscription matching the topic. Persistent
 /// sessions are listed by the admin actor of the node that the operator asked.
 template <>
-admin::Part LoopQueries::part(const admin::ShowRoute& question, const std::string&) {
-  admin::Route found;
-  dispatch::ReceiverTries tries;
-  std::uint64_t version = 0;
-  node_.receivers.refresh(tries, version);
-  const std::uint64_t most = admin::rows_of(question.limit);
+Part LoopQueries::part(const ShowRoute& question, const std::string&) {
+  Route found;
+  const dispatch::ReceiverTries tries = node_.receivers();
+  const std::uint64_t most = rows_of(question.limit);
   const auto add = [&](const Session& session, const std::string& filter, std::string group,
                        codec::QoS qos, bool no_local) {
     found.more |= found.receivers.size() == most;
     if (found.more) return;
     found.receivers.push_back({session.client_id(), filter, std::move(group),
-                               way_to(session, question.topic), node_.epoch.node,
+                               way_to(session, question.topic), node_.id(),
                                static_cast<std::uint64_t>(qos), no_local});
   };
   const auto match = [&question](const auto& of_tenants, auto visit) {
@@ -255,7 +253,7 @@ admin::Part LoopQueries::part(const admin::ShowRoute& question, const std::strin
       const dist::QueueReceiver* queue = broker_.dispatch().declared(question.tenant, name);
       if (queue != nullptr && queue->queue == group.key() && !queue->filter.empty()) return;
       for (const dist::SessionMember& member : group.value.members) {
-        if (member.epoch != node_.epoch || member.loop != loop_) continue;
+        if (member.epoch != node_.epoch() || member.loop != loop_) continue;
         const Session* session = broker_.dispatch().find(member.session);
         if (session != nullptr) add(*session, filter, name, member.qos, false);
       }
@@ -265,16 +263,15 @@ admin::Part LoopQueries::part(const admin::ShowRoute& question, const std::strin
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ListWaits& question, const std::string& resume) {
-  admin::Waits found;
+Part LoopQueries::part(const ListWaits& question, const std::string& resume) {
+  Waits found;
   const mqtt::TimeMs now_ms = broker_.now_ms();
   std::string next = each(resume, [&](const broker::Connection& connection) {
     const Session& session = connection.session();
     const mqtt::TimeMs since_ms =
         session.publish_blocked() ? session.blocked_ms() : session.last_received_ms();
     const mqtt::TimeMs waits_ms = now_ms - std::min(now_ms, since_ms);
-    if (connection.closed || waits_ms < kLongMs ||
-        found.waits.size() >= admin::rows_of(question.limit)) {
+    if (connection.closed || waits_ms < kLongMs || found.waits.size() >= rows_of(question.limit)) {
       return;
     }
     std::string name = session.client_id(), reason = wait_of(session, broker_);
@@ -288,18 +285,18 @@ admin::Part LoopQueries::part(const admin::ListWaits& question, const std::strin
     }
     if (reason.empty()) return;
     name = (name.empty() ? "(no client id)" : name) + " " + text_of(connection.peer());
-    found.waits.push_back({node_.epoch.node, "client", std::move(name), waits_ms, reason});
+    found.waits.push_back({node_.id(), "client", std::move(name), waits_ms, reason});
   });
   return {std::move(found), std::move(next)};
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::CountBarred& question, const std::string& resume) {
-  const auto table = std::make_shared<records::Table>(*node_.records.newest());
+Part LoopQueries::part(const CountBarred& question, const std::string& resume) {
+  const auto table = std::make_shared<records::Table>(*node_.records());
   for (std::size_t i = 0; i < std::min(question.roles.size(), question.rules.size()); ++i)
     table->set(records::key_of(records::Kind::role, question.roles[i]), question.rules[i]);
-  const auth::DirectoryRef users = node_.tenant_rules.newest()->users->with(table);
-  admin::Count found;
+  const auth::DirectoryRef users = node_.rules()->users->with(table);
+  Count found;
   std::string next = each(resume, [&](const broker::Connection& one) {
     found.count += !one.closed && !one.peer().own && one.identity() &&
                    users->why_barred(*one.identity(), one.client_id()) != nullptr;
@@ -308,7 +305,7 @@ admin::Part LoopQueries::part(const admin::CountBarred& question, const std::str
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::string& resume) {
+Part LoopQueries::part(const ForgetClients& command, const std::string& resume) {
   const stores::ErasureMatch match(command.tenant,
                                    {command.clients, command.user, command.filters});
   std::string next = each(resume, [&](broker::Connection& connection) {
@@ -320,20 +317,20 @@ admin::Part LoopQueries::part(const admin::ForgetClients& command, const std::st
       connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
                        "by an operator");
   });
-  if (!next.empty()) return {admin::Done{}, std::move(next)};
+  if (!next.empty()) return {Done{}, std::move(next)};
   broker_.traffic().forget_values(command.tenant);
   broker_.stories()->forget(command.tenant, {command.clients.begin(), command.clients.end()},
                             command.user);
-  return {admin::Done{}, {}};
+  return {Done{}, {}};
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::Kick& command, const std::string& resume) {
+Part LoopQueries::part(const Kick& command, const std::string& resume) {
   const auth::Account* account = broker_.authority().directory().by_login(command.name);
   const std::string user = account == nullptr
                                ? auth::spelled_out(command.name)
                                : account->identity->tenant + "/" + account->identity->user;
-  admin::Kicked kicked;
+  Kicked kicked;
   std::string next = each(resume, [&](broker::Connection& connection) {
     if (!is_connected(connection) || connection.peer().own) return;
     const auth::Identity& who = *connection.identity();
@@ -349,47 +346,47 @@ admin::Part LoopQueries::part(const admin::Kick& command, const std::string& res
 /// Redirects this loop's share of `command.count` clients. If the count does not divide evenly, the
 /// loops take turns with the remainder, so that it does not always fall to a loop without clients.
 template <>
-admin::Part LoopQueries::part(const admin::MoveClients& command, const std::string&) {
-  const std::size_t loops = node_.connections.size();
+Part LoopQueries::part(const MoveClients& command, const std::string&) {
+  const std::size_t loops = node_.loops();
   const std::size_t turn = (loop_ + broker_.now_ms() / 1000) % loops;
   const auto [closed, left] = broker_.move_clients((command.count + turn) / loops, command.to);
-  return {admin::Moved{{},
-                       closed,
-                       left,
-                       node::why_not_ready(node_.state()).empty(),
-                       node_.options.node.public_address},
+  return {Moved{{},
+                closed,
+                left,
+                node::why_not_ready(node_.state()).empty(),
+                node_.options().node.public_address},
           {}};
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::Disconnect& command, const std::string& resume) {
-  admin::Answer answer = admin::Refused{};
+Part LoopQueries::part(const Disconnect& command, const std::string& resume) {
+  Answer answer = Refused{};
   std::string next = each(resume, [&](broker::Connection& connection) {
     if (!is_called(connection, command.name)) return;
     connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
                      "by an operator");
-    answer = admin::Done{"the connection of " + command.name.id + " is closed"};
+    answer = Done{"the connection of " + command.name.id + " is closed"};
   });
   return {std::move(answer), std::move(next)};
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::string&) {
-  const NodeId node = node_.epoch.node;
+Part LoopQueries::part(const ReadTrace& question, const std::string&) {
+  const NodeId node = node_.id();
   trace::Tracer::Answer read =
       broker_.read_trace({question.name.tenant, question.name.id, question.filter},
-                         admin::TraceMarks(question.after).of(node, loop_));
-  admin::TraceMarks mark;
+                         TraceMarks(question.after).of(node, loop_));
+  TraceMarks mark;
   mark.set(node, loop_, read.last);
-  admin::Trace found{.scope = {},
-                     .lines = {},
-                     .left_out = read.left_out,
-                     .next = mark.text(),
-                     .more = read.more,
-                     .busy = read.refused};
+  Trace found{.scope = {},
+              .lines = {},
+              .left_out = read.left_out,
+              .next = mark.text(),
+              .more = read.more,
+              .busy = read.refused};
   for (trace::Record& line : read.lines) {
     const bool has_packet = line.packet != codec::PacketType::reserved;
-    found.lines.push_back({.at_ms = Clock::wall_time().of(line.at_ms),
+    found.lines.push_back({.at_ms = node_.wall_time().of(line.at_ms),
                            .node = node,
                            .client = std::move(line.client),
                            .event = trace::name(line.what),
@@ -405,55 +402,53 @@ admin::Part LoopQueries::part(const admin::ReadTrace& question, const std::strin
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ShowBusiest& question, const std::string& resume) {
-  return busiest_of(broker_.traffic(), question, resume, broker_.now_ms());
+Part LoopQueries::part(const ShowBusiest& question, const std::string& resume) {
+  return busiest_of(broker_.traffic(), question, resume, broker_.now_ms(), node_.wall_time());
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ListTopics& question, const std::string&) {
-  return topics_of(broker_.traffic(), question, broker_.now_ms());
+Part LoopQueries::part(const ListTopics& question, const std::string&) {
+  return topics_of(broker_.traffic(), question, broker_.now_ms(), node_.wall_time());
 }
 
 template <>
-admin::Part LoopQueries::part(const admin::ListLatest& question, const std::string&) {
-  return latest_of(broker_.traffic(), question);
+Part LoopQueries::part(const ListLatest& question, const std::string&) {
+  return latest_of(broker_.traffic(), question, node_.wall_time());
 }
 
 /// Each call lists one tenant.
 template <>
-admin::Part LoopQueries::part(const admin::ListDenials& question, const std::string& resume) {
-  admin::Denials found;
+Part LoopQueries::part(const ListDenials& question, const std::string& resume) {
+  Denials found;
   const broker::Denials::ByTenant& all = broker_.rights().denials().all();
   const auto tenant = question.tenant.empty() ? all.upper_bound(resume) : all.find(question.tenant);
   if (tenant == all.end()) return {std::move(found), {}};
   for (const broker::Denial& one : tenant->second) {
-    found.denials.push_back({node_.epoch.node, tenant->first, one.client_id, one.user,
+    found.denials.push_back({node_.id(), tenant->first, one.client_id, one.user,
                              std::string(name_of(one.action)), one.topic, one.rule, one.count,
                              broker_.now_ms() - one.last_ms});
   }
   return {std::move(found), question.tenant.empty() ? tenant->first : ""};
 }
 
-admin::Answer LoopQueries::explain(const admin::ExplainPermission& question) {
+Answer LoopQueries::explain(const ExplainPermission& question) {
   constexpr std::array kDecisions = {"allowed", "denied", "unknown"};
   broker_.new_burst();
   const auth::Directory& users = broker_.authority().directory();
-  const auto who = auth::supposed_identity(users, node_.options.listeners, question.name,
+  const auto who = auth::supposed_identity(users, node_.options().listeners, question.name,
                                            question.by, question.port);
-  if (!who) return admin::Refused{who.error().message};
+  if (!who) return Refused{who.error().message};
   const std::string id =
       question.client_id.empty() ? auth::supposed_client_id(users, **who) : question.client_id;
   const std::string judged(question.kind() == auth::Action::publish
                                ? topic::destination_of(question.topic)
                                : question.topic);
   const auto [decision, rule] = broker_.explain(*who, question.kind(), id, judged);
-  return admin::Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
-                           (*who)->tenant + "/" + (*who)->user, id,
-                           auth::login_words(users, **who)};
+  return Permission{kDecisions[static_cast<std::size_t>(decision)], rule,
+                    (*who)->tenant + "/" + (*who)->user, id, auth::login_words(users, **who)};
 }
 
-void LoopQueries::read_chart(const admin::ShowChart& question,
-                             std::function<void(admin::Answer)> done) {
+void LoopQueries::read_chart(const ShowChart& question, std::function<void(Answer)> done) {
   const auto chart = std::make_shared<sink::Chart>(
       sink::Chart::Options{question.field, question.by, question.steps});
   const auto take = [chart](const mqtt::PublicationView& message) {
@@ -464,8 +459,8 @@ void LoopQueries::read_chart(const admin::ShowChart& question,
   broker_.histories().read({question.tenant, question.filter, question.stream, question.since,
                             question.until, question.after, true, SIZE_MAX, take},
                            [done, chart](const Result<broker::Histories::Page>& page) {
-                             if (!page) return done(admin::Refused{page.error().message});
-                             admin::ChartPage found = admin::page_of(*chart);
+                             if (!page) return done(Refused{page.error().message});
+                             ChartPage found = page_of(*chart);
                              found.stream = page->stream;
                              found.more = page->more;
                              found.next = page->next();
@@ -473,22 +468,20 @@ void LoopQueries::read_chart(const admin::ShowChart& question,
                            });
 }
 
-void LoopQueries::read_history(const admin::ShowHistory& question,
-                               std::function<void(admin::Answer)> done) {
+void LoopQueries::read_history(const ShowHistory& question, std::function<void(Answer)> done) {
   broker_.histories().read(
       {question.tenant, question.filter, question.stream, question.since, question.until,
-       question.after, question.newest_first, admin::rows_of(question.limit)},
+       question.after, question.newest_first, rows_of(question.limit)},
       [done, format = question.format](const Result<broker::Histories::Page>& page) {
-        if (!page) return done(admin::Refused{page.error().message});
-        admin::History found{page->stream, {}, page->more, page->next(), format};
+        if (!page) return done(Refused{page.error().message});
+        History found{page->stream, {}, page->more, page->next(), format};
         for (const broker::Histories::Row& row : page->rows)
-          found.messages.push_back(admin::past_message(*row.message, row.partition, row.offset));
+          found.messages.push_back(past_message(*row.message, row.partition, row.offset));
         done(std::move(found));
       });
 }
 
-static broker::ReceiptCalls::Message message_of(const std::string& id,
-                                                const admin::DirectMessage& send) {
+static broker::ReceiptCalls::Message message_of(const std::string& id, const DirectMessage& send) {
   return {id,
           send.topic,
           send.payload,
@@ -498,18 +491,17 @@ static broker::ReceiptCalls::Message message_of(const std::string& id,
 }
 
 /// Returns false unless the command is for many clients.
-bool LoopQueries::call_fleet(const admin::Question& command,
-                             const std::function<void(admin::Answer)>& done) {
-  const auto* send = command.get_if<admin::SendToMany>();
-  const admin::CommandToMany* one = command.get_if<admin::CancelForAll>();
+bool LoopQueries::call_fleet(const Question& command, const std::function<void(Answer)>& done) {
+  const auto* send = command.get_if<SendToMany>();
+  const CommandToMany* one = command.get_if<CancelForAll>();
   if (send != nullptr) one = send;
   if (one == nullptr) return false;
   const auto told = [done, all = *one](const Result<broker::FleetCommands::Counts>& counts) {
-    if (!counts) return done(admin::Refused{counts.error().message});
+    if (!counts) return done(Refused{counts.error().message});
     const auto [handled, sent, repeated] = *counts;
-    done(admin::SentToMany{sent, repeated, handled - sent - repeated,
-                           all.has_more || handled < all.clients.size(),
-                           handled == 0 ? all.after : all.clients[handled - 1]});
+    done(SentToMany{sent, repeated, handled - sent - repeated,
+                    all.has_more || handled < all.clients.size(),
+                    handled == 0 ? all.after : all.clients[handled - 1]});
   };
   broker::FleetCommands::Order order{one->tenant, one->clients, {one->id}};
   if (send != nullptr) {
@@ -522,18 +514,16 @@ bool LoopQueries::call_fleet(const admin::Question& command,
 }
 
 /// Returns false unless the command is about a receipt.
-bool LoopQueries::call_receipts(const admin::Question& command,
-                                const std::function<void(admin::Answer)>& done) {
-  const auto* send = command.get_if<admin::SendMessage>();
-  const auto* cancel = command.get_if<admin::CancelMessage>();
-  const auto* show = command.get_if<admin::ShowReceipt>();
-  const admin::OneReceipt* one = show;
+bool LoopQueries::call_receipts(const Question& command, const std::function<void(Answer)>& done) {
+  const auto* send = command.get_if<SendMessage>();
+  const auto* cancel = command.get_if<CancelMessage>();
+  const auto* show = command.get_if<ShowReceipt>();
+  const OneReceipt* one = show;
   if (send != nullptr) one = send;
   if (cancel != nullptr) one = cancel;
   if (one == nullptr) return false;
-  const auto told = [done](const Result<inbox::ReceiptAnswer>& answer) {
-    answer ? done(admin::receipts_of(*answer, Clock::wall_time()))
-           : done(admin::Refused{answer.error().message});
+  const auto told = [done, &node = node_](const Result<inbox::ReceiptAnswer>& answer) {
+    answer ? done(receipts_of(*answer, node.wall_time())) : done(Refused{answer.error().message});
   };
   const inbox::Name client{one->client.tenant, one->client.id};
   if (const Status known = check_tenant_may_exist(client.tenant, node_); !known) {
@@ -548,59 +538,59 @@ bool LoopQueries::call_receipts(const admin::Question& command,
   return true;
 }
 
-void LoopQueries::execute(const admin::Question& command, std::function<void(admin::Answer)> done) {
-  if (const auto* may = command.get_if<admin::ExplainPermission>()) return done(explain(*may));
-  if (const auto* past = command.get_if<admin::ShowHistory>()) return read_history(*past, done);
-  if (const auto* chart = command.get_if<admin::ShowChart>()) return read_chart(*chart, done);
-  if (const auto* read = command.get_if<admin::ReadJournal>())
+void LoopQueries::execute(const Question& command, std::function<void(Answer)> done) {
+  if (const auto* may = command.get_if<ExplainPermission>()) return done(explain(*may));
+  if (const auto* past = command.get_if<ShowHistory>()) return read_history(*past, done);
+  if (const auto* chart = command.get_if<ShowChart>()) return read_chart(*chart, done);
+  if (const auto* read = command.get_if<ReadJournal>())
     return read_journal(broker_.journal(), *read, done);
-  if (const auto* line = command.get_if<admin::ShowTimeline>())
-    return read_timeline(broker_.journal(), *line, done);
+  if (const auto* line = command.get_if<ShowTimeline>())
+    return read_timeline(broker_.journal(), *line, node_, done);
   if (call_receipts(command, done) || call_fleet(command, done)) return;
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
-    result ? done(admin::Done{*result}) : done(admin::Refused{result.error().message});
+    result ? done(Done{*result}) : done(Refused{result.error().message});
   };
   broker::DeclaredStreams& streams = broker_.declared_streams();
-  if (const auto* add = command.get_if<admin::AddStream>()) {
+  if (const auto* add = command.get_if<AddStream>()) {
     const Status known = check_tenant_may_exist(add->tenant, node_);
     return known ? streams.add(add->options(), told) : told(known.error());
   }
-  if (const auto* set = command.get_if<admin::SetStream>())
+  if (const auto* set = command.get_if<SetStream>())
     return streams.command(set->tenant, set->name, *set->change(), told);
-  if (const auto* purge = command.get_if<admin::PurgeStream>())
+  if (const auto* purge = command.get_if<PurgeStream>())
     return streams.command(purge->tenant, purge->name, stream::Purge{}, told);
-  if (const auto* gone = command.get_if<admin::DeleteStream>())
+  if (const auto* gone = command.get_if<DeleteStream>())
     return streams.command(gone->tenant, gone->name, stream::Delete{}, told);
   broker::DeclaredQueues& queues = broker_.declared_queues();
-  if (const auto* purge = command.get_if<admin::PurgeQueue>()) {
+  if (const auto* purge = command.get_if<PurgeQueue>()) {
     return queues.command(purge->tenant, purge->name, queue::Purge{}, told);
   }
-  if (const auto* requeue = command.get_if<admin::Requeue>()) {
+  if (const auto* requeue = command.get_if<Requeue>()) {
     return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
   }
   using To = queue::Remove::To;
-  for (const auto& [one, to] : std::initializer_list<std::pair<const admin::OneMessage*, To>>{
-           {command.get_if<admin::DropMessage>(), To::nowhere},
-           {command.get_if<admin::MakeDeadLetter>(), To::dead_letters},
-           {command.get_if<admin::MoveMessageBack>(), To::origin}}) {
+  for (const auto& [one, to] : std::initializer_list<std::pair<const OneMessage*, To>>{
+           {command.get_if<DropMessage>(), To::nowhere},
+           {command.get_if<MakeDeadLetter>(), To::dead_letters},
+           {command.get_if<MoveMessageBack>(), To::origin}}) {
     if (one != nullptr)
       return queues.command(one->tenant, one->name, queue::Remove{one->number - 1, to}, told);
   }
-  if (const auto* undeclare = command.get_if<admin::UndeclareQueue>()) {
+  if (const auto* undeclare = command.get_if<UndeclareQueue>()) {
     return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);
   }
-  const auto& declare = command.get<admin::DeclareQueue>();
+  const auto& declare = command.get<DeclareQueue>();
   const Status known = check_tenant_may_exist(declare.tenant, node_);
-  known ? queues.declare(admin::options_of(declare), told) : told(known.error());
+  known ? queues.declare(options_of(declare), told) : told(known.error());
 }
 
-void LoopQueries::query(const PartWanted& wanted, const std::function<void(admin::Part)>& done) {
+void LoopQueries::query(const PartWanted& wanted, const std::function<void(Part)>& done) {
   auto change = subscription_change(*wanted.what);
   if (!change) {
-    return admin::with_operation(*wanted.what, [&]<class Q>(const Q& one) {
+    return with_operation(*wanted.what, [&]<class Q>(const Q& one) {
       constexpr bool kIsChange =
-          std::is_same_v<Q, admin::SubscribeClient> || std::is_same_v<Q, admin::UnsubscribeClient>;
-      if constexpr ((Q::kInfo.handler.actors & admin::Handler::loops) != 0 && !kIsChange)
+          std::is_same_v<Q, SubscribeClient> || std::is_same_v<Q, UnsubscribeClient>;
+      if constexpr ((Q::kInfo.handler.actors & Handler::loops) != 0 && !kIsChange)
         done(part(one, wanted.resume));
     });
   }
@@ -613,8 +603,8 @@ void LoopQueries::query(const PartWanted& wanted, const std::function<void(admin
   std::string next = each(wanted.resume, [&](broker::Connection& connection) {
     if (is_called(connection, change->first) && !connection.peer().own) client = &connection;
   });
-  if (client == nullptr) return done({admin::Refused{}, std::move(next)});
+  if (client == nullptr) return done({Refused{}, std::move(next)});
   broker_.subscriptions().change(*client, std::move(change->second));
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

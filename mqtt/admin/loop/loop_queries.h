@@ -9,8 +9,8 @@
 #include <functional>
 #include <string>
 
-#include "actors/messages/admin.h"
-#include "actors/state/node_state.h"
+#include "mqtt/admin/messages.h"
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/operations/gathering.h"
 #include "mqtt/admin/operations/permissions.h"
@@ -18,42 +18,42 @@
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 class LoopQueries {
  public:
   static constexpr std::size_t kAtOnce = 200;
 
-  LoopQueries(broker::Broker& broker, const NodeState& node, std::uint16_t loop)
+  /// `node` must outlive the answers that come later.
+  LoopQueries(broker::Broker& broker, const Node& node, std::uint16_t loop)
       : broker_(broker), node_(node), loop_(loop) {}
 
   /// Computes this loop's part of an answer, and passes it to `done`. That happens before query()
   /// returns, unless the question changes subscriptions.
-  void query(const PartWanted& wanted, const std::function<void(admin::Part)>& done);
+  void query(const PartWanted& wanted, const std::function<void(Part)>& done);
   /// Carries out an operator's `may`, `history`, or a command on a queue, stream or receipt. The
-  /// first loop handles these (admin::Handler::first_loop). `done` may be called before execute()
+  /// first loop handles these (Handler::first_loop). `done` may be called before execute()
   /// returns.
-  void execute(const admin::Question& command, std::function<void(admin::Answer)> done);
+  void execute(const Question& command, std::function<void(Answer)> done);
 
  private:
   /// Calls visit(broker::Connection&) for the next batch of connections; returns where to resume.
   template <class Visit>
   std::string each(const std::string& resume, Visit visit);
-  admin::Answer explain(const admin::ExplainPermission& question);
-  void read_history(const admin::ShowHistory& question, std::function<void(admin::Answer)> done);
-  bool call_fleet(const admin::Question& command, const std::function<void(admin::Answer)>& done);
-  void read_chart(const admin::ShowChart& question, std::function<void(admin::Answer)> done);
-  bool call_receipts(const admin::Question& command,
-                     const std::function<void(admin::Answer)>& done);
-  admin::ClientInfo describe(const broker::Connection& connection) const;
+  Answer explain(const ExplainPermission& question);
+  void read_history(const ShowHistory& question, std::function<void(Answer)> done);
+  bool call_fleet(const Question& command, const std::function<void(Answer)>& done);
+  void read_chart(const ShowChart& question, std::function<void(Answer)> done);
+  bool call_receipts(const Question& command, const std::function<void(Answer)>& done);
+  ClientInfo describe(const broker::Connection& connection) const;
 
-  /// Specialised for each question that the loops answer (admin::Handler::loops).
+  /// Specialised for each question that the loops answer (Handler::loops).
   template <class Question>
-  admin::Part part(const Question& question, const std::string& resume);
+  Part part(const Question& question, const std::string& resume);
 
   broker::Broker& broker_;
-  const NodeState& node_;
+  const Node& node_;
   const std::uint16_t loop_;
 };
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -6,19 +6,20 @@
 #include <string>
 #include <vector>
 
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/broker/monitoring/stories.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 /// Such as "192.0.2.7:41234" or "[::1]:41234".
 std::string address_text(const std::string& address, std::uint16_t port);
-admin::ClientCounts counts_row(const broker::ClientCounts& counts);
+ClientCounts counts_row(const broker::ClientCounts& counts);
 
-std::vector<admin::StoryEvent> story_of(const broker::Stories& stories,
-                                        const admin::ClientName& name, NodeId node);
+std::vector<StoryEvent> story_of(const broker::Stories& stories, const ClientName& name,
+                                 const Node& node);
 /// The remembered clients that a search for a part of the id finds: one more than fit on a page.
-std::vector<admin::ClientInfo> remembered_clients(const broker::Stories& stories,
-                                                  const admin::ListClients& question);
+std::vector<ClientInfo> remembered_clients(const broker::Stories& stories,
+                                           const ListClients& question, WallTime wall);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -3,17 +3,18 @@
 
 #include <string>
 
+#include "config/base/wall_time.h"
 #include "mqtt/admin/operations/gathering.h"
 #include "mqtt/admin/operations/traffic.h"
 #include "mqtt/broker/monitoring/traffic.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 /// Each call covers one tenant: the one after `resume`.
-admin::Part busiest_of(const broker::Traffic& traffic, const admin::ShowBusiest& question,
-                       const std::string& resume, mqtt::TimeMs now_ms);
-admin::Part topics_of(const broker::Traffic& traffic, const admin::ListTopics& question,
-                      mqtt::TimeMs now_ms);
-admin::Part latest_of(const broker::Traffic& traffic, const admin::ListLatest& question);
+Part busiest_of(const broker::Traffic& traffic, const ShowBusiest& question,
+                const std::string& resume, mqtt::TimeMs now_ms, WallTime wall);
+Part topics_of(const broker::Traffic& traffic, const ListTopics& question, mqtt::TimeMs now_ms,
+               WallTime wall);
+Part latest_of(const broker::Traffic& traffic, const ListLatest& question, WallTime wall);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

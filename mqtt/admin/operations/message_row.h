@@ -1,20 +1,20 @@
 // Shows a stored or queued message to operators.
 #pragma once
 
-#include "actors/process/clock.h"
+#include "config/base/wall_time.h"
 #include "mqtt/admin/operations/rows.h"
 #include "mqtt/publication.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 /// Fills a row of an answer from a message, truncating the payload.
 template <class Row>
-void describe(const mqtt::Publication& publication, Row& row) {
+void describe(const mqtt::Publication& publication, WallTime wall, Row& row) {
   row.topic = publication.topic();
   row.bytes = publication.payload().size();
-  row.payload = publication.payload().substr(0, admin::kPayloadShown);
-  row.received_ms = Clock::wall_time().of(publication.info().stamp_ms);
-  row.expires_ms = Clock::wall_time().of(publication.info().expiry_ms);
+  row.payload = publication.payload().substr(0, kPayloadShown);
+  row.received_ms = wall.of(publication.info().stamp_ms);
+  row.expires_ms = wall.of(publication.info().expiry_ms);
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -7,7 +7,7 @@
 #include "kv/host/store.h"
 #include "mqtt/stores/inbox_replica.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 inline constexpr std::size_t kLedAtOnce = 200;
 
@@ -33,4 +33,4 @@ std::string each_led(host::Store& store, auto part_of, const std::string& resume
   return {};
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

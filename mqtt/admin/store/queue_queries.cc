@@ -20,7 +20,7 @@
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/topic/delayed.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -56,10 +56,10 @@ std::string each_queue(host::Store& store, const std::string& resume,
                   });
 }
 
-admin::QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
+QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
   const queue::Settings& settings = one.state->header().settings;
   const queue::Backlog& backlog = one.state->backlog();
-  admin::QueueInfo info{
+  QueueInfo info{
       .tenant = *one.tenant,
       .name = std::string(one.name()),
       .filter = std::string(one.filter()),
@@ -106,27 +106,27 @@ std::vector<std::string> away_members(const queue::Queue& state) {
   return away;
 }
 
-std::vector<admin::ConsumerInfo> consumers_of(const queue::Queue& state) {
-  std::vector<admin::ConsumerInfo> all;
+std::vector<ConsumerInfo> consumers_of(const queue::Queue& state) {
+  std::vector<ConsumerInfo> all;
   for (const auto& [id, one] : state.consumers()) {
     all.push_back({one.member.client_id, kStageWords[static_cast<std::size_t>(one.stage)],
                    id.epoch.node, static_cast<std::uint64_t>(one.qos), one.claims.size(),
                    one.credit});
   }
-  std::ranges::stable_sort(all, std::greater(), &admin::ConsumerInfo::claims);
+  std::ranges::stable_sort(all, std::greater(), &ConsumerInfo::claims);
   for (std::string& client : away_members(state)) all.push_back({std::move(client), "away"});
-  if (all.size() > admin::kRowsMax) all.resize(admin::kRowsMax);
+  if (all.size() > kRowsMax) all.resize(kRowsMax);
   return all;
 }
 
 /// Messages by offset, each with the client id of the consumer that holds it.
 using Listed = std::map<queue::Offset, std::string_view>;
 
-std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& listed,
-                                          std::size_t most) {
+std::vector<QueuedMessage> message_rows(const LedQueue& one, const Listed& listed, WallTime wall,
+                                        std::size_t most) {
   queue::BlockReader blocks = static_cast<stores::InboxReplica*>(one.replica)->blocks();
   const queue::Backlog& backlog = one.state->backlog();
-  std::vector<admin::QueuedMessage> rows;
+  std::vector<QueuedMessage> rows;
   std::size_t bytes = 0;
   for (const auto& [offset, holder] : listed) {
     if (bytes >= kPeekBytes || rows.size() == most) break;
@@ -134,36 +134,36 @@ std::vector<admin::QueuedMessage> rows_of(const LedQueue& one, const Listed& lis
     const mqtt::PublicationRef message = mqtt::read_publication(reader);
     if (!message) break;
     bytes += message->size_bytes();
-    admin::QueuedMessage& row = rows.emplace_back();
+    QueuedMessage& row = rows.emplace_back();
     row.seq = offset + 1;
     row.qos = static_cast<std::uint64_t>(message->info().qos);
     row.held_by = holder;
-    describe(*message, row);
+    describe(*message, wall, row);
     mqtt::PublicationView view = mqtt::PublicationView::of(message);
     if (const auto origin = queue::unmark(view.properties, view.info.marks))
-      row.dead_letter_reason = whole_characters(origin->reason, admin::kPayloadShown);
+      row.dead_letter_reason = whole_characters(origin->reason, kPayloadShown);
     if (queue::Envelope envelope; queue::has_envelopes(one.state->kind()) &&
                                   queue::take_envelope(view.properties, envelope)) {
-      row.client_id = whole_characters(envelope.client_id, admin::kPayloadShown);
-      row.user = whole_characters(envelope.user, admin::kPayloadShown);
+      row.client_id = whole_characters(envelope.client_id, kPayloadShown);
+      row.user = whole_characters(envelope.user, kPayloadShown);
     }
     const queue::Returned* history = backlog.history_of(offset);
     std::uint64_t due_ms = one.state->delays() ? backlog.segments().due_ms(offset) : 0;
     if (history != nullptr)
       std::tie(row.tries, due_ms) = std::tie(history->tries, history->until_ms);
     if (due_ms == queue::DueOrder::kUntilItsTurn) due_ms = 0;
-    row.due_ms = Clock::wall_time().of(due_ms);
+    row.due_ms = wall.of(due_ms);
     if (!one.state->delays()) continue;
     row.topic = topic::destination_of(message->topic());
     row.expires_ms = 0;  // its expiry interval begins when it is published
   }
-  admin::end_page(rows, most);
+  end_page(rows, most);
   return rows;
 }
 
-void add_messages(const LedQueue& one, const admin::PeekQueue& question, admin::QueueDetail& to) {
+void add_messages(const LedQueue& one, const PeekQueue& question, WallTime wall, QueueDetail& to) {
   const queue::Offset from = std::max<std::uint64_t>(question.from, 1) - 1;
-  const std::size_t most = admin::rows_of(question.limit);
+  const std::size_t most = rows_of(question.limit);
   Listed waiting, held;
   for (const queue::Offset offset : one.state->backlog().first_waiting(most + 1, from))
     waiting[offset];
@@ -173,9 +173,9 @@ void add_messages(const LedQueue& one, const admin::PeekQueue& question, admin::
       if (held.size() > most) held.erase(std::prev(held.end()));
     }
   }
-  to.messages = rows_of(one, waiting, most);
+  to.messages = message_rows(one, waiting, wall, most);
   to.more = to.messages.size() < waiting.size();
-  to.held = rows_of(one, held, most);
+  to.held = message_rows(one, held, wall, most);
 }
 
 /// Returns the queue's label for metrics. A shared group's topic filter is replaced by its hash:
@@ -191,9 +191,9 @@ std::string label_of(const LedQueue& one) {
 
 }  // namespace
 
-admin::Part part(host::Store& store, const admin::ListQueues& question, const std::string& resume) {
+Part part(host::Store& store, const ListQueues& question, const std::string& resume) {
   using Key = std::pair<std::string_view, std::string_view>;
-  admin::Queues found;
+  Queues found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     const bool is_asked = (question.tenant.empty() || *one.tenant == question.tenant) &&
                           one.name().starts_with(question.prefix) &&
@@ -203,11 +203,11 @@ admin::Part part(host::Store& store, const admin::ListQueues& question, const st
   return {std::move(found), std::move(next)};
 }
 
-admin::Part part(host::Store& store, const admin::ListSinks&, const std::string& resume) {
-  admin::Sinks found;
+Part part(host::Store& store, const ListSinks&, const std::string& resume) {
+  Sinks found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (!one.name().starts_with(config::kSinkQueue)) return;
-    const admin::QueueInfo info = describe_queue(store, one);
+    const QueueInfo info = describe_queue(store, one);
     found.sinks.push_back({.name = info.name.substr(config::kSinkQueue.size()),
                            .tenant = info.tenant,
                            .state = "removed",
@@ -217,8 +217,8 @@ admin::Part part(host::Store& store, const admin::ListSinks&, const std::string&
   return {std::move(found), std::move(next)};
 }
 
-admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume) {
-  admin::QueueDetail found;
+Part part(host::Store& store, const PeekQueue& question, const std::string& resume, WallTime wall) {
+  QueueDetail found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (*one.tenant != question.tenant ||
         (one.name() != question.name && one.state->id() != queue::id_of(question.name) &&
@@ -227,21 +227,21 @@ admin::Part part(host::Store& store, const admin::PeekQueue& question, const std
       return;
     found.queue = {describe_queue(store, one)};
     found.consumers = consumers_of(*one.state);
-    add_messages(one, question, found);
+    add_messages(one, question, wall, found);
   });
   if (!found.queue.empty()) next.clear();
   return {std::move(found), std::move(next)};
 }
 
-admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume) {
-  admin::Route found;
+Part part(host::Store& store, const ShowRoute& question, const std::string& resume) {
+  Route found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (found.more || *one.tenant != question.tenant ||
         !topic::matches(one.filter(), question.topic))
       return;
     const auto add_row = [&](const std::string& client, const char* way, NodeId at,
                              codec::QoS qos) {
-      found.more |= found.receivers.size() == admin::rows_of(question.limit);
+      found.more |= found.receivers.size() == rows_of(question.limit);
       if (found.more) return;
       found.receivers.push_back({client, std::string(one.filter()), std::string(one.group()), way,
                                  at, static_cast<std::uint64_t>(qos), false});
@@ -269,16 +269,14 @@ admin::Part part(host::Store& store, const admin::ShowRoute& question, const std
   return {std::move(found), std::move(next)};
 }
 
-admin::Part holding_queues(host::Store& store, const admin::ShowUsage& question,
-                           const std::string& resume) {
-  admin::RoomUsage found;
+Part holding_queues(host::Store& store, const ShowUsage& question, const std::string& resume) {
+  RoomUsage found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (!question.includes(*one.tenant) || one.state->backlog().segments().present() == 0) return;
-    const admin::QueueInfo info = describe_queue(store, one);
-    found.holders.push_back(
-        {"queue", info.tenant, info.name, info.waiting + info.claimed, info.bytes,
-         info.consumers > 0,
-         info.max_bytes == 0 ? 0 : admin::percent_of(info.bytes, info.max_bytes)});
+    const QueueInfo info = describe_queue(store, one);
+    found.holders.push_back({"queue", info.tenant, info.name, info.waiting + info.claimed,
+                             info.bytes, info.consumers > 0,
+                             info.max_bytes == 0 ? 0 : percent_of(info.bytes, info.max_bytes)});
   });
   return {std::move(found), std::move(next)};
 }
@@ -314,4 +312,4 @@ QueuesReport report_queues(host::Store& store) {
   return report;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "config/base/wall_time.h"
 #include "kv/host/store.h"
 #include "mqtt/admin/operations/gathering.h"
 #include "mqtt/admin/operations/integrations.h"
@@ -13,20 +14,19 @@
 #include "mqtt/admin/operations/usage.h"
 #include "mqtt/admin/stats.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
-admin::Part part(host::Store& store, const admin::ListQueues& question, const std::string& resume);
-admin::Part part(host::Store& store, const admin::PeekQueue& question, const std::string& resume);
+Part part(host::Store& store, const ListQueues& question, const std::string& resume);
+Part part(host::Store& store, const PeekQueue& question, const std::string& resume, WallTime wall);
 /// Reports the lag of sinks.
-admin::Part part(host::Store& store, const admin::ListSinks& question, const std::string& resume);
+Part part(host::Store& store, const ListSinks& question, const std::string& resume);
 /// Lists the queues that match a topic, and their members. Omits members that the event loops
 /// already report.
-admin::Part part(host::Store& store, const admin::ShowRoute& question, const std::string& resume);
+Part part(host::Store& store, const ShowRoute& question, const std::string& resume);
 
 /// Lists the queues that have messages.
-admin::Part holding_queues(host::Store& store, const admin::ShowUsage& question,
-                           const std::string& resume);
+Part holding_queues(host::Store& store, const ShowUsage& question, const std::string& resume);
 
 QueuesReport report_queues(host::Store& store);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -7,13 +7,13 @@
 #include "mqtt/admin/operations/receipts.h"
 #include "mqtt/stores/inbox_replica.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 /// Searches whole hash bytes (mqtt/inbox/keys.h), because no split divides one.
-inline admin::Part list_receipts(stores::Service& service, const admin::ListReceipts& question,
-                                 const std::string& resume) {
+inline Part list_receipts(stores::Service& service, const ListReceipts& question,
+                          const std::string& resume) {
   constexpr std::size_t kVisitsMax = 2000, kVisitsOfByte = 128;
-  admin::ReceiptSum sum;
+  ReceiptSum sum;
   std::size_t visits = 0;
   const auto add = [&](std::string client, const inbox::Receipt* receipt) {
     ++visits;
@@ -22,7 +22,7 @@ inline admin::Part list_receipts(stores::Service& service, const admin::ListRece
     if (receipt != nullptr &&
         !inbox::is_within(question.topics, receipt->topic, receipt->response_topic))
       return void(++sum.beyond_topics);
-    admin::ClientState row = admin::state_of(std::move(client), receipt);
+    ClientState row = state_of(std::move(client), receipt);
     sum.count(row.state, 1);
     sum.answered += receipt != nullptr && receipt->answer;
     if (row.client > question.after &&
@@ -55,4 +55,4 @@ inline admin::Part list_receipts(stores::Service& service, const admin::ListRece
   return {std::move(sum), {}};
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -4,7 +4,7 @@
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/stores/retain_service.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -15,29 +15,28 @@ constexpr std::size_t kBytesOfPage = 64 << 20;
 
 }  // namespace
 
-admin::Part RetainedLists::answer(std::uint64_t number, const admin::ListRetained& question) {
+Part RetainedLists::answer(std::uint64_t number, const ListRetained& question) {
   if (!lists_.contains(number)) {
-    std::uint64_t version = 0;
-    auto snapshot = node_.retained.newer(version);
-    if (!snapshot) return {admin::Retained{}, {}};  // none has been published yet
+    auto snapshot = node_.retained();
+    if (!snapshot) return {Retained{}, {}};  // none has been published yet
     lists_.emplace(number,
                    List{{std::move(snapshot), question.tenant, question.filter}, store_.now_ms()});
   }
   List& list = lists_.at(number);
   search(list, question);
-  if (!list.walk.done()) return {admin::Retained{}, "search"};
-  admin::Retained rows = take_rows(list);
+  if (!list.walk.done()) return {Retained{}, "search"};
+  Retained rows = take_rows(list);
   if (!list.page.empty()) return {std::move(rows), "read"};
   lists_.erase(number);
   return {std::move(rows), {}};
 }
 
-void RetainedLists::search(List& list, const admin::ListRetained& question) {
-  const mqtt::TimeMs now_ms = node_.clock.now_ms();
-  const std::size_t most = admin::rows_of(question.limit) + 1;
+void RetainedLists::search(List& list, const ListRetained& question) {
+  const mqtt::TimeMs now_ms = node_.now_ms();
+  const std::size_t most = rows_of(question.limit) + 1;
   for (std::size_t steps = kStepsAtOnce; const retain::Entry* entry = list.walk.next(steps);) {
     const std::string_view topic = (*entry)->topic();
-    steps -= std::min(steps, topic.size() / admin::kPayloadShown);  // comparing it takes longer
+    steps -= std::min(steps, topic.size() / kPayloadShown);  // comparing it takes longer
     const mqtt::TimeMs expiry_ms = (*entry)->info().expiry_ms;
     if (topic <= question.after || (expiry_ms != 0 && expiry_ms <= now_ms)) continue;
     if (list.page.size() == most && topic > list.page.rbegin()->first) continue;
@@ -46,10 +45,9 @@ void RetainedLists::search(List& list, const admin::ListRetained& question) {
   }
 }
 
-admin::Retained RetainedLists::take_rows(List& list) {
-  admin::Retained found;
-  std::uint64_t version = 0;
-  const auto newest = node_.retained.newer(version);
+Retained RetainedLists::take_rows(List& list) {
+  Retained found;
+  const auto newest = node_.retained();
   for (std::size_t bytes = 0; !list.page.empty() && bytes < kBytesAtOnce;) {
     const retain::Entry* entry = list.page.extract(list.page.begin()).mapped();
     // The disk has only the newest payload.
@@ -58,13 +56,13 @@ admin::Retained RetainedLists::take_rows(List& list) {
     if (list.read_bytes < kBytesOfPage) whole = stores::read_retained(store_, *entry);
     bytes += entry->whole_bytes();
     list.read_bytes += entry->payload_bytes();
-    admin::RetainedMessage& row = found.messages.emplace_back();
-    describe(whole.ok() && *whole ? **whole : **entry, row);
+    RetainedMessage& row = found.messages.emplace_back();
+    describe(whole.ok() && *whole ? **whole : **entry, node_.wall_time(), row);
     row.tenant = (*entry)->tenant();
     row.qos = static_cast<std::uint64_t>((*entry)->info().qos);
     row.bytes = entry->payload_bytes();
-    if (list.long_bytes >= admin::kPageBytes) list.page.clear();
-    list.long_bytes += admin::long_bytes(row);
+    if (list.long_bytes >= kPageBytes) list.page.clear();
+    list.long_bytes += long_bytes(row);
   }
   return found;
 }
@@ -75,4 +73,4 @@ void RetainedLists::tick() {
   });
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

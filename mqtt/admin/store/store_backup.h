@@ -1,6 +1,6 @@
 // Serves snapshots of a store's ranges to `skald ctl backup`, one page per request.
 //
-// Owned by the store actor. At most range::RangeCopies::kOpenMax snapshots are open at a time.
+// Owned by StoreQueries. At most range::RangeCopies::kOpenMax snapshots are open at a time.
 #pragma once
 
 #include <cstddef>
@@ -8,16 +8,18 @@
 
 #include "kv/host/store.h"
 #include "kv/range/range_copies.h"
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/gathering.h"
 #include "mqtt/admin/operations/ranges.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 class StoreBackups {
  public:
-  explicit StoreBackups(host::Store& store) : store_(store), copies_(store.data()) {}
+  StoreBackups(const Node& node, host::Store& store)
+      : node_(node), store_(store), copies_(store.data()) {}
 
-  admin::Part answer(const admin::CopyRange& question);
+  Part answer(const CopyRange& question);
   /// Closes the snapshots that no backup is reading any more.
   void tick();
   std::size_t size() const { return copies_.size(); }
@@ -25,10 +27,11 @@ class StoreBackups {
  private:
   void open(const range::RangeCopies::Key& key);
 
+  const Node& node_;
   host::Store& store_;
   range::RangeCopies copies_;
   // Snapshots that will be opened once the voters confirm that this node still leads the range.
   std::set<range::RangeCopies::Key> confirming_;
 };
 
-}  // namespace skald::actors
+}  // namespace skald::admin

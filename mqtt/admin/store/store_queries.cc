@@ -1,18 +1,15 @@
-// A store's answers to operators and the monitor: its replicas, the persistent sessions of the
-// ranges that it leads, pending requests, and stats. One call scans a bounded number of sessions.
+#include "mqtt/admin/store/store_queries.h"
+
 #include <algorithm>
 #include <iterator>
 #include <map>
 #include <utility>
 
-#include "actors/messages/admin.h"
-#include "actors/messages/requests.h"
-#include "actors/process/clock.h"
 #include "config/base/hex.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/message_row.h"
-#include "mqtt/admin/stats.h"
 #include "mqtt/admin/store/queue_queries.h"
+#include "mqtt/admin/store/receipt_queries.h"
 #include "mqtt/admin/store/store_commands.h"
 #include "mqtt/admin/store/stream_queries.h"
 #include "mqtt/inbox/keys.h"
@@ -21,7 +18,7 @@
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/retain_service.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -31,13 +28,13 @@ constexpr std::size_t kIdDigits = 16;
 constexpr std::uint64_t kLongWaitMs = 1000;
 constexpr std::uint32_t kFetchBytes = 1 << 20;
 
-admin::ClientInfo describe_stored(const inbox::Session& session) {
-  admin::ClientInfo info;
+ClientInfo describe_stored(const inbox::Session& session, WallTime wall) {
+  ClientInfo info;
   const inbox::Name name = inbox::name_of(session.key());
   info.name = {name.tenant, name.client_id};
   info.user = session.user();
   info.persistent = true;
-  info.since_ms = session.online() ? 0 : Clock::wall_time().of(session.left_ms);
+  info.since_ms = session.online() ? 0 : wall.of(session.left_ms);
   info.last_reason = inbox::word_for(session.reason);
   info.expires_s = session.expiry_s;
   info.subscriptions = session.inbox->subscriptions.size();
@@ -46,7 +43,7 @@ admin::ClientInfo describe_stored(const inbox::Session& session) {
   return info;
 }
 
-bool fits(const admin::ListClients& question, const admin::ClientInfo& info) {
+bool fits(const ListClients& question, const ClientInfo& info) {
   return (question.tenant.empty() || info.name.tenant == question.tenant) &&
          question.fits_id(info.name.id) && info.user.starts_with(question.user) &&
          info.name > question.after;
@@ -73,14 +70,14 @@ std::string each_session(host::Store& store, const std::string& resume, std::siz
   return {};
 }
 
-admin::Part part(host::Store& store, const admin::ListClients& question,
-                 const std::string& resume) {
-  admin::Clients found;
+Part part(host::Store& store, const ListClients& question, const std::string& resume,
+          WallTime wall) {
+  Clients found;
   // A search by address finds nothing here, because offline clients have no address.
   if (!question.address.empty()) return {std::move(found), {}};
   std::string next = each_session(store, resume, kAtOnce, [&](const inbox::Session& session) {
     if (question.state == (session.online() ? "away" : "connected")) return;
-    admin::ClientInfo one = describe_stored(session);
+    ClientInfo one = describe_stored(session, wall);
     // Normally the `connected` flag comes from the row that the client's event loop reports. That
     // row has no queue size, so it may miss the page when the list is sorted by queue size. In
     // that case, set the flag here too.
@@ -93,19 +90,19 @@ admin::Part part(host::Store& store, const admin::ListClients& question,
 
 /// Scans the queues, the streams, and then the sessions. A position in the last two begins with its
 /// mark.
-admin::Part part(host::Store& store, const admin::ShowUsage& question, const std::string& resume) {
+Part part(host::Store& store, const ShowUsage& question, const std::string& resume) {
   constexpr char kAtStreams = '$', kAtSessions = '/';
   if (resume.starts_with(kAtStreams)) {
-    admin::Part streams = holding_streams(store, question, resume.substr(1));
+    Part streams = holding_streams(store, question, resume.substr(1));
     streams.resume.insert(0, 1, streams.resume.empty() ? kAtSessions : kAtStreams);
     return streams;
   }
   if (!resume.starts_with(kAtSessions)) {
-    admin::Part queues = holding_queues(store, question, resume);
+    Part queues = holding_queues(store, question, resume);
     if (queues.resume.empty()) queues.resume.push_back(kAtStreams);
     return queues;
   }
-  const std::uint64_t most = admin::rows_of(question.limit);
+  const std::uint64_t most = rows_of(question.limit);
   std::multimap<std::uint64_t, const inbox::Session*> largest;
   const auto weigh = [&](const inbox::Session& session) {
     const inbox::Traffic& traffic = session.inbox->traffic();
@@ -117,7 +114,7 @@ admin::Part part(host::Store& store, const admin::ShowUsage& question, const std
     if (largest.size() > most) largest.erase(largest.begin());
   };
   const std::string next = each_session(store, resume.substr(1), kWeighedAtOnce, weigh);
-  admin::RoomUsage found;
+  RoomUsage found;
   for (const auto& [bytes, session] : largest) {
     const inbox::Name name = inbox::name_of(session->key());
     found.holders.push_back({"session", name.tenant, name.client_id,
@@ -126,7 +123,7 @@ admin::Part part(host::Store& store, const admin::ShowUsage& question, const std
   return {std::move(found), next.empty() ? next : kAtSessions + next};
 }
 
-const inbox::Session* find_stored(host::Store& store, const admin::ClientName& name) {
+const inbox::Session* find_stored(host::Store& store, const ClientName& name) {
   const inbox::Name known{name.tenant, name.id};
   range::Range* range = store.placement().led_here(inbox::inbox_prefix(known));
   const inbox::Session* session =
@@ -134,50 +131,49 @@ const inbox::Session* find_stored(host::Store& store, const admin::ClientName& n
   return session == nullptr || session->inbox == nullptr ? nullptr : session;
 }
 
-admin::Part part(host::Store& store, const admin::ShowClient& question, const std::string&) {
-  admin::ClientDetail found;
+Part part(host::Store& store, const ShowClient& question, const std::string&, WallTime wall) {
+  ClientDetail found;
   const inbox::Session* session = find_stored(store, question.name);
   if (session == nullptr) return {std::move(found), {}};
-  found.client.push_back(describe_stored(*session));
+  found.client.push_back(describe_stored(*session, wall));
   session->inbox->subscriptions.for_each([&](std::string_view filter,
                                              const inbox::Subscription& one) {
-    if (filter <= question.after || found.subscriptions.size() > admin::rows_of(question.limit))
-      return;
+    if (filter <= question.after || found.subscriptions.size() > rows_of(question.limit)) return;
     found.subscriptions.push_back({std::string(filter), static_cast<std::uint64_t>(one.options.qos),
                                    one.id, one.options.no_local, one.options.retain_as_published});
   });
   return {std::move(found), {}};
 }
 
-admin::Part part(host::Store& store, const admin::ShowQueue& question, const std::string&) {
-  admin::Queue found;
+Part part(host::Store& store, const ShowQueue& question, const std::string&, WallTime wall) {
+  Queue found;
   const inbox::Name name{question.name.tenant, question.name.id};
   if (find_stored(store, question.name) == nullptr) return {std::move(found), {}};
   found.found = true;
-  const MessagesFetched fetched = stores::fetch_messages(
-      {.name = name,
-       .session = 0,
-       .from = question.after + 1,
-       .max_messages = static_cast<std::uint32_t>(admin::rows_of(question.limit)),
-       .max_bytes = kFetchBytes},
-      store.placement().led_here(inbox::inbox_prefix(name)), store);
+  const broker::MessagesFetched fetched =
+      stores::fetch_messages({.name = name,
+                              .session = 0,
+                              .from = question.after + 1,
+                              .max_messages = static_cast<std::uint32_t>(rows_of(question.limit)),
+                              .max_bytes = kFetchBytes},
+                             store.placement().led_here(inbox::inbox_prefix(name)), store);
   for (const inbox::Message& message : fetched.messages) {
-    admin::QueuedMessage& row = found.messages.emplace_back();
+    QueuedMessage& row = found.messages.emplace_back();
     row.seq = message.seq;
     row.qos = static_cast<std::uint64_t>(message.qos);
-    describe(*message.publication, row);
+    describe(*message.publication, wall, row);
   }
   found.more = !fetched.at_tail;
   return {std::move(found), {}};
 }
 
 /// Lists requests that have waited at least kLongWaitMs, for another node's answer or for a commit.
-admin::Part part(host::Store& store, const admin::ListWaits& question, const std::string&) {
-  admin::Waits found;
+Part part(host::Store& store, const ListWaits& question, const std::string&) {
+  Waits found;
   for (const host::Requests::Open& request : store.requests().all()) {
     const std::uint64_t waits_ms = store.now_ms() - std::min(store.now_ms(), request.since_ms);
     if (waits_ms < kLongWaitMs || request.is_answered) continue;
-    if (found.waits.size() == admin::rows_of(question.limit)) break;
+    if (found.waits.size() == rows_of(question.limit)) break;
     found.waits.push_back(
         {store.node(), "request", "to the store " + store.options().name, waits_ms,
          request.at ? "node " + hex_id(request.at.value) + " has not answered"
@@ -186,8 +182,8 @@ admin::Part part(host::Store& store, const admin::ListWaits& question, const std
   return {std::move(found), {}};
 }
 
-admin::Part part(host::Store& store, const admin::ListCopies&, const std::string&) {
-  admin::Copies found;
+Part part(host::Store& store, const ListCopies&, const std::string&) {
+  Copies found;
   if (store.host() == nullptr || store.condition() == landscape::Condition::log_only)
     return {std::move(found), {}};
   for (const auto& [id, range] : store.host()->ranges()) {
@@ -310,60 +306,73 @@ StatList stats_of_store(stores::Service& service) {
 
 }  // namespace
 
-admin::Part query_store(host::Store& store, const std::string& node_name,
-                        const PartWanted& wanted) {
-  if (const auto* recover = wanted.what->get_if<admin::RecoverRange>()) {
-    return {recover_range(store, *recover, node_name), {}};
-  }
-  admin::Part found;
-  admin::with_operation(*wanted.what, [&](const auto& one) {
-    if constexpr (requires { part(store, one, wanted.resume); })
+Part StoreQueries::answer(const PartWanted& wanted) {
+  const Question& question = *wanted.what;
+  if (const auto* list = question.get_if<ListRetained>())
+    return retained_lists_.answer(wanted.question, *list);
+  if (const auto* list = question.get_if<ListReceipts>())
+    return list_receipts(service_, *list, wanted.resume);
+  if (const auto* copy = question.get_if<CopyRange>()) return backups_.answer(*copy);
+  if (const auto* recover = question.get_if<RecoverRange>())
+    return {recover_range(store_, *recover, node_.options().node.name), {}};
+  Part found;
+  host::Store& store = store_;
+  const WallTime wall = node_.wall_time();
+  with_operation(question, [&](const auto& one) {
+    if constexpr (requires { part(store, one, wanted.resume, wall); }) {
+      found = part(store, one, wanted.resume, wall);
+    } else if constexpr (requires { part(store, one, wanted.resume); }) {
       found = part(store, one, wanted.resume);
+    }
   });
   return found;
 }
 
-std::optional<broker::AwaySession> find_away(host::Store& store, const admin::Question& command) {
-  const auto find = [&store](const auto* change) -> std::optional<broker::AwaySession> {
+void StoreQueries::tick() {
+  backups_.tick();
+  retained_lists_.tick();
+}
+
+std::optional<broker::AwaySession> StoreQueries::find_away(const Question& command) {
+  const auto find = [&store = store_](const auto* change) -> std::optional<broker::AwaySession> {
     const inbox::Session* session = change ? find_stored(store, change->name) : nullptr;
     if (session == nullptr || session->online()) return std::nullopt;
     return broker::AwaySession{inbox::name_of(session->key()), std::string(session->user()),
                                session->incarnation,
                                session->inbox->subscriptions.find(change->filter)};
   };
-  if (const auto* add = command.get_if<admin::SubscribeClient>()) return find(add);
-  return find(command.get_if<admin::UnsubscribeClient>());
+  if (const auto* add = command.get_if<SubscribeClient>()) return find(add);
+  return find(command.get_if<UnsubscribeClient>());
 }
 
-StoreReport report_of(stores::Service& service, ReportWanted wanted, StreamList& streams) {
-  host::Store& store = service.store();
+StoreReport StoreQueries::report(ReportWanted wanted) {
   StoreReport report;
-  report.store = static_cast<std::uint16_t>(service.kind());
-  report.failing = store.host() == nullptr;
-  report.elections = store.elections();
-  if (store.is_reopening()) return report;
-  report.stats = stats_of_store(service);
-  report_tenants(service, wanted.is_first, report);
-  if (service.kind() != StoreKind::inbox) return report;
-  for (const auto& [id, replica] : store.replicas()) {
+  report.store = static_cast<std::uint16_t>(service_.kind());
+  report.failing = store_.host() == nullptr;
+  report.elections = store_.elections();
+  if (store_.is_reopening()) return report;
+  report.stats = stats_of_store(service_);
+  report_tenants(service_, wanted.is_first, report);
+  if (service_.kind() != StoreKind::inbox) return report;
+  for (const auto& [id, replica] : store_.replicas()) {
     if (!replica->has_machine()) continue;
     std::vector<inbox::LostSession> lost = stores::inbox_of(replica->range()).take_lost();
     // Only the leader reports them, so that the cluster counts each session once.
     if (replica->range().leads_up_to_date())
       std::ranges::move(lost, std::back_inserter(report.lost_sessions));
   }
-  report.queues = report_queues(store);
-  if (store.now_ms() >= streams.until_ms) {
+  report.queues = report_queues(store_);
+  if (store_.now_ms() >= streams_until_ms_) {
     std::uint64_t partitions = 0;
-    for (const auto& [id, replica] : store.replicas())
+    for (const auto& [id, replica] : store_.replicas())
       partitions +=
           replica->has_machine() ? stores::inbox_of(replica->range()).streams().size() : 0;
-    streams = {std::make_shared<std::vector<admin::StreamInfo>>(
-                   report_streams(store, QueuesReport::kListedMax)),
-               store.now_ms() + std::min(partitions, StreamList::kPartitionsMax)};
+    streams_ =
+        std::make_shared<std::vector<StreamInfo>>(report_streams(store_, QueuesReport::kListedMax));
+    streams_until_ms_ = store_.now_ms() + std::min(partitions, kPartitionsMax);
   }
-  report.queues.streams = streams.rows;
+  report.queues.streams = streams_;
   return report;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -4,7 +4,7 @@
 
 #include "mqtt/admin/store/each_led.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -17,7 +17,7 @@ std::string each_partition(
                   });
 }
 
-admin::PartitionInfo info_of(host::Store& store, const stream::Partition& one) {
+PartitionInfo info_of(host::Store& store, const stream::Partition& one) {
   const std::uint64_t now_ms = store.wall_ms();
   const std::uint64_t oldest_ms =
       one.messages() == 0
@@ -33,8 +33,8 @@ admin::PartitionInfo info_of(host::Store& store, const stream::Partition& one) {
 }
 
 /// Returns the stream with only this partition.
-admin::StreamInfo describe_partition(host::Store& store, const std::string& tenant,
-                                     const stream::Partition& one) {
+StreamInfo describe_partition(host::Store& store, const std::string& tenant,
+                              const stream::Partition& one) {
   const stream::Settings& settings = one.declaration().settings;
   return {tenant,
           one.stream(),
@@ -49,9 +49,8 @@ admin::StreamInfo describe_partition(host::Store& store, const std::string& tena
 
 }  // namespace
 
-admin::Part part(host::Store& store, const admin::ListStreams& question,
-                 const std::string& resume) {
-  admin::Streams found;
+Part part(host::Store& store, const ListStreams& question, const std::string& resume) {
+  Streams found;
   std::string next =
       each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
         const bool is_asked =
@@ -63,9 +62,8 @@ admin::Part part(host::Store& store, const admin::ListStreams& question,
   return {std::move(found), std::move(next)};
 }
 
-admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question,
-                            const std::string& resume) {
-  admin::RoomUsage found;
+Part holding_streams(host::Store& store, const ShowUsage& question, const std::string& resume) {
+  RoomUsage found;
   std::string next =
       each_partition(store, resume, kLedAtOnce, [&](const auto& tenant, const auto& one) {
         if (!question.includes(tenant) || one.messages() == 0) return;
@@ -76,20 +74,20 @@ admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question
   return {std::move(found), std::move(next)};
 }
 
-std::vector<admin::StreamInfo> report_streams(host::Store& store, std::size_t most) {
-  std::map<std::pair<std::string_view, std::string_view>, admin::StreamInfo> first;
+std::vector<StreamInfo> report_streams(host::Store& store, std::size_t most) {
+  std::map<std::pair<std::string_view, std::string_view>, StreamInfo> first;
   each_partition(store, {}, SIZE_MAX, [&](const auto& tenant, const auto& one) {
     const std::pair<std::string_view, std::string_view> name(tenant, one.stream());
     if (first.size() == most && name > first.rbegin()->first) return;
-    std::vector<admin::PartitionInfo>& parts = first[name].parts;
+    std::vector<PartitionInfo>& parts = first[name].parts;
     parts.empty() ? void(first[name] = describe_partition(store, tenant, one))
                   : parts.push_back(info_of(store, one));
     if (first.size() > most) first.erase(std::prev(first.end()));
   });
-  std::vector<admin::StreamInfo> all;
+  std::vector<StreamInfo> all;
   for (auto& [name, one] : first) all.emplace_back(std::move(one)).filter = {};
-  admin::unite(all, admin::kNoLimit);
+  unite(all, kNoLimit);
   return all;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

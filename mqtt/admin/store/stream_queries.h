@@ -11,12 +11,11 @@
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/admin/operations/usage.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
-admin::Part part(host::Store& store, const admin::ListStreams& question, const std::string& resume);
+Part part(host::Store& store, const ListStreams& question, const std::string& resume);
 /// Lists the partitions that have messages, as `NAME/INDEX`.
-admin::Part holding_streams(host::Store& store, const admin::ShowUsage& question,
-                            const std::string& resume);
-std::vector<admin::StreamInfo> report_streams(host::Store& store, std::size_t most);
+Part holding_streams(host::Store& store, const ShowUsage& question, const std::string& resume);
+std::vector<StreamInfo> report_streams(host::Store& store, std::size_t most);
 
-}  // namespace skald::actors
+}  // namespace skald::admin
