@@ -9,6 +9,7 @@
 
 #include "actors/messages/lifecycle.h"
 #include "actors/monitor/metrics_text.h"
+#include "actors/monitor/node_readings.h"
 #include "actors/monitor/spawn.h"
 #include "actors/process/clock.h"
 #include "actors/process/log_value.h"
@@ -85,14 +86,11 @@ Monitor::Monitor(caf::actor_config& config, NodeState& node,
                  std::optional<net::ListeningSocket> http)
     : Pinned(config),
       node_(node),
-      started_us_(Clock::monotonic_us()),
       started_ms_(Clock::monotonic_us() / 1000),
       socket_(std::move(http)),
-      api_handler_(node.options.admin.tokens,
-                   [&node](const std::string& tenant) { return is_tenant_active(tenant, node); }),
-      asked_us_(node.connections.size() + std::size(kStoreKinds)),
-      loops_(node.connections.size()),
-      stores_(std::size(kStoreKinds)),
+      api_handler_(
+          node.options.admin.tokens,
+          [this](const std::string& tenant) { return admin::is_tenant_active(tenant, view_); }),
       failing_(std::size(kStoreKinds)) {}
 
 Handlers Monitor::make_handlers() {
@@ -115,20 +113,14 @@ Handlers Monitor::make_handlers() {
   node_.readings.clear();
   tick();
   return {[this](admin::LoopReport& report) {
-            admin::LoopReport& kept = loops_[report.loop];
-            admin::take_tenants(report, summary_, before_);
-            std::ranges::move(kept.sys_tenants, std::back_inserter(report.sys_tenants));
-            kept = std::move(report);
-            heard(kept.loop, kept.symptoms);
+            node_.problems->add(std::move(report.symptoms));
+            if (statistics_.take(std::move(report))) complete();
           },
           [this](admin::StoreReport& report) {
-            // Subtract 1 to skip the meta store, which has no stats.
-            const std::size_t index = report.store - 1U;
-            admin::take_tenants(report, summary_, before_);
-            note_elections(stores_[index], report);
-            stores_[index] = std::move(report);
-            note_lost_sessions();
-            heard(loops_.size() + index, stores_[index].symptoms);
+            note_elections(report);
+            note_lost_sessions(report);
+            node_.problems->add(std::move(report.symptoms));
+            if (statistics_.take(std::move(report))) complete();
           },
           [this](ApiAnswered& one) { answered(one); },
           [this](const NewRules& rules) { set_tokens(rules); },
@@ -153,34 +145,17 @@ void Monitor::tick() {
   if (http_) drop_overdue_questions();
   watch();
   ++round_;
-  if (!node_.state().has_stores()) return;
-  for (std::size_t part = node_.state().has_loops() ? 0 : loops_.size(); part < asked_us_.size();
-       ++part) {
-    if (asked_us_[part] != 0) continue;
-    asked_us_[part] = Clock::monotonic_us();
-    send(part < loops_.size() ? node_.loop_actors[part] : node_.stores[part - loops_.size() + 1],
-         admin::ReportWanted{history_.empty()});
-  }
-  has_asked_loops_ = asked_us_.front() != 0;
-}
-
-void Monitor::heard(std::size_t part, std::vector<problem::Symptom>& symptoms) {
-  node_.problems->add(std::exchange(symptoms, {}));
-  asked_us_[part] = 0;
-  if (has_asked_loops_ && std::ranges::max(asked_us_) == 0) complete();
+  const admin::Statistics::Wanted wanted = statistics_.begin_round();
+  for (const std::uint16_t loop : wanted.loops) send(node_.loop_actors[loop], wanted.what);
+  for (const StoreKind kind : wanted.stores)
+    send(node_.stores[static_cast<std::size_t>(kind)], wanted.what);
 }
 
 void Monitor::watch() {
   problem::Readings now = readings_.take();
   const std::uint64_t wall_ms = now.now.wall_ms;
-  for (std::size_t part = 0; part < asked_us_.size(); ++part) {
-    if (asked_us_[part] == 0) continue;
-    now.unanswered[part < loops_.size() ? "loop " + std::to_string(part)
-                                        : std::string("the store ") +
-                                              store_name(kStoreKinds[part - loops_.size()])] =
-        now.now.steady_ms - asked_us_[part] / 1000;
-  }
-  now.clients = {fleets_.begin(), fleets_.end()};
+  add_readings(node_, now);
+  statistics_.add_to(now);
   const problem::Watch::Ready ready = node_.problems->look(std::move(now));
   for (const problem::Change& change : ready.changes) log_change(change);
   journal::Buffer& entries = *node_.journal;
@@ -189,14 +164,15 @@ void Monitor::watch() {
     entries.add({journal::Kind::node,
                  fmt::format("a reload has changed {}", fmt::join(ready.reloaded, ", "))},
                 wall_ms);
-  if (!history_.empty()) entries.tick(totals_, wall_ms);
+  if (statistics_.has_sums()) entries.tick(statistics_.totals(), wall_ms);
   if (node_.options.admin.tenant.empty()) return;
   for (const problem::Change& change : ready.messages)
     send(node_.loop_actors.front(),
          Announce{topic_of(change), payload_of(change, node_.options.node.name)});
 }
 
-void Monitor::note_elections(const admin::StoreReport& before, const admin::StoreReport& now) {
+void Monitor::note_elections(const admin::StoreReport& now) {
+  const admin::StoreReport& before = statistics_.stores()[now.store - 1];
   if (before.store == 0 || now.elections <= before.elections) return;
   node_.journal->add({.kind = journal::Kind::election,
                       .text = fmt::format("this node has replaced the lost leader of a range of {}",
@@ -207,111 +183,41 @@ void Monitor::note_elections(const admin::StoreReport& before, const admin::Stor
 
 void Monitor::complete() {
   node_.answered_us.store(Clock::monotonic_us(), std::memory_order_relaxed);
-  admin::add_drops(node_.drops.take(), summary_, before_);
-  admin::sum_up(loops_, stores_, summary_);
-  for (const auto& [name, change] : before_) {
-    const admin::TenantSummary& now = *change.first;
-    note_drops(std::string(name), change.second, now);
-    now.stats.clients > 0 ? void(fleets_[name] = now.stats.clients) : void(fleets_.erase(name));
-    const session::Counters& traffic = now.stats.traffic;
-    node_.readings.set(name, {now.retained.messages, now.retained.bytes, now.stats.clients,
-                              counts_since_ms_, now.stats.clients_total, traffic.publishes_received,
-                              traffic.deliveries, traffic.bytes_received, traffic.bytes_sent});
-  }
+  const admin::Statistics::Round round = statistics_.complete(measure_process());
+  for (const auto& [name, change] : round.changed)
+    note_drops(std::string(name), change.second, *change.first);
+  for (const auto& [name, one] : round.readings) node_.readings.set(name, one);
   note_disks();
-  publish_sys();
-  before_.clear();
-  publish_stats();
-  publish_outlook();
+  publish_sys(round.changed);
+  node_.stats.publish(round.history);
+  node_.outlook.publish(round.outlook);
 }
 
-void Monitor::publish_outlook() {
-  using Rule = tenant::BudgetReading::Rule;
-  auto all = std::make_shared<std::vector<tenant::BudgetOutlook>>();
-  const auto note = [&](const tenant::BudgetReading& reading) {
-    all->push_back(outlook_.note(Clock::monotonic_us() / 1000, reading));
-  };
-  const tenant::StorageBudgets::NodeBudgets stored = node_.budgets.nodes().front();
-  if (stored.disk) note({tenant::kDiskBudget, Rule::stored, true, {*stored.disk}});
-  note({tenant::kStoredMemoryBudget, Rule::stored, true, {stored.memory}});
-  tenant::BudgetReading delivery{"delivery_memory", Rule::live};
-  tenant::BudgetReading transit{"transit_memory", Rule::live};
-  Rule of_connections = Rule::rests;
-  for (const admin::LoopReport& loop : loops_) {
-    delivery.parts.push_back(loop.delivery_memory);
-    transit.parts.push_back(loop.transit_memory);
-    if (loop.shares_connections) of_connections = Rule::live;
-  }
-  note(delivery);
-  note(transit);
-  note({"connections", of_connections, false, {node_.usage.connections()}});
+admin::Statistics::Process Monitor::measure_process() const {
+  admin::Statistics::Process own{node_.drops.take(), node_.usage.connections()};
   constexpr const char* kByKind[] = {"login_requests", "rights_requests", "renewal_requests"};
   for (std::size_t kind = 0; kind < std::size(kByKind); ++kind) {
     if (const auto use = node_.auth_counters.http.budgets[kind].newest())
-      note({kByKind[kind], Rule::live, false, {*use}});
+      own.budgets.push_back({kByKind[kind], tenant::BudgetReading::Rule::live, false, {*use}});
   }
-  node_.outlook.publish(std::move(all));
-}
-
-void Monitor::publish_stats() {
-  const admin::TenantSummary whole = admin::whole_of(summary_);
-  const session::Counters& traffic = whole.stats.traffic;
   const ProcessStats process = process_stats();
-  constexpr std::uint64_t kStepS = 10;
-  constexpr std::size_t kReadings = 3600 / kStepS + 2;
-  // Keep one reading every kStepS seconds, plus the newest. So if the last two readings are less
-  // than kStepS apart, drop the last before adding the new one.
-  if (history_.size() > 1 && history_.back().uptime_s < history_.end()[-2].uptime_s + kStepS)
-    history_.pop_back();
-  if (history_.size() == kReadings) history_.erase(history_.begin());
-  admin::NodeStats* const stats = &history_.emplace_back();
-  stats->node = node_.epoch.node;
-  stats->measured_ms = node_.clock.now_ms();
-  stats->uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
-  stats->clients = whole.stats.clients - whole.stats.own_clients;
-  stats->sessions = whole.led.persistent;
-  stats->queued = whole.led.messages;
-  stats->in_queues = summary_.queues.led_messages;
-  stats->retained = whole.retained.messages;
-  stats->received = traffic.publishes_received;
-  stats->sent = traffic.deliveries;
-  stats->dropped = whole.dropped();
-  stats->received_bytes = traffic.bytes_received;
-  stats->sent_bytes = traffic.bytes_sent;
-  stats->cpu_ms = process.cpu_us / 1000;
-  stats->memory_bytes = process.resident_bytes;
-  stats->failed_logins = node_.auth_counters.failures;
-  stats->denied_publishes =
-      summary_.events[static_cast<std::size_t>(EventKind::pub_action_disallow)];
-  stats->denied_subscriptions =
-      summary_.events[static_cast<std::size_t>(EventKind::sub_action_disallow)];
-  if (http_) {
-    stats->http_connections = http_->connections();
-    stats->http_requests = http_->counters().requests;
-    stats->http_displaced = http_->counters().displaced;
-    stats->api_waiting = waiting_questions();
-    stats->api_busy = busy_;
-  }
-  totals_ = {stats->node,
-             stats->clients,
-             stats->memory_bytes,
-             {stats->received, stats->sent, stats->dropped,
-              whole.stats.refused_by_rights + whole.stats.refused_by_limits, stats->failed_logins,
-              stats->cpu_ms}};
-  admin::NodeStats before;
-  for (const admin::NodeStats& one : history_) {
-    if (one.uptime_s + admin::kDenialsShownS <= stats->uptime_s) before = one;
-  }
-  node_.denied_publishes = stats->denied_publishes - before.denied_publishes;
-  node_.denied_subscriptions = stats->denied_subscriptions - before.denied_subscriptions;
-  node_.stats.publish(std::make_shared<const std::vector<admin::NodeStats>>(history_));
+  own.stats.cpu_ms = process.cpu_us / 1000;
+  own.stats.memory_bytes = process.resident_bytes;
+  own.stats.failed_logins = node_.auth_counters.failures;
+  if (!http_) return own;
+  own.stats.http_connections = http_->connections();
+  own.stats.http_requests = http_->counters().requests;
+  own.stats.http_displaced = http_->counters().displaced;
+  own.stats.api_waiting = waiting_questions();
+  own.stats.api_busy = busy_;
+  return own;
 }
 
 /// Returns the id of the tenant's client that probably lost the most messages to a full queue since
 /// the last round. This is an estimate (session::MostAffected). Empty if there is no candidate.
 std::string Monitor::most_affected(std::string_view tenant) const {
   const session::MostAffected* found = nullptr;
-  for (const admin::LoopReport& loop : loops_) {
+  for (const admin::LoopReport& loop : statistics_.loops()) {
     const session::MostAffected& one = loop.most_affected;
     const bool more = found == nullptr || one.lead > found->lead;
     if (one.tenant == tenant && more) found = &one;
@@ -344,41 +250,39 @@ void Monitor::note_drops(const std::string& name, const admin::TenantSummary& be
 #undef SKALD_X
 }
 
-void Monitor::note_lost_sessions() {
-  for (admin::StoreReport& store : stores_) {
-    for (const inbox::LostSession& one : std::exchange(store.lost_sessions, {})) {
-      const std::string client = escaped(one.name.client_id);
-      if (one.replaced_by) {
-        const std::string owner = escaped(one.user), user = escaped(*one.replaced_by);
-        const auto line = [&] {
-          return fmt::format("Session of client {} (u'{}') replaced by u'{}': {} messages dropped.",
-                             client, owner, user, one.messages);
-        };
-        events_.note(EventKind::session_replaced, LineLevel::warning, node_.clock.now_ms(),
-                     {{"tenant", escaped(one.name.tenant)},
-                      {"client_id", client},
-                      {"owner", owner},
-                      {"user", user},
-                      {"messages", std::to_string(one.messages)}},
-                     line);
-        continue;
-      }
+void Monitor::note_lost_sessions(const admin::StoreReport& store) {
+  for (const inbox::LostSession& one : store.lost_sessions) {
+    const std::string client = escaped(one.name.client_id);
+    if (one.replaced_by) {
+      const std::string owner = escaped(one.user), user = escaped(*one.replaced_by);
       const auto line = [&] {
-        return fmt::format("Expiring client {} due to timeout: not seen for {} s, {} messages.",
-                           client, one.expiry_s, one.messages);
+        return fmt::format("Session of client {} (u'{}') replaced by u'{}': {} messages dropped.",
+                           client, owner, user, one.messages);
       };
-      events_.note(EventKind::session_expired, LineLevel::notice, node_.clock.now_ms(),
+      events_.note(EventKind::session_replaced, LineLevel::warning, node_.clock.now_ms(),
                    {{"tenant", escaped(one.name.tenant)},
                     {"client_id", client},
+                    {"owner", owner},
+                    {"user", user},
                     {"messages", std::to_string(one.messages)}},
                    line);
+      continue;
     }
+    const auto line = [&] {
+      return fmt::format("Expiring client {} due to timeout: not seen for {} s, {} messages.",
+                         client, one.expiry_s, one.messages);
+    };
+    events_.note(EventKind::session_expired, LineLevel::notice, node_.clock.now_ms(),
+                 {{"tenant", escaped(one.name.tenant)},
+                  {"client_id", client},
+                  {"messages", std::to_string(one.messages)}},
+                 line);
   }
 }
 
 void Monitor::note_disks() {
-  for (std::size_t i = 0; i < stores_.size(); ++i) {
-    const bool failing = stores_[i].failing;
+  for (std::size_t i = 0; i < statistics_.stores().size(); ++i) {
+    const bool failing = statistics_.stores()[i].failing;
     if (failing == failing_[i]) continue;
     failing_[i] = failing;
     events_.note(failing ? EventKind::disk_failing : EventKind::disk_recovered,
@@ -405,7 +309,7 @@ SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const SysValu
 
 void Monitor::take_sys(std::string_view tenant, const admin::TenantSummary& summary,
                        std::uint64_t passed_ms, SysUpdate::Values& news) {
-  const std::uint64_t uptime_s = (Clock::monotonic_us() - started_us_) / kUsPerSecond;
+  const std::uint64_t uptime_s = statistics_.uptime_s();
   const bool is_read = sys_readers_.contains(tenant);
   std::unique_lock lock(sys_->mutex);
   const auto [at, is_new] = sys_->by_tenant.try_emplace(std::string(tenant));
@@ -413,11 +317,11 @@ void Monitor::take_sys(std::string_view tenant, const admin::TenantSummary& summ
   sys_->stamp_ms = node_.clock.now_ms();
   if (tenant == node_.options.admin.tenant) {
     const ProcessStats process = process_stats();
-    const SysNode node{.sockets = summary_.connections,
-                       .sockets_total = summary_.connections_total,
+    const SysNode node{.sockets = statistics_.summary().connections,
+                       .sockets_total = statistics_.summary().connections_total,
                        .memory_bytes = process.resident_bytes,
                        .memory_bytes_max = process.resident_bytes_max};
-    at->second.take(admin::whole_of(summary_), &node, uptime_s, passed_ms);
+    at->second.take(admin::whole_of(statistics_.summary()), &node, uptime_s, passed_ms);
   } else {
     at->second.take(summary, nullptr, uptime_s, passed_ms);
   }
@@ -427,7 +331,7 @@ void Monitor::take_sys(std::string_view tenant, const admin::TenantSummary& summ
 
 /// Sends the changed $SYS values to all loops once per sys_interval_s. The values of a new tenant
 /// are sent at once.
-void Monitor::publish_sys() {
+void Monitor::publish_sys(const admin::TenantsBefore& changed) {
   const std::uint64_t interval_s = node_.options.admin.sys_interval_s;
   if (interval_s == 0) return;
   const std::uint64_t now_us = Clock::monotonic_us();
@@ -439,17 +343,16 @@ void Monitor::publish_sys() {
   auto update = std::make_shared<SysUpdate::Values>();
   if (due) {
     sys_told_us_ = now_us;
-    for (const auto& [name, tenant] : summary_.tenants) take_sys(name, tenant, passed_ms, *update);
+    for (const auto& [name, tenant] : statistics_.summary().tenants)
+      take_sys(name, tenant, passed_ms, *update);
   }
   // The load averages of a new tenant stay at zero until the interval ends.
-  for (const auto& [name, change] : before_) {
+  for (const auto& [name, change] : changed) {
     if (!sys_->by_tenant.contains(name)) take_sys(name, *change.first, 0, *update);
   }
-  for (admin::LoopReport& loop : loops_) {  // they may have missed a change
-    for (std::string& name : std::exchange(loop.sys_tenants, {})) {
-      std::ranges::move(sys_->values_of(name), std::back_inserter(*update));
-      sys_readers_.insert(std::move(name));
-    }
+  for (std::string& name : statistics_.take_sys_readers()) {  // they may have missed a change
+    std::ranges::move(sys_->values_of(name), std::back_inserter(*update));
+    sys_readers_.insert(std::move(name));
   }
   if (update->empty() && !due) return;
   const SysUpdate news{update,
@@ -458,14 +361,14 @@ void Monitor::publish_sys() {
 }
 
 std::string Monitor::not_ready() const {
-  if (!node_.state().has_loops()) return why_not_ready(node_);
+  if (!node_.state().has_loops()) return admin::why_not_ready(view_);
   std::string why;
   for (std::size_t i = 0; i < failing_.size(); ++i) {
     if (failing_[i])
       why += std::string("store ") + store_name(kStoreKinds[i]) + ": cannot write to its disk\n";
   }
-  why += why_not_ready(node_);
-  if (history_.empty()) why += "starting\n";
+  why += admin::why_not_ready(view_);
+  if (!statistics_.has_sums()) why += "starting\n";
   return why;
 }
 
@@ -475,8 +378,8 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
                           .text = std::make_shared<const std::string>(std::move(words))};
   };
   if (path == "/livez") {
-    const bool is_alive = node_.is_alive();
-    return text(is_alive ? 200 : 503, is_alive ? "ok\n" : kPartIsSilent);
+    const bool is_alive = admin::is_alive(view_);
+    return text(is_alive ? 200 : 503, is_alive ? "ok\n" : admin::kPartIsSilent);
   }
   const std::string why = not_ready();
   if (path == "/readyz") return text(why.empty() ? 200 : 503, why.empty() ? "ok\n" : why);
@@ -487,7 +390,8 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
   // scrapes stay cheap.
   if (!metrics_ || metrics_round_ != round_ || why.empty() != metrics_ready_) {
     metrics_ = std::make_shared<const std::string>(
-        metrics_text(node_, summary_, stores_, events_.counts(), own_stats(why.empty())));
+        metrics_text(node_, statistics_.summary(), statistics_.stores(), events_.counts(),
+                     own_stats(why.empty())));
     metrics_round_ = round_;
     metrics_ready_ = why.empty();
   }
@@ -499,8 +403,7 @@ StatList Monitor::own_stats(bool is_ready) const {
   count_descriptors(process);
   const http::Server::Counters& http = http_->counters();
   return {
-      {"skald_uptime_seconds", "seconds since the node started",
-       (Clock::monotonic_us() - started_us_) / kUsPerSecond},
+      {"skald_uptime_seconds", "seconds since the node started", statistics_.uptime_s()},
       {"skald_ready", "1 while /readyz answers 200", is_ready},
       {"process_resident_memory_bytes", "resident memory", process.resident_bytes},
       {"process_threads", "threads", process.threads},

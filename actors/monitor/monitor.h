@@ -1,10 +1,9 @@
 // The monitor asks every loop and store for its stats once a second, and publishes them.
 //
-// There is one per node, pinned to a loop without clients. Each complete round of answers yields
-// the metrics, the values of $SYS, the events about dropped messages and disks, and the health
-// state. A loop or store is asked again only when it has answered, so requests do not pile up at a
-// hung one. NodeState::answered_us records when the last round completed. The monitor also drives
-// the list of problems (mqtt/problems/watch.h), which waits for no round.
+// There is one per node, pinned to a loop without clients. Each complete round of answers
+// (mqtt/admin/statistics.h) yields the metrics, the values of $SYS, the events about dropped
+// messages and disks, and the health state. The monitor also drives the list of problems
+// (mqtt/problems/watch.h), which waits for no round.
 #pragma once
 
 #include <map>
@@ -27,17 +26,16 @@
 #include "actors/messages/loop.h"
 #include "actors/messages/rules.h"
 #include "actors/monitor/live_messages.h"
-#include "actors/monitor/node_readings.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
 #include "actors/process/event_log.h"
-#include "actors/state/node_state.h"
+#include "actors/state/node_view.h"
+#include "mqtt/admin/node_readings.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/topics.h"
-#include "mqtt/admin/stats.h"
+#include "mqtt/admin/statistics.h"
 #include "mqtt/auth/token_uses.h"
 #include "mqtt/journal/buffer.h"
-#include "mqtt/tenant/outlook.h"
 
 namespace skald::actors {
 
@@ -77,22 +75,20 @@ class Monitor final : public Pinned {
 
   void tick();
   void close();
-  void heard(std::size_t part, std::vector<problem::Symptom>& symptoms);
   void complete();
   void watch();
-  void note_elections(const admin::StoreReport& before, const admin::StoreReport& now);
+  void note_elections(const admin::StoreReport& now);
   void note_refusal(const http::Request& request, const std::optional<http::Response>& response,
                     const std::optional<config::ApiToken>& token = {});
   std::string most_affected(std::string_view tenant) const;
   void note_drops(const std::string& name, const admin::TenantSummary& before,
                   const admin::TenantSummary& now);
   void note_disks();
-  void note_lost_sessions();
-  void publish_sys();
+  void note_lost_sessions(const admin::StoreReport& store);
+  void publish_sys(const admin::TenantsBefore& changed);
   void take_sys(std::string_view tenant, const admin::TenantSummary& summary,
                 std::uint64_t passed_ms, SysUpdate::Values& news);
-  void publish_stats();
-  void publish_outlook();
+  admin::Statistics::Process measure_process() const;
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> screen(std::uint64_t number, const http::Request& head);
   std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
@@ -113,7 +109,7 @@ class Monitor final : public Pinned {
   std::string not_ready() const;
 
   NodeState& node_;
-  const std::uint64_t started_us_;
+  const NodeView view_{node_};
   const std::uint64_t started_ms_;  // by the monotonic clock
   std::optional<net::ListeningSocket> socket_;
   std::unique_ptr<http::Server> http_;
@@ -130,20 +126,9 @@ class Monitor final : public Pinned {
   std::uint64_t busy_ = 0;  // API requests that have waited in vain
   std::optional<Ticker> ticker_;
   std::uint64_t round_ = 0;
-  // For each loop, and then each store: when it was asked; 0 once it has answered.
-  std::vector<std::uint64_t> asked_us_;
-  bool has_asked_loops_ = false;  // a node that does not serve yet has only stores
-  NodeReadings readings_{node_};
-  journal::Minute totals_;  // of the last round
-  std::vector<admin::LoopReport> loops_;
-  std::vector<admin::StoreReport> stores_;
+  admin::NodeReadings readings_{view_};
+  admin::Statistics statistics_{view_};
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
-  admin::NodeSummary summary_;
-  admin::TenantsBefore before_;                       // of this round
-  std::map<std::string_view, std::uint64_t> fleets_;  // the clients of each tenant that has any
-  const std::uint64_t counts_since_ms_ = Clock::wall_ms();
-  tenant::Outlook outlook_;
-  std::vector<admin::NodeStats> history_;       // the last hour's readings, then the current one
   std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_
   std::uint64_t metrics_round_ = 0;
   bool metrics_ready_ = false;

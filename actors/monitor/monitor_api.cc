@@ -160,7 +160,7 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
                                               const config::ApiToken& token) {
   if (!node_.state().has_loops())
     return api::error_response(409, "refused", "this node does not serve yet");
-  if (const Status known = check_tenant_exists(question.tenant, node_); !known) {
+  if (const Status known = admin::check_tenant_exists(question.tenant, view_); !known) {
     return api::error_response(409, "refused", known.error().message);
   }
   if (!live_->has_room(token)) {

@@ -147,9 +147,6 @@ struct NodeState {
   // by the monitor.
   Published<std::vector<admin::NodeStats>> stats;
   Published<std::vector<tenant::BudgetOutlook>> outlook;  // by the monitor, once a second
-  // Denials within admin::kDenialsShownS; set by the monitor.
-  std::atomic<std::uint64_t> denied_publishes{0};
-  std::atomic<std::uint64_t> denied_subscriptions{0};
   // Only the control loop uses these two. They outlast its actors, which each liveness epoch
   // renews.
   std::shared_ptr<problem::Watch> problems;

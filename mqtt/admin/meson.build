@@ -6,7 +6,8 @@ admin_units = {
   'store_queries': [warm_unit, files('store/queue_queries.cc', 'store/retained_lists.cc',
     'store/store_backup.cc', 'store/store_commands.cc', 'store/store_queries.cc',
     'store/stream_queries.cc')],
-  'admin': [cold_unit, files('known_tenants.cc', 'room_answers.cc', 'stats.cc',
+  'admin': [cold_unit, files(
+    'known_tenants.cc', 'node_readings.cc', 'room_answers.cc', 'statistics.cc', 'stats.cc',
     'tenant_limits.cc')],
 }
 admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
