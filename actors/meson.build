@@ -33,10 +33,8 @@ shell_units = {
     'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
     'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc')],
   'admin_shells': [cold_unit, files(
-    '../mqtt/admin/audit_log.cc', '../mqtt/admin/declared_lists.cc',
-    '../mqtt/admin/own_parts.cc', '../mqtt/admin/set_up_commands.cc',
-    '../mqtt/client/operator_client.cc', '../mqtt/client/publishers.cc', 'admin/admin_actor.cc',
-    'admin/admin_gathering.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
+    '../mqtt/admin/own_parts.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc',
+    'admin/set_up_thread.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
     'backup/scheduled_backups.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
     'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/node_readings.cc',
     'monitor/sys_topics.cc', 'monitor/tenant_metrics.cc')],

@@ -20,14 +20,15 @@
 #include "actors/net/websocket_client.h"
 #include "config/bridges.h"
 #include "mqtt/auth/identity.h"
+#include "mqtt/client/stream.h"
 
 namespace skald::actors {
 
-class ClientStream {
+class ClientStream final : public client::Stream {
  public:
   /// `on_event` is called when the socket is readable or writable, or its state changes.
   ClientStream(event_base* base, std::function<void()> on_event);
-  ~ClientStream() { close(); }
+  ~ClientStream() override { close(); }
   ClientStream(const ClientStream&) = delete;
   ClientStream& operator=(const ClientStream&) = delete;
 
@@ -44,22 +45,23 @@ class ClientStream {
   void close();
 
   State state() const { return state_; }
+  bool is_open() const override { return state_ == State::open; }
   /// The reason for State::failed.
-  const std::string& why() const { return why_; }
+  const std::string& why() const override { return why_; }
 
   /// Appends the available input to `in`: up to 64 KiB, plus whatever the transport has already
   /// buffered.
-  void read(std::string& in);
+  void read(std::string& in) override;
   /// Sends the bytes of `out`, and empties it. Leaves `out` untouched while bytes from an earlier
   /// call are still unsent.
-  void write(std::string& out);
-  std::size_t unsent() const { return sending_.size() - sent_; }
+  void write(std::string& out) override;
+  std::size_t unsent() const override { return sending_.size() - sent_; }
   /// The bytes that write() has taken on this connection, and about how many of them TCP has
   /// acknowledged.
   std::uint64_t taken() const { return taken_; }
   std::uint64_t acknowledged() const;
   /// Sets whether on_event is called when there is something to read.
-  void watch(bool reading);
+  void watch(bool reading) override;
 
  private:
   static void on_socket(evutil_socket_t fd, short what, void* self) noexcept;

@@ -19,8 +19,8 @@ bool LiveMessages::has_room(const config::ApiToken& token) const {
   return auth::has_place_for(token.tenant, streams_, kStreamsMax);
 }
 
-void LiveMessages::begin(std::uint64_t number, const caf::actor& acceptor,
-                         const admin::FollowTopic& question, const config::ApiToken& token) {
+void LiveMessages::begin(std::uint64_t number, const admin::FollowTopic& question,
+                         const config::ApiToken& token) {
   const std::string tenant(question.tenant.empty() ? auth::kDefaultTenant : question.tenant);
   const auto show = [this, number, tenant](const codec::PublishView& message) {
     admin::RetainedMessage row;
@@ -33,8 +33,9 @@ void LiveMessages::begin(std::uint64_t number, const caf::actor& acceptor,
     tell(number, "", admin::json_line_of(std::move(row)));
   };
   const client::OperatorTask::Follow request{question.filter, show};
-  streams_[number] = {std::make_unique<OperatorClient>(base_, acceptor, tenant, request, nullptr),
-                      token.hash, token.tenant};
+  streams_[number] = {
+      std::make_unique<client::OperatorClient>(own_streams_, tenant, request, nullptr), token.hash,
+      token.tenant};
   server_.begin_stream(number,
                        {.type = "text/event-stream",
                         .text = std::make_shared<const std::string>(": messages follow\n\n"),

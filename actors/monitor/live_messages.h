@@ -10,6 +10,7 @@
 #include <string>
 
 #include "actors/api/api_handler.h"
+#include "actors/client/own_streams.h"
 #include "actors/http/server.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/client/operator_client.h"
@@ -20,13 +21,14 @@ class LiveMessages {
  public:
   static constexpr std::size_t kStreamsMax = 8;
 
-  LiveMessages(event_base* base, http::Server& server) : base_(base), server_(server) {}
+  LiveMessages(event_base* base, const caf::actor& acceptor, http::Server& server)
+      : own_streams_(base, acceptor, [] {}), server_(server) {}
   LiveMessages(const LiveMessages&) = delete;
   LiveMessages& operator=(const LiveMessages&) = delete;
 
   bool has_room(const config::ApiToken& token) const;
   /// Streams messages in response to request `number` until its peer disconnects.
-  void begin(std::uint64_t number, const caf::actor& acceptor, const admin::FollowTopic& question,
+  void begin(std::uint64_t number, const admin::FollowTopic& question,
              const config::ApiToken& token);
   /// Ends the streams whose token has been revoked or may no longer watch their tenant.
   void end_revoked(const api::ApiHandler& handler);
@@ -36,7 +38,7 @@ class LiveMessages {
 
  private:
   struct Stream {
-    std::unique_ptr<OperatorClient> client;
+    std::unique_ptr<client::OperatorClient> client;
     std::string token_hash;
     std::string tenant;          // the tenant to which the token is confined, if any
     std::uint64_t left_out = 0;  // messages dropped for a slow reader and not yet reported to it
@@ -44,7 +46,7 @@ class LiveMessages {
 
   void tell(std::uint64_t number, const std::string& head, const std::string& data);
 
-  event_base* const base_;
+  OwnStreams own_streams_;
   http::Server& server_;
   std::map<std::uint64_t, Stream> streams_;  // by request number
   std::uint64_t ticks_ = 0;

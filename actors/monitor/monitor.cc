@@ -106,7 +106,7 @@ Handlers Monitor::make_handlers() {
           enter();
           return answer(number, request);
         });
-    live_ = std::make_unique<LiveMessages>(loop().base(), *http_);
+    live_ = std::make_unique<LiveMessages>(loop().base(), node_.acceptor, *http_);
   }
   const auto rules = node_.tenant_rules.newest();
   set_tokens({rules->users, rules->options});

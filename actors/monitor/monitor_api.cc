@@ -10,6 +10,7 @@
 #include "actors/monitor/monitor.h"
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
+#include "actors/process/logging.h"
 #include "mqtt/admin/audit_log.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/receipts.h"
@@ -88,7 +89,9 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   const std::string& tenant = reply.token->tenant;
   const std::string by = holder_of(*reply.token, request);
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
-    audit_request(*node_.journal, *reply.question, by, tenant);
+    std::vector<std::string> lines;
+    admin::AuditLog(view_, *node_.journal, lines).request(*reply.question, by, tenant);
+    for (const std::string& line : lines) log_audit(line);
     return this->follow(number, *follow, *reply.token);
   }
   api::Turns& turns = turns_of(*reply.question);
@@ -166,7 +169,7 @@ std::optional<http::Response> Monitor::follow(std::uint64_t number,
   if (!live_->has_room(token)) {
     return api::error_response(503, "busy", "too many topic streams are open; try again later");
   }
-  live_->begin(number, node_.acceptor, question, token);
+  live_->begin(number, question, token);
   return std::nullopt;
 }
 

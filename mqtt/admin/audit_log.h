@@ -1,19 +1,33 @@
-// Records operators' requests in the log and in the journal. Use it only on the control loop.
+// Records operators' requests in the journal, and makes their lines for the log. Use it only on the
+// control loop.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/question.h"
 #include "mqtt/journal/buffer.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
-/// Call it before the request runs, so that it is logged even if it is never answered. `tenant` is
-/// that of the token. If it returns an event, pass that to audit_outcome().
-std::optional<journal::Event> audit_request(journal::Buffer& entries,
-                                            const admin::Question& question, const std::string& by,
-                                            const std::string& tenant);
-void audit_outcome(journal::Buffer& entries, journal::Event request, bool is_done);
+class AuditLog {
+ public:
+  /// All three must outlive this object. The caller logs `lines`, and empties it.
+  AuditLog(const Node& node, journal::Buffer& entries, std::vector<std::string>& lines)
+      : node_(node), entries_(entries), lines_(lines) {}
 
-}  // namespace skald::actors
+  /// Call it before the request runs, so that it is logged even if it is never answered. `tenant`
+  /// is that of the token. If it returns an event, pass that to outcome().
+  std::optional<journal::Event> request(const Question& question, const std::string& by,
+                                        const std::string& tenant);
+  void outcome(journal::Event request, bool is_done);
+
+ private:
+  const Node& node_;
+  journal::Buffer& entries_;
+  std::vector<std::string>& lines_;
+};
+
+}  // namespace skald::admin

@@ -6,36 +6,36 @@
 #include "mqtt/queue/names.h"
 #include "mqtt/stream/names.h"
 
-namespace skald::actors {
+namespace skald::admin {
 namespace {
 
-void take_row(const admin::QueueInfo& row, config::Options& tables, Declared& all) {
+void take_row(const QueueInfo& row, config::Options& tables, Declared& all) {
   if (!row.declared || row.name == queue::kDelayedName) return;
-  tables.queues.push_back(admin::options_of(row));
+  tables.queues.push_back(options_of(row));
   all.held[{setup::Kind::queue, row.tenant, row.name}] = {row.waiting + row.claimed, row.bytes,
                                                           row.oldest_age_s};
 }
 
-void take_row(const admin::StreamInfo& row, config::Options& tables, Declared& all) {
+void take_row(const StreamInfo& row, config::Options& tables, Declared& all) {
   if (row.parts.size() < row.partitions) return;
-  tables.streams.push_back(admin::AddStream{{row.tenant, row.name},
-                                            row.filter,
-                                            row.max_bytes,
-                                            row.max_age_s,
-                                            row.replay_rate,
-                                            row.partitions,
-                                            row.key_levels}
+  tables.streams.push_back(AddStream{{row.tenant, row.name},
+                                     row.filter,
+                                     row.max_bytes,
+                                     row.max_age_s,
+                                     row.replay_rate,
+                                     row.partitions,
+                                     row.key_levels}
                                .options());
-  const auto fullest = std::ranges::max(row.parts, {}, &admin::PartitionInfo::bytes);
+  const auto fullest = std::ranges::max(row.parts, {}, &PartitionInfo::bytes);
   all.held[{setup::Kind::stream, row.tenant, row.name}] = {
       row.messages, fullest.bytes * row.partitions, row.oldest_age_s};
 }
 
 template <class List>
-Status take_pages(const BlockingAsk& ask, std::string_view prefix, auto rows, Declared& all) {
+Status take_pages(BlockingCalls& calls, std::string_view prefix, auto rows, Declared& all) {
   config::Options tables;
-  for (List list{{}, std::string(prefix), {}, {}, admin::kRowsMax};;) {
-    const auto page = admin::expect<typename List::Answer>(ask(list));
+  for (List list{{}, std::string(prefix), {}, {}, kRowsMax};;) {
+    const auto page = expect<typename List::Answer>(calls.ask(list));
     if (!page) return page.error();
     for (const auto& row : (*page).*rows) {
       take_row(row, tables, all);
@@ -48,10 +48,8 @@ Status take_pages(const BlockingAsk& ask, std::string_view prefix, auto rows, De
   return {};
 }
 
-std::vector<setup::Id> routed(NodeState& node) {
-  dispatch::ReceiverTries tries;
-  std::uint64_t version = 0;
-  node.receivers.refresh(tries, version);
+std::vector<setup::Id> routed(const Node& node) {
+  const dispatch::ReceiverTries tries = node.receivers();
   std::vector<setup::Id> all;
   tries.routes.tries().for_each_tenant([&](std::string_view tenant, const auto&) {
     const auto add = [&](const topic::MapEntry<dist::Group>& entry) {
@@ -69,16 +67,16 @@ std::vector<setup::Id> routed(NodeState& node) {
 
 }  // namespace
 
-Result<Declared> list_declared(NodeState& node, const BlockingAsk& ask, bool only_of_sinks) {
+Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks) {
   const std::vector<setup::Id> expected = routed(node);
   Declared all;
   const auto queues = [&](std::string_view prefix) {
-    return take_pages<admin::ListQueues>(ask, prefix, &admin::Queues::queues, all);
+    return take_pages<ListQueues>(calls, prefix, &Queues::queues, all);
   };
   Status done = queues(only_of_sinks ? config::kSinkQueue : "");
   if (done) {
     done = only_of_sinks ? queues(config::kSinkDeadQueue)
-                         : take_pages<admin::ListStreams>(ask, "", &admin::Streams::streams, all);
+                         : take_pages<ListStreams>(calls, "", &Streams::streams, all);
   }
   if (!done) return done.error();
   for (const setup::Id& id : expected) {
@@ -88,4 +86,4 @@ Result<Declared> list_declared(NodeState& node, const BlockingAsk& ask, bool onl
   return all;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -1,11 +1,11 @@
-// Lists all declared queues and streams of the cluster, for SetUpCommands.
+// Lists all declared queues and streams of the cluster, for run_set_up().
 #pragma once
 
-#include "actors/state/blocking_ask.h"
-#include "actors/state/node_state.h"
+#include "mqtt/admin/blocking_calls.h"
+#include "mqtt/admin/node.h"
 #include "mqtt/setup/plan.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 struct Declared {
   setup::Definitions definitions;  ///< with the queues of sinks
@@ -14,6 +14,6 @@ struct Declared {
 
 /// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
 /// With `only_of_sinks`, it asks only for the queues of sinks.
-Result<Declared> list_declared(NodeState& node, const BlockingAsk& ask, bool only_of_sinks);
+Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -2,10 +2,6 @@
 
 #include <absl/strings/str_join.h>
 
-#include <thread>
-
-#include "actors/loop/envelope.h"
-#include "actors/messages/admin.h"
 #include "config/load.h"
 #include "config/sinks.h"
 #include "mqtt/admin/declared_lists.h"
@@ -16,25 +12,24 @@
 #include "mqtt/setup/secrets.h"
 #include "mqtt/sink/rule_chains.h"
 
-namespace skald::actors {
+namespace skald::admin {
 namespace {
 
 /// The command of an operator that takes the step. Requires: it is about a queue or stream.
-admin::Question command_for(const setup::Step& step) {
-  const admin::OneStream name{step.id.tenant, step.id.name};
+Question command_for(const setup::Step& step) {
+  const OneStream name{step.id.tenant, step.id.name};
   const bool is_queue = step.id.kind == setup::Kind::queue;
-  if (!step.after && is_queue) return admin::UndeclareQueue{name.tenant, name.name};
-  if (!step.after) return admin::DeleteStream{name};
+  if (!step.after && is_queue) return UndeclareQueue{name.tenant, name.name};
+  if (!step.after) return DeleteStream{name};
   const config::Options alone = config::options_with(step.id, *step.after);
-  if (is_queue) return admin::declaration_of(alone.queues.front());
+  if (is_queue) return declaration_of(alone.queues.front());
   const config::StreamOptions& one = alone.streams.front();
   if (!step.before) {
-    return admin::AddStream{name,          one.filter,      one.max_bytes,
-                            one.max_age_s, one.replay_rate, one.partitions,
-                            one.key_levels};
+    return AddStream{name,           one.filter,    one.max_bytes, one.max_age_s, one.replay_rate,
+                     one.partitions, one.key_levels};
   }
-  return admin::SetStream{name, std::to_string(one.max_bytes), std::to_string(one.max_age_s),
-                          std::to_string(one.replay_rate), one.filter};
+  return SetStream{name, std::to_string(one.max_bytes), std::to_string(one.max_age_s),
+                   std::to_string(one.replay_rate), one.filter};
 }
 
 /// The two queues of the step's sink: that of its dead letters, and its own.
@@ -48,35 +43,35 @@ setup::Definitions queues_of(const setup::Step& step) {
 }
 
 /// One command, from reading the cluster to its answer.
-class SetUpCommand {
+class SetUpRun {
  public:
-  SetUpCommand(NodeState& node, const BlockingAsk& ask) : node_(node), ask_(ask) {}
+  SetUpRun(const Node& node, BlockingCalls& calls) : node_(node), calls_(calls) {}
 
-  Result<admin::Answer> run(const admin::ExportSetUp&) {
+  Result<Answer> run(const ExportSetUp&) {
     if (const Status known = read(false); !known) return known.error();
     for (auto& [id, one] : present_.definitions) one = setup::concealed(id, std::move(one));
-    return admin::Answer(admin::Exported{config::toml_of(present_.definitions)});
+    return Answer(Exported{config::toml_of(present_.definitions)});
   }
 
-  Result<admin::Answer> run(const admin::ListDefinitions&) {
-    admin::DefinitionList found;
-    for (const auto& [id, one] : setup::all_in(*node_.records.newest())) {
+  Result<Answer> run(const ListDefinitions&) {
+    DefinitionList found;
+    for (const auto& [id, one] : setup::all_in(*node_.records())) {
       if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
       found.definitions.push_back({std::string(id.section()), id.name});
       for (const auto& [key, value] : setup::concealed(id, one))
         found.definitions.back().keys.push_back({key, value});
     }
-    return admin::Answer(std::move(found));
+    return Answer(std::move(found));
   }
 
-  Result<admin::Answer> run(const admin::DiffSetUp& diff) { return answer_after(compare(diff)); }
+  Result<Answer> run(const DiffSetUp& diff) { return answer_after(compare(diff)); }
 
-  Result<admin::Answer> run(const admin::ApplySetUp& apply) {
+  Result<Answer> run(const ApplySetUp& apply) {
     const Status planned = compare(apply);
     return answer_after(planned ? take_steps(apply.yes, true) : planned);
   }
 
-  Result<admin::Answer> run(const admin::EditDefinition& edit) {
+  Result<Answer> run(const EditDefinition& edit) {
     if (const Status known = read(true); !known) return known.error();
     const auto found = present_.definitions.find(edit.id);
     const bool exists = found != present_.definitions.end(), adds = edit.action == edit.add;
@@ -92,39 +87,39 @@ class SetUpCommand {
   }
 
  private:
+  static constexpr std::uint64_t kPollMs = 50;
   static constexpr std::uint64_t kAwaitUs = 5'000'000;
   /// After this time it stops counting, or answers `more`, because requests have a time limit.
   static constexpr std::uint64_t kWorkUs = 3'000'000;
 
-  Result<admin::Answer> answer_after(const Status& done) {
+  Result<Answer> answer_after(const Status& done) {
     if (!done) return done.error();
-    return admin::Answer(std::move(answer_));
+    return Answer(std::move(answer_));
   }
 
   /// Returns false if `is_done` has not become true in time.
   bool await(const std::function<bool()>& is_done) const {
-    const std::uint64_t until_us = Clock::monotonic_us() + kAwaitUs;
+    const std::uint64_t until_us = node_.monotonic_us() + kAwaitUs;
     while (!is_done()) {
-      if (Clock::monotonic_us() >= until_us || ask_.is_stopping()) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+      if (node_.monotonic_us() >= until_us || !calls_.pause(kPollMs)) return false;
     }
     return true;
   }
 
   Status read_declared(bool only_of_sinks) {
     Result<Declared> found = Error{};
-    await([&] { return (found = list_declared(node_, ask_, only_of_sinks)).ok(); });
+    await([&] { return (found = list_declared(node_, calls_, only_of_sinks)).ok(); });
     if (!found) return found.error();
     declared_ = std::move(*found);
     return {};
   }
 
   Status read(bool only_of_sinks) {
-    if (!await([this] { return node_.has_lease() && node_.file_outcome.newest(); }))
+    if (!await([this] { return node_.has_lease() && node_.file_outcome(); }))
       return Error{"this node does not reach all ranges of its cluster; `status` tells why"};
     if (const Status known = read_declared(only_of_sinks); !known) return known;
-    const auto rules = node_.tenant_rules.newest();
-    const records::TableRef table = node_.records.newest();
+    const auto rules = node_.rules();
+    const records::TableRef table = node_.records();
     present_ = {setup::all_in(*table), rules->users->with(table), rules->file};
     for (const auto& one : declared_.definitions) {
       if (!config::is_of_a_sink(one.first.name)) present_.definitions.insert(one);
@@ -132,7 +127,7 @@ class SetUpCommand {
     return {};
   }
 
-  Status compare(const admin::DiffSetUp& diff) {
+  Status compare(const DiffSetUp& diff) {
     const auto wanted = config::load_definitions({diff.file, diff.toml});
     if (!wanted) return wanted.error();
     if (const Status known = read(false); !known) return known;
@@ -154,8 +149,8 @@ class SetUpCommand {
     auto steps = setup::plan(wanted, deleted, present_);
     if (!steps) return steps.error();
     steps_ = std::move(*steps);
-    planned_us_ = Clock::monotonic_us();
-    admin::CountBarred roles;
+    planned_us_ = node_.monotonic_us();
+    CountBarred roles;
     for (const setup::Step& step : steps_) {
       if (!step.changes()) continue;
       const Result<std::string> loss = loss_of(step, roles);
@@ -170,7 +165,7 @@ class SetUpCommand {
   }
 
   /// `roles` has those of earlier steps, because a client may need only one of its roles.
-  Result<std::string> loss_of(const setup::Step& step, admin::CountBarred& roles) {
+  Result<std::string> loss_of(const setup::Step& step, CountBarred& roles) {
     if (step.id.holds_messages()) return setup::loss_of(step, declared_.held[step.id]);
     if (step.id.kind == setup::Kind::sink)
       return setup::loss_of(step, declared_.held[queues_of(step).rbegin()->first]);
@@ -183,7 +178,7 @@ class SetUpCommand {
     if (!has_time_to_count()) return std::string("can close clients, which were not counted");
     roles.roles.push_back(step.id.name);
     roles.rules.push_back(rules);
-    const auto barred = admin::expect<admin::Count>(ask_(roles));
+    const auto barred = expect<Count>(calls_.ask(roles));
     if (!barred) return barred.error();
     const std::uint64_t before = std::exchange(barred_, barred->count);
     return barred_ > before ? "closes " + std::to_string(barred_ - before) + " clients" : "";
@@ -196,12 +191,12 @@ class SetUpCommand {
     if (!deletes && (!offline_s || (!step.before && !check_tenant_exists(tenant, node_))))
       return std::string();
     const std::string closes = deletes ? "closes its clients, and " : "";
-    admin::Question count = admin::PurgeTenant{{tenant, true}};
+    Question count = PurgeTenant{{tenant, true}};
     if (!deletes)
-      count = admin::EndSessions{
+      count = EndSessions{
           {tenant, true}, {}, {}, *offline_s == 0 ? "" : std::to_string(*offline_s) + "s"};
     while (has_time_to_count()) {
-      const auto all = admin::expect<admin::Deleted>(ask_(count));
+      const auto all = expect<Deleted>(calls_.ask(count));
       if (!all) return all.error();
       if (all->more) continue;
       if (!deletes && all->sessions == 0) return std::string();
@@ -211,17 +206,17 @@ class SetUpCommand {
     return closes + "can erase sessions and messages, which were not counted";
   }
 
-  bool has_time_to_count() const { return Clock::monotonic_us() < planned_us_ + kWorkUs; }
+  bool has_time_to_count() const { return node_.monotonic_us() < planned_us_ + kWorkUs; }
 
   Status take_steps(bool is_confirmed, bool is_whole) {
-    admin::Differences losses{answer_.differences};
+    Differences losses{answer_.differences};
     std::erase_if(losses.differences, [](const auto& one) { return one.loss.empty(); });
     if (!is_confirmed && !losses.differences.empty())
-      return Error{admin::SetUpCommand::view(losses, {}) + admin::Refused::kNeedsYes};
+      return Error{SetUpCommand::view(losses, {}) + Refused::kNeedsYes};
     std::size_t taken = 0;
-    const std::uint64_t until_us = Clock::monotonic_us() + kWorkUs;
+    const std::uint64_t until_us = node_.monotonic_us() + kWorkUs;
     for (const setup::Step& step : steps_) {
-      answer_.more = taken > 0 && step.changes() && Clock::monotonic_us() > until_us;
+      answer_.more = taken > 0 && step.changes() && node_.monotonic_us() > until_us;
       if (answer_.more) break;
       if (const Status done = take(step, is_whole); !done) {
         std::ignore = commit();
@@ -247,31 +242,24 @@ class SetUpCommand {
     }
     if (is_in_range) {
       await_nodes();
-      const auto done = admin::expect<admin::Done>(ask_(command_for(step)));
+      const auto done = expect<Done>(calls_.ask(command_for(step)));
       if (!done) return done.error();
     }
     is_news_ |= step.changes() && !is_in_range;
-    return setup::record(step, is_whole, *present_.users->with(node_.records.newest()),
-                         *present_.file, changes_);
+    return setup::record(step, is_whole, *present_.users->with(node_.records()), *present_.file,
+                         changes_);
   }
 
   Status commit() {
-    if (changes_.empty()) return {};
-    const Result<std::string> error = ask_.await([this](auto answer) {
-      send_to(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-              RecordsWanted{std::exchange(changes_, {}), {}, {}, [answer](const Status& done) {
-                              answer(done ? "" : done.error().message);
-                            }});
-    });
-    return !error ? error.error() : error->empty() ? Status() : Error{*error};
+    return changes_.empty() ? Status() : calls_.commit(std::exchange(changes_, {}));
   }
 
   /// Waits until all nodes obey the limits, sinks and bridges that were committed.
   void await_nodes() {
     if (!std::exchange(is_news_, false)) return;
-    const admin::CountBehind question{{}, records::revision_of(*node_.records.newest())};
+    const CountBehind question{{}, records::revision_of(*node_.records())};
     await([&] {
-      const auto behind = admin::expect<admin::Count>(ask_(question));
+      const auto behind = expect<Count>(calls_.ask(question));
       return behind && behind->count == 0;
     });
   }
@@ -281,7 +269,7 @@ class SetUpCommand {
     const auto note = [&](const std::string& text) {
       answer_.notes.push_back(step.id.title() + ": " + text);
     };
-    const auto options = node_.tenant_rules.newest()->options;
+    const auto options = node_.rules()->options;
     const auto lacks = setup::lacking_in(*options);
     if (lacks.contains(step.id)) note("this node cannot run it: " + lacks.at(step.id));
     if (step.id.kind == setup::Kind::bridge) {
@@ -301,15 +289,15 @@ class SetUpCommand {
     if (step.after) return;
     for (const auto& [id, definition] : queues) {
       const std::uint64_t left = declared_.held[id].messages;
-      if (left == 0) std::ignore = ask_(admin::UndeclareQueue{id.tenant, id.name});
+      if (left == 0) std::ignore = calls_.ask(UndeclareQueue{id.tenant, id.name});
       if (left > 0) note(std::to_string(left) + " messages stay in the " + id.title());
     }
   }
 
   bool is_up(const std::string& bridge) {
     const auto has_connected = [&] {
-      const auto all = admin::expect<admin::Bridges>(ask_(admin::ListBridges{}));
-      return all && std::ranges::any_of(all->bridges, [&](const admin::BridgeInfo& one) {
+      const auto all = expect<Bridges>(calls_.ask(ListBridges{}));
+      return all && std::ranges::any_of(all->bridges, [&](const BridgeInfo& one) {
                return one.name == bridge && one.up;
              });
     };
@@ -319,13 +307,13 @@ class SetUpCommand {
     return awaits_bridges_;
   }
 
-  NodeState& node_;
-  const BlockingAsk& ask_;
+  const Node& node_;
+  BlockingCalls& calls_;
   Declared declared_;
   setup::Present present_;
   std::vector<setup::Step> steps_;
   records::Changes changes_;
-  admin::Differences answer_;
+  Differences answer_;
   std::uint64_t barred_ = 0;
   std::uint64_t planned_us_ = 0;
   bool is_news_ = false;  // records have changed since await_nodes()
@@ -334,40 +322,26 @@ class SetUpCommand {
 
 }  // namespace
 
-void SetUpCommands::submit(admin::Question command, std::function<void(admin::Answer)> done) {
-  constexpr std::uint64_t kWaitUs = 10'000'000;  // later, its requester might miss the answer
-  if (waiting_ == kWaitingMax)
-    return done(admin::Refused{"too many commands about the set-up wait; try again"});
-  ++waiting_;
-  if (!thread_) thread_.emplace().start();
-  thread_->submit([this, command = std::move(command), done = std::move(done),
-                   until_us = Clock::monotonic_us() + kWaitUs] {
-    Result<admin::Answer> answer =
-        Error{"other commands about the set-up took too long; try again"};
-    admin::with_operation(command, [&]<class Q>(const Q& one) {
-      if constexpr (Q::kInfo.handler.way == admin::Handler::set_up) {
-        if (Clock::monotonic_us() < until_us) answer = SetUpCommand(node_, ask_).run(one);
-      }
-    });
-    --waiting_;
-    done(answer ? std::move(*answer) : admin::Refused{answer.error().message});
+Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls) {
+  Result<Answer> answer = Error{"this is no command about the set-up"};
+  with_operation(command, [&]<class Q>(const Q& one) {
+    if constexpr (Q::kInfo.handler.way == Handler::set_up) answer = SetUpRun(node, calls).run(one);
   });
+  return answer ? std::move(*answer) : Refused{answer.error().message};
 }
 
-Status check_is_tenants_own(const admin::Question& command, NodeState& node) {
+Status check_is_tenants_own(const Question& command, const Node& node) {
   std::optional<setup::Id> id;
   const auto take = [&id](setup::Kind kind, const auto* one) {
     if (one != nullptr) id = {kind, one->tenant, one->name.substr(one->name.rfind('/') + 1)};
   };
-  take(setup::Kind::queue, command.get_if<admin::DeclareQueue>());
-  take(setup::Kind::queue, command.get_if<admin::UndeclareQueue>());
-  take(setup::Kind::stream, command.get_if<admin::SetStream>());
-  take(setup::Kind::stream, command.get_if<admin::DeleteStream>());
-  const setup::Origin origin = id ? setup::origin_in(*node.records.newest(), *id) : setup::Origin();
+  take(setup::Kind::queue, command.get_if<DeclareQueue>());
+  take(setup::Kind::queue, command.get_if<UndeclareQueue>());
+  take(setup::Kind::stream, command.get_if<SetStream>());
+  take(setup::Kind::stream, command.get_if<DeleteStream>());
+  const setup::Origin origin = id ? setup::origin_in(*node.records(), *id) : setup::Origin();
   if (!origin.is_applied && !origin.is_in_a_file()) return {};
-  dispatch::ReceiverTries tries;
-  std::uint64_t version = 0;
-  node.receivers.refresh(tries, version);
+  const dispatch::ReceiverTries tries = node.receivers();
   const bool is_queue = id->kind == setup::Kind::queue;
   if (tries.routes.find(
           id->tenant, is_queue ? queue::alias_of(id->name) : stream::alias_of(id->name)) == nullptr)
@@ -375,4 +349,4 @@ Status check_is_tenants_own(const admin::Question& command, NodeState& node) {
   return Error{"the operator's configuration declares the " + id->title()};
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

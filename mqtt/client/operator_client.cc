@@ -2,34 +2,31 @@
 
 #include <utility>
 
-#include "actors/process/clock.h"
+namespace skald::client {
 
-namespace skald::actors {
-
-OperatorClient::OperatorClient(event_base* base, const caf::actor& acceptor,
-                               const std::string& tenant, client::OperatorTask::Request request,
-                               Done done)
-    : task_(std::move(request), Clock::monotonic_us() / 1000),
+OperatorClient::OperatorClient(Streams& streams, const std::string& tenant,
+                               OperatorTask::Request request, Done done)
+    : streams_(streams),
+      task_(std::move(request), streams_.monotonic_ms()),
       done_(std::move(done)),
-      stream_(base, [this] { settle(); }) {
-  stream_.connect(acceptor, auth::own_identity(auth::ClientKind::operator_, tenant));
-  stream_.write(task_.output());
-  stream_.watch(true);
+      stream_(streams.connect(tenant, [this] { settle(); })) {
+  stream_->write(task_.output());
+  stream_->watch(true);
 }
 
 bool OperatorClient::tick() {
-  const bool goes_on = task_.tick(Clock::monotonic_us() / 1000);
+  const bool goes_on = task_.tick(streams_.monotonic_ms());
   settle();
-  return goes_on && stream_.state() == ClientStream::State::open;
+  return goes_on && stream_->is_open();
 }
 
 void OperatorClient::settle() {
-  stream_.read(in_);
-  task_.received(in_, Clock::monotonic_us() / 1000);
-  if (stream_.state() == ClientStream::State::failed) task_.closed(stream_.why());
-  stream_.write(task_.output());
-  stream_.watch(true);
+  stream_->read(in_);
+  task_.received(in_, streams_.monotonic_ms());
+  if (!stream_->is_open()) task_.closed(stream_->why());
+  stream_->write(task_.output());
+  stream_->watch(true);
   if (task_.result() && done_) std::exchange(done_, nullptr)(*task_.result());
 }
 
-}  // namespace skald::actors
+}  // namespace skald::client

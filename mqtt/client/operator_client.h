@@ -1,13 +1,13 @@
-// Runs a client::OperatorTask over an MQTT connection to the local node. Use it on one loop only.
+// Runs an OperatorTask over an MQTT connection to the local node. Use it on one loop only.
 #pragma once
 
 #include <functional>
 #include <string>
 
-#include "actors/client/client_stream.h"
 #include "mqtt/client/operator_task.h"
+#include "mqtt/client/stream.h"
 
-namespace skald::actors {
+namespace skald::client {
 
 class OperatorClient {
  public:
@@ -15,20 +15,21 @@ class OperatorClient {
 
   /// `done` is an optional callback for the task's result. It is called at most once, and never
   /// from this constructor. It must not destroy the client.
-  OperatorClient(event_base* base, const caf::actor& acceptor, const std::string& tenant,
-                 client::OperatorTask::Request request, Done done);
+  OperatorClient(Streams& streams, const std::string& tenant, OperatorTask::Request request,
+                 Done done);
 
   /// Call about once a second. Returns false when the client has ended and should be destroyed.
   bool tick();
-  client::OperatorTask& task() { return task_; }
+  OperatorTask& task() { return task_; }
 
  private:
   void settle();
 
-  client::OperatorTask task_;
+  Streams& streams_;
+  OperatorTask task_;
   Done done_;
-  ClientStream stream_;
+  std::unique_ptr<Stream> stream_;
   std::string in_;
 };
 
-}  // namespace skald::actors
+}  // namespace skald::client

@@ -2,19 +2,16 @@
 
 #include <utility>
 
-#include "actors/process/clock.h"
+namespace skald::client {
 
-namespace skald::actors {
-
-void Publishers::publish(const caf::actor& acceptor, const std::string& tenant,
-                         std::vector<client::Publisher::Message> messages, bool lingers,
-                         client::Publisher::Done done) {
+void Publishers::publish(const std::string& tenant, std::vector<Publisher::Message> messages,
+                         bool lingers, Publisher::Done done) {
   Link*& link = newest_[tenant];
   if (link == nullptr || !link->publisher.is_open()) {
-    link = &links_.emplace_back(base_);
-    link->stream.connect(acceptor, auth::own_identity(auth::ClientKind::operator_, tenant));
+    link = &links_.emplace_back();
+    link->stream = streams_.connect(tenant, [one = link] { one->on_event(); });
   }
-  link->publisher.add(std::move(messages), lingers, std::move(done), Clock::monotonic_us() / 1000);
+  link->publisher.add(std::move(messages), lingers, std::move(done), streams_.monotonic_ms());
   link->write();
 }
 
@@ -22,31 +19,30 @@ void Publishers::publish(const caf::actor& acceptor, const std::string& tenant,
 /// of QoS 0 yet.
 void Publishers::tick() {
   for (Link& link : links_) {
-    link.publisher.tick(Clock::monotonic_us() / 1000);
+    link.publisher.tick(streams_.monotonic_ms());
     link.write();
     link.ending_ticks += link.publisher.is_open() ? 0 : 1;
   }
   std::erase_if(newest_, [](const auto& one) { return !one.second->publisher.is_open(); });
   links_.remove_if([](const Link& link) {
-    return link.stream.state() != ClientStream::State::open ||
-           link.ending_ticks > client::Publisher::kTimeoutMs / 1000;
+    return !link.stream->is_open() || link.ending_ticks > Publisher::kTimeoutMs / 1000;
   });
 }
 
 void Publishers::Link::on_event() {
-  stream.read(in);
+  stream->read(in);
   publisher.received(in);
   write();
 }
 
 void Publishers::Link::write() {
-  if (stream.state() != ClientStream::State::open) return publisher.closed();
-  while (stream.unsent() == 0) {
+  if (!stream->is_open()) return publisher.closed();
+  while (stream->unsent() == 0) {
     std::string& output = publisher.output();
     if (output.empty()) break;
-    stream.write(output);
+    stream->write(output);
   }
-  stream.watch(true);
+  stream->watch(true);
 }
 
-}  // namespace skald::actors
+}  // namespace skald::client

@@ -72,7 +72,7 @@ struct Handler {
     first_loop,  ///< the first loop, in LoopQueries::execute()
     parts,       ///< `actors` on `nodes`, whose partial answers are merged (gathering.h)
     records,     ///< the functions of accounts.h; the dist store commits their changes
-    set_up,      ///< SetUpCommands
+    set_up,      ///< run_set_up()
     stream,      ///< the monitor, for as long as an HTTP client listens
   };
   /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
