@@ -14,8 +14,7 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
-#include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/admin/operations/ranges.h"
+#include "mqtt/admin/cluster_commands.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/sink/sink_list.h"
 #include "mqtt/wire/earlier_epoch.h"
@@ -78,7 +77,9 @@ Handlers ClusterActor::make_handlers() {
             carry_out();
           },
           [this](const NodeServes& serves) { cluster_.serve(serves.epoch.number.value != 0); },
-          [this](StatusWanted wanted) { return look(wanted); },
+          [this](StatusWanted wanted) {
+            return admin::look_at_cluster(cluster_, wanted, Clock::time_scale());
+          },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](HandOver) {
             cluster_.leave();
@@ -161,74 +162,18 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
   return {};
 }
 
-// -- operators ------------------------------------------------------------------------------------
-
-ClusterInfo ClusterActor::look(StatusWanted wanted) {
-  cluster_.follow_removals();
-  ClusterInfo info{wanted.round, cluster_.self().cluster, {}, cluster_.controls().switched_off()};
-  for (const cluster::Controls::Number& one : cluster_.controls().numbers()) {
-    info.balancer_settings.push_back(
-        {one.balancer, one.name, one.value, one.configured, one.is_tuned});
-  }
-  for (const cluster::NodeInfo& one : cluster_.nodes()) {
-    info.nodes.push_back({one.known.node, one.known.name, one.known.endpoint, one.is_connected,
-                          one.silent_us / 1000 * Clock::time_scale(), EpochNumber{}, one.leaves,
-                          one.drains, one.zone});
-    admin::NodeInfo& added = info.nodes.back();
-    added.edge = one.is_edge;
-    if (!one.disk) continue;
-    added.scrubs = true;
-    added.scrubbed_ms = one.scrubbed_ms;
-    added.scrub_percent = one.disk->percent;
-    added.damage = one.disk->damage;
-  }
-  info.ranges = cluster_.ranges();
-  return info;
-}
-
-Result<std::string> ClusterActor::run(const admin::Question& command) {
-  cluster::Controls& controls = cluster_.controls();
-  if (const auto* one = command.get_if<admin::RemoveNode>()) return cluster_.remove(one->node);
-  if (const auto* one = command.get_if<admin::MayStop>()) return cluster_.may_stop(one->node);
-  if (const auto* one = command.get_if<admin::DrainNode>()) {
-    return cluster_.drain(one->node, one->on ? std::optional(one->rate) : std::nullopt);
-  }
-  if (const auto* one = command.get_if<admin::TuneBalancer>()) {
-    return controls.tune(one->balancer, one->setting, one->value);
-  }
-  const auto& one = command.get<admin::SwitchBalancer>();
-  if (one.here) return controls.switch_here(one.balancer, one.on);
-  return controls.switch_balancer(one.balancer, one.on);
-}
-
 void ClusterActor::command(const OperatorCommand& wanted) {
-  if (const auto* raise = wanted.command.get_if<admin::RaiseLevel>()) {
-    const auto admin = caf::actor_cast<caf::actor>(current_sender());
-    const Result<cluster::LevelVerdict> verdict = cluster_.check_level(raise->to);
-    if (!verdict)
-      return send(admin, Commanded{wanted.requester, admin::Refused{verdict.error().message}});
-    if (!verdict->raises)
-      return send(admin, Commanded{wanted.requester, admin::Done{verdict->answer}});
-    return send_for(admin, node_.stores[static_cast<std::size_t>(StoreKind::dist)], wanted);
-  }
-  cluster_.follow_removals();
-  const Result<std::string> result = run(wanted.command);
-  if (const auto change = cluster_.controls().take_change()) {
+  auto [answer, changes] = admin::run_in_cluster(cluster_, wanted.command);
+  const caf::actor_addr from = current_sender()->address();
+  Commanded done{wanted.requester, std::move(answer)};
+  if (!changes.empty()) {
     return send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-                RecordsWanted{{{records::key_of(records::Kind::setting, change->name),
-                                change->value, change->expected}},
-                              current_sender()->address(),
-                              {wanted.requester, admin::Done{*result}}});
+                RecordsWanted{std::move(changes), from, std::move(done)});
   }
-  carry_out([result, requester = wanted.requester,
-             who = current_sender()->address()](const Status& stored) {
-    Commanded done{requester, {}};
-    if (result && stored) {
-      done.answer = admin::Done{*result};
-    } else {
-      done.answer = admin::Refused{!result ? result.error().message : stored.error().message};
-    }
-    send_to(caf::actor_cast<caf::actor>(who), std::move(done));
+  carry_out([from, done](const Status& stored) mutable {
+    if (!stored && done.answer.is<admin::Done>())
+      done.answer = admin::Refused{stored.error().message};
+    send_to(caf::actor_cast<caf::actor>(from), std::move(done));
   });
 }
 

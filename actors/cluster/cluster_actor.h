@@ -71,8 +71,6 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   void collect();
   void hear(const PeerFrames& frames);
   Status hear(const PeerFrames& frames, const std::string& bytes);
-  ClusterInfo look(StatusWanted wanted);
-  Result<std::string> run(const admin::Question& command);
   void command(const OperatorCommand& wanted);
   /// Carries out the pending output of cluster_. If that produces ClusterChanged, `then` is called
   /// after the main thread has applied and stored the news.
