@@ -1,0 +1,147 @@
+#include "mqtt/admin/dispatcher.h"
+
+#include <algorithm>
+
+#include "config/base/coding.h"
+#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/admin/operations/edge.h"
+#include "mqtt/admin/own_parts.h"
+#include "mqtt/admin/set_up_commands.h"
+
+namespace skald::admin {
+
+Dispatcher::Dispatcher(const Node& node, Host& host)
+    : node_(node), host_(host), calls_(node, ready_, [this](const Question& question, Reach reach) {
+        return own_part(question, reach, node_, host_);
+      }) {
+  host_.journal().written(false);  // the loops of an earlier epoch answer no more
+}
+
+/// Returns the function that ends the request.
+Reply Dispatcher::open(Request request) {
+  requests_[++last_request_] = std::move(request);
+  return [this, number = last_request_](Answer answer) {
+    const auto found = requests_.extract(number);
+    if (found.empty()) return;
+    if (const auto& audit = found.mapped().audit) {
+      audit_.outcome(*audit, !answer.is<Refused>());
+      if (audit->kind == journal::Kind::command) write_journal();
+    }
+    found.mapped().reply(std::move(answer));
+  };
+}
+
+void Dispatcher::ask(Result<Question> question, const Origin& origin, Reply reply) {
+  Request request{std::move(reply), node_.monotonic_us()};
+  if (question) request.audit = audit_.request(*question, origin.by, origin.tenant);
+  const bool stays_here = origin.way == Origin::socket && is_edge();
+  dispatch(std::move(question),
+           {open(std::move(request)), origin.tenant, origin.way == Origin::http,
+            stays_here ? Reach::node : Reach::cluster});
+}
+
+bool Dispatcher::admits(const OpenClient& client) const {
+  return node_.state().has_loops() && !is_edge() && may_be_tenant(client.tenant) &&
+         client.subscription_id <= codec::kMaxVarint;
+}
+
+void Dispatcher::on_frame(NodeId from, std::string_view frame) {
+  Reader in(frame);
+  const auto kind = static_cast<FrameKind>(in.u8());
+  const std::uint64_t number = in.varint();
+  if (!in.ok()) return;
+  if (kind == FrameKind::question) hear_question(from, number, in.rest());
+  if (kind == FrameKind::answer) calls_.on_answer(from, number, in.rest());
+}
+
+void Dispatcher::hear_question(NodeId from, std::uint64_t number, std::string_view bytes) {
+  const auto of_peers =
+      std::ranges::count_if(requests_, [](const auto& one) { return one.second.is_of_peer; });
+  if (static_cast<std::size_t>(of_peers) >= kFromPeersMax) return;
+  Result<Question> question = decode_question(bytes);
+  if (question && descriptor_of(*question).handler.nodes == Handler::asked)
+    question = Error{"other nodes may not ask this"};
+  const auto reply = [this, from, number](Answer part) {
+    ready_.frames.push_back({from, frame_of(FrameKind::answer, number, encode(std::move(part)))});
+  };
+  dispatch(std::move(question),
+           {.reply = open({reply, node_.monotonic_us(), {}, true}), .reach = Reach::part});
+}
+
+/// Also gives the question its defaults.
+Status Dispatcher::check(Question& question, const Requester& by) const {
+  if (by.reach == Reach::node) {
+    if (const Status own = check_concerns_edge(question, node_.id()); !own) return own;
+  }
+  const Handler& handler = descriptor_of(question).handler;
+  const bool is_open = node_.state().has_stores();
+  const bool is_ready = handler.needs == Handler::service ? node_.state().has_loops() : is_open;
+  if (handler.needs != Handler::nothing && !is_ready) {
+    return Error{is_open || handler.way == Handler::parts
+                     ? "this node does not serve yet; `status` tells why"
+                     : "this node has not started yet"};
+  }
+  if (const Status fits = prepare(question); !fits) return fits;
+  return by.tenant.empty() ? Status() : check_is_tenants_own(question, node_);
+}
+
+void Dispatcher::dispatch(Result<Question> question, const Requester& by) {
+  const Status fits = question ? check(*question, by) : question.error();
+  if (!fits) return by.reply(Refused{fits.error().message});
+  const auto pass_to = [&](Executor one) { calls_.command(one, std::move(*question), by.reply); };
+  switch (descriptor_of(*question).handler.way) {
+    case Handler::admin:
+      return own_.run(std::move(*question), by);
+    case Handler::records:
+      return own_.use_records(std::move(*question), by);
+    case Handler::parts:
+      return calls_.gather(*question, by.reply, by.reach);
+    case Handler::first_loop:
+      return pass_to({Executor::loop, 0});
+    case Handler::set_up:
+      return pass_to({Executor::set_up});
+    case Handler::cluster:
+      if (!node_.has_cluster()) return by.reply(Refused{"this node is in no cluster"});
+      return pass_to({Executor::cluster});
+    case Handler::store: {
+      const std::vector<Executor> stores = calls_.executors_of(*question);
+      if (stores.empty()) return by.reply(Refused{"there is no store of that name"});
+      return pass_to(stores.front());
+    }
+    case Handler::stream:
+      return by.reply(Refused{"only the HTTP API follows topics"});
+  }
+}
+
+void Dispatcher::tick() {
+  status_.tick();
+  own_.tick();
+  calls_.tick();
+  const std::uint64_t now_us = node_.monotonic_us();
+  forget_requests(now_us - std::min(now_us, kForgetUs));
+  write_journal();
+}
+
+void Dispatcher::stop() {
+  forget_requests(UINT64_MAX);
+  host_.journal().end_sums();
+  host_.journal().add({journal::Kind::node, "it stops serving"}, node_.wall_ms());
+  write_journal();
+}
+
+void Dispatcher::forget_requests(std::uint64_t before_us) {
+  std::erase_if(requests_, [&](const auto& one) {
+    if (one.second.since_us >= before_us) return false;
+    if (one.second.audit) audit_.outcome(*one.second.audit, false);
+    return true;
+  });
+}
+
+void Dispatcher::write_journal() {
+  if (!node_.state().has_loops()) return;
+  if (journal::Batch batch = host_.journal().take(); !batch.empty())
+    ready_.journal = std::move(batch);
+}
+
+}  // namespace skald::admin

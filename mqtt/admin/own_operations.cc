@@ -1,0 +1,306 @@
+#include "mqtt/admin/own_operations.h"
+
+#include <utility>
+
+#include "config/base/duration.h"
+#include "mqtt/admin/cluster_commands.h"
+#include "mqtt/admin/health.h"
+#include "mqtt/admin/known_tenants.h"
+#include "mqtt/admin/operations/accounts.h"
+#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/tenant_limits.h"
+#include "mqtt/problems/mutes.h"
+#include "mqtt/records/notes.h"
+
+namespace skald::admin {
+
+namespace {
+
+constexpr Executor kFirstLoop{Executor::loop, 0};
+const Executor kDist = Executor::of(StoreKind::dist);
+
+}  // namespace
+
+bool may_be_tenant(const std::string& name) { return name.empty() || auth::is_tenant_name(name); }
+
+Answer hash_of_password(Question command, const Node& node) {
+  UserFields& user = *with_password(command);
+  const Status hashed = hash_password(user, [&node] { return node.random(); });
+  return hashed ? Answer(Done{user.hash}) : Refused{hashed.error().message};
+}
+
+// -- the node and its problems
+
+template <>
+void OwnOperations::handle(ShowStatus&, const Requester& by) {
+  status_.ask(by.reply);
+}
+
+template <>
+void OwnOperations::handle(CheckHealth& question, const Requester& by) {
+  std::string why = !question.live ? why_not_ready(node_) : is_alive(node_) ? "" : kPartIsSilent;
+  if (why.empty()) {
+    const auto worst = ListProblems{.limit = 1}.answer(host_.problems()).problems;
+    const bool is_fine = question.live || worst.empty() || !worst.front().alarms();
+    return by.reply(Done{is_fine ? "ok" : "ready, but " + line_of(worst.front())});
+  }
+  why.pop_back();
+  by.reply(Refused{std::move(why)});
+}
+
+template <>
+void OwnOperations::handle(ListProblems& question, const Requester& by) {
+  by.reply(question.answer(host_.problems()));
+}
+
+template <>
+void OwnOperations::handle(ExplainProblem& question, const Requester& by) {
+  by.reply(question.answer());
+}
+
+template <>
+void OwnOperations::handle(ListKeys& question, const Requester& by) {
+  by.reply(question.answer());
+}
+
+/// 0 seconds end the mute.
+void OwnOperations::mute(const SomeProblems& which, std::uint32_t seconds, const Reply& reply) {
+  const std::uint64_t now_ms = node_.now_ms();
+  const std::uint64_t until_ms = seconds == 0 ? 0 : now_ms + 1000ULL * seconds;
+  auto changes = problem::mute(*node_.records(),
+                               {problem::find_kind(which.kind)->kind, which.tenant, which.subject},
+                               until_ms, now_ms);
+  if (!changes) return reply(Refused{changes.error().message});
+  const std::string subject = which.subject.empty() ? "" : " " + config::quoted(which.subject);
+  const std::string state =
+      seconds == 0 ? "no longer muted"
+                   : "muted until " + time_text(node_.wall_time().of(until_ms)) + " UTC";
+  calls_.commit(std::move(*changes), Done{which.kind + subject + " is " + state}, reply);
+}
+
+template <>
+void OwnOperations::handle(MuteProblem& command, const Requester& by) {
+  mute(command, *seconds_in(command.duration), by.reply);
+}
+
+template <>
+void OwnOperations::handle(UnmuteProblem& command, const Requester& by) {
+  mute(command, 0, by.reply);
+}
+
+// -- maintenance
+
+template <>
+void OwnOperations::handle(ReloadFiles& command, const Requester& by) {
+  if (node_.state().is_leaving) return by.reply(Refused{"this node is stopping"});
+  calls_.command({Executor::process}, command, by.reply);
+}
+
+template <>
+void OwnOperations::handle(OpenConsole& command, const Requester& by) {
+  calls_.command({Executor::process}, command, by.reply);
+}
+
+template <>
+void OwnOperations::handle(RaiseLevel& command, const Requester& by) {
+  const auto judged = [this, command, reply = by.reply](Answer verdict) {
+    if (!verdict.is<LevelMayRise>()) return reply(std::move(verdict));
+    calls_.command(kDist, command, reply);
+  };
+  if (!node_.has_cluster()) return judged(host_.judge_level(command.to));
+  calls_.command({Executor::cluster}, command, judged);
+}
+
+template <>
+void OwnOperations::handle(Scrub&, const Requester& by) {
+  if (node_.options().node.data_dir.empty())
+    return by.reply(Refused{"this node has no data directory"});
+  by.reply(ScrubBegun{node_.wall_time().of(host_.begin_scrub())});
+}
+
+template <>
+void OwnOperations::handle(ConfirmSalvage&, const Requester& by) {
+  if (!records::is_unconfirmed(*node_.records()))
+    return by.reply(Done{"nothing waits to be confirmed"});
+  calls_.commit({{records::unconfirmed_key()}}, Done{"all clients and tokens are admitted again"},
+                by.reply);
+}
+
+template <>
+void OwnOperations::handle(SinkCommand& command, const Requester& by) {
+  if (command.action == "skip") return calls_.gather(SkipBlockingMessage{command.name}, by.reply);
+  if (calls_.is_open(sink_test_)) return by.reply(Refused{"another test of a sink is under way"});
+  sink_test_ = calls_.command({Executor::process}, command, by.reply);
+}
+
+// -- through own clients
+
+/// True if an own client may connect to the tenant. Otherwise refuses the request.
+bool OwnOperations::admits(const std::string& tenant, const Reply& reply) const {
+  const Status known =
+      may_be_tenant(tenant) ? check_tenant_may_exist(tenant, node_) : Error{"invalid tenant name"};
+  if (!known) reply(Refused{known.error().message});
+  return known.ok();
+}
+
+/// The connection lingers after a request by HTTP, because a backend soon sends the next one.
+void OwnOperations::publish(const std::string& tenant, std::span<Message> messages,
+                            const Requester& by, AnswerOf answer_of) {
+  if (!admits(tenant, by.reply)) return;
+  std::vector<client::Publisher::Message> outgoing;
+  outgoing.reserve(messages.size());
+  for (Message& one : messages) outgoing.push_back(std::move(one).outgoing());
+  publishers_.publish(tenant, std::move(outgoing), by.by_http,
+                      [reply = by.reply, answer_of = std::move(answer_of)](const auto& outcomes) {
+                        reply(answer_of(outcomes));
+                      });
+}
+
+template <>
+void OwnOperations::handle(OpenClient&, const Requester& by) {
+  by.reply(Refused{"this needs a tenant, and a program on the node's own machine"});
+}
+
+template <>
+void OwnOperations::handle(Publish& command, const Requester& by) {
+  Message& message = command.message;
+  const bool clears = message.retain && message.payload.empty();
+  const auto retained = clears ? node_.retained() : nullptr;
+  const mqtt::PublicationRef* old =
+      retained ? retained->find(command.tenant, message.topic) : nullptr;
+  const mqtt::TimeMs expiry_ms = old != nullptr ? (*old)->info().expiry_ms : 0;
+  const bool replaces = old != nullptr && (expiry_ms == 0 || expiry_ms > node_.now_ms());
+  publish(command.tenant, {&message, 1}, by, [clears, replaces](const auto& outcomes) {
+    return answer_to_publish(outcomes.front(), clears, replaces);
+  });
+}
+
+template <>
+void OwnOperations::handle(PublishBatch& command, const Requester& by) {
+  publish(command.tenant, command.messages, by, answer_to_batch);
+}
+
+void OwnOperations::end_session(const ClientName& name, bool is_known, const Reply& reply) {
+  if (!admits(name.tenant, reply)) return;
+  const auto done = [name, is_known, reply](const Result<std::string>& text) {
+    if (!text) return reply(Refused{text.error().message});
+    if (is_known) return reply(Done{*text});
+    reply(Refused{"there is no session " + config::quoted(name.id) + " in the tenant " +
+                  name.tenant});
+  };
+  clients_.push_back(std::make_unique<client::OperatorClient>(
+      host_.streams(), name.tenant, client::OperatorTask::EndSession{name.id}, done));
+}
+
+template <>
+void OwnOperations::handle(EndSession& command, const Requester& by) {
+  // The look-up only chooses the answer. It misses a session whose range has no leader just now.
+  const auto looked_up = [this, name = command.name, reply = by.reply](const Answer& found) {
+    const auto* detail = found.get_if<ClientDetail>();
+    end_session(name, detail == nullptr || !detail->client.empty() || !detail->scope.silent.empty(),
+                reply);
+  };
+  calls_.gather(ShowClient{command.name, {}, 1}, looked_up);
+}
+
+// -- for many clients
+
+template <>
+void OwnOperations::handle(EraseData& command, const Requester& by) {
+  calls_.command(kDist, command, [this, command, reply = by.reply](const Answer& found) {
+    const auto* done = found.get_if<Erased>();
+    if (done == nullptr || done->more || done->dry_run) return reply(found);
+    calls_.gather(ForgetClients{done->tenant, done->clients, command.user, command.filters},
+                  [reply, found](const Answer&) { reply(found); });
+  });
+}
+
+template <>
+void OwnOperations::handle(PurgeTenant& command, const Requester& by) {
+  if (!command.dry_run) calls_.gather(ForgetClients{command.tenant}, [](const Answer&) {});
+  calls_.command(kDist, command, by.reply);
+}
+
+/// Looks up the next clients of a command to many, and passes it to the first loop.
+template <class Command>
+void OwnOperations::with_next_clients(Command command, const Reply& reply) {
+  calls_.gather(command.next_clients(), [this, command, reply](const Answer& found) mutable {
+    const auto sum = expect<ReceiptSum>(found);
+    const Status taken = sum ? command.take(*sum) : sum.error();
+    if (!taken) return reply(Refused{taken.error().message});
+    calls_.command(kFirstLoop, std::move(command), reply);
+  });
+}
+
+template <>
+void OwnOperations::handle(SendToMany& command, const Requester& by) {
+  if (!command.prefix.empty()) return with_next_clients(command, by.reply);
+  calls_.command(kFirstLoop, command, by.reply);
+}
+
+template <>
+void OwnOperations::handle(CancelForAll& command, const Requester& by) {
+  with_next_clients(command, by.reply);
+}
+
+// -- records
+
+template <>
+void OwnOperations::handle(SetLimit& command, const Requester& by) {
+  if (const Status checked = check_limit(command, node_); !checked)
+    return by.reply(Refused{checked.error().message});
+  const std::string name = tenant::record_name(command.tenant, command.name);
+  const std::string now =
+      command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
+  calls_.commit({{records::key_of(records::Kind::limit, name), command.value}},
+                Done{command.name + " of the tenant " + command.tenant + " is " + now}, by.reply);
+}
+
+void OwnOperations::use_records(Question question, const Requester& by) {
+  if (with_password(question) != nullptr) {
+    calls_.command({Executor::hasher}, question, [this, question, by](const Answer& hash) mutable {
+      if (!hash.is<Done>()) return by.reply(hash);
+      UserFields& user = *with_password(question);
+      user.hash = hash.get<Done>().text;
+      user.password.clear();
+      use_records(std::move(question), by);
+    });
+    return;
+  }
+  const setup::RulesRef files = node_.rules();
+  const auth::DirectoryRef users = files->users->with(node_.records());
+  const Accounts accounts{
+      *users, *files->options, node_.now_ms(), node_.wall_time(), node_.level(), by.tenant, [this] {
+        return node_.random();
+      }};
+  if (auto listed = list_accounts(question, accounts)) return by.reply(std::move(*listed));
+  records::Changes changes;
+  Answer done = edit_accounts(question, accounts, changes);
+  const auto* role = question.get_if<SetRole>();
+  if (role != nullptr && !role->yes && !changes.empty())
+    return set_role_unless_it_closes(*role, by);
+  calls_.commit(std::move(changes), std::move(done), by.reply);
+}
+
+void OwnOperations::set_role_unless_it_closes(SetRole role, const Requester& by) {
+  role.yes = true;
+  calls_.gather(CountBarred{{}, {role.name}, {role.rules}}, [this, role, by](const Answer& found) {
+    const auto* barred = found.get_if<Count>();
+    if (barred == nullptr || barred->count == 0) return use_records(role, by);
+    by.reply(Refused{"this closes " + std::to_string(barred->count) +
+                     " clients, whose ids the new rules do not allow\n" + Refused::kNeedsYes});
+  });
+}
+
+void OwnOperations::run(Question question, const Requester& by) {
+  with_operation(question, [&]<class Q>(Q& one) {
+    if constexpr (Q::kInfo.handler.way == Handler::admin) handle(one, by);
+  });
+}
+
+void OwnOperations::tick() {
+  std::erase_if(clients_, [](const auto& one) { return !one->tick(); });
+  publishers_.tick();
+}
+
+}  // namespace skald::admin

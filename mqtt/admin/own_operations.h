@@ -1,0 +1,70 @@
+// The operations that the Dispatcher carries out itself (Handler::admin and Handler::records). Most
+// make some calls, one after the other.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/calls.h"
+#include "mqtt/admin/host.h"
+#include "mqtt/admin/operations/message.h"
+#include "mqtt/admin/operations/problems.h"
+#include "mqtt/admin/operations/users.h"
+#include "mqtt/admin/status_rounds.h"
+#include "mqtt/client/operator_client.h"
+#include "mqtt/client/publishers.h"
+
+namespace skald::admin {
+
+/// One who waits for an answer.
+struct Requester {
+  Reply reply;
+  std::string tenant{};  ///< to which its token is confined, if any
+  bool by_http = false;
+  Reach reach = Reach::cluster;
+};
+
+/// True if `name` is well-formed, or is empty, which means the default tenant.
+bool may_be_tenant(const std::string& name);
+
+/// The work of Executor::hasher, which takes tens of milliseconds. Done has the hash.
+Answer hash_of_password(Question command, const Node& node);
+
+class OwnOperations {
+ public:
+  /// All four must outlive this object.
+  OwnOperations(const Node& node, Host& host, Calls& calls, StatusRounds& status)
+      : node_(node), host_(host), calls_(calls), status_(status), publishers_(host.streams()) {}
+
+  /// Both require a question of their Handler::Way that has passed prepare().
+  void run(Question question, const Requester& by);
+  void use_records(Question question, const Requester& by);
+  void tick();
+
+ private:
+  using AnswerOf = std::function<Answer(const std::vector<client::Publisher::Outcome>&)>;
+
+  /// Specialised for each operation of Handler::admin.
+  template <class Operation>
+  void handle(Operation& operation, const Requester& by);
+  template <class Command>
+  void with_next_clients(Command command, const Reply& reply);
+  void mute(const SomeProblems& which, std::uint32_t seconds, const Reply& reply);
+  void set_role_unless_it_closes(SetRole role, const Requester& by);
+  bool admits(const std::string& tenant, const Reply& reply) const;
+  void publish(const std::string& tenant, std::span<Message> messages, const Requester& by,
+               AnswerOf answer_of);
+  void end_session(const ClientName& name, bool is_known, const Reply& reply);
+
+  const Node& node_;
+  Host& host_;
+  Calls& calls_;
+  StatusRounds& status_;
+  client::Publishers publishers_;
+  std::vector<std::unique_ptr<client::OperatorClient>> clients_;
+  std::uint64_t sink_test_ = 0;  // the call of the latest test of a sink
+};
+
+}  // namespace skald::admin
