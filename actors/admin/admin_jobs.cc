@@ -1,0 +1,74 @@
+#include "actors/admin/admin_jobs.h"
+
+#include <utility>
+
+#include "actors/loop/envelope.h"
+#include "actors/messages/admin.h"
+#include "actors/sink/sinks.h"
+#include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/admin/own_operations.h"
+
+namespace skald::actors {
+
+BlockingAsk::Send asking_as(caf::actor_addr admin, admin::Origin origin) {
+  return [admin, origin](std::string question, std::function<void(std::string)> answer) {
+    send_to(caf::actor_cast<caf::actor>(admin),
+            ConsoleAsked{std::move(question), std::move(answer), origin});
+  };
+}
+
+AdminJobs::AdminJobs(NodeState& node, caf::actor_addr admin)
+    : node_(node),
+      admin_(admin),
+      set_up_(node, asking_as(admin, {admin::Origin::own_thread, "a change of the set-up"})) {}
+
+void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
+  const admin::Reply reply = [to = admin_, number = job.requester](admin::Answer answer) {
+    send_to(caf::actor_cast<caf::actor>(to), Commanded{number, std::move(answer)});
+  };
+  if (kind == admin::Executor::set_up) return set_up_.submit(std::move(job.command), reply);
+  if (kind == admin::Executor::hasher) {
+    if (!hasher_) hasher_.emplace().start();
+    return hasher_->submit([&node = node_, job = std::move(job), reply] {
+      reply(admin::hash_of_password(job.command, NodeView(node)));
+    });
+  }
+  if (const auto* test = job.command.get_if<admin::SinkCommand>()) {
+    if (!sink_tester_) sink_tester_.emplace().start();
+    return sink_tester_->submit([test = *test, rules = node_.tenant_rules.newest(), reply] {
+      const Result<std::string> words = test_sink(*rules->options, test);
+      words ? reply(admin::Done{*words}) : reply(admin::Refused{words.error().message});
+    });
+  }
+  if (job.command.is<admin::OpenConsole>()) return open_console(reply);
+  if (!node_.reloads.ask([reply](const admin::ReloadOutcome& outcome) { reply(outcome.answer()); }))
+    reply(admin::Refused{"too many reloads are waiting; try again later"});
+}
+
+/// The gateway opens on a thread of its own, because that takes tens of milliseconds.
+void AdminJobs::open_console(admin::Reply reply) {
+  if (console_open_ && !console_->ended()) return reply(*console_open_);
+  console_requesters_.push_back(std::move(reply));
+  if (console_ && !console_->ended()) return;
+  console_open_.reset();
+  console_.reset();
+  console_ = std::make_unique<ConsoleGateway>(
+      node_.options.node.data_dir, node_.ctl,
+      asking_as(admin_, {admin::Origin::socket, "skald console on this machine"}),
+      [to = admin_](admin::Answer answer) {
+        send_to(caf::actor_cast<caf::actor>(to), ConsoleOpened{std::move(answer)});
+      });
+}
+
+void AdminJobs::console_opened(const admin::Answer& answer) {
+  if (answer.is<admin::ConsoleOpen>()) console_open_ = answer;
+  for (const admin::Reply& reply : std::exchange(console_requesters_, {})) reply(answer);
+}
+
+void AdminJobs::tick() {
+  if (!console_ || !console_->ended()) return;
+  console_.reset();
+  console_open_.reset();
+}
+
+}  // namespace skald::actors

@@ -1,0 +1,45 @@
+// Runs those commands of operators that need a thread which is no actor: hashes of passwords, the
+// set-up, tests of sinks, reloads, and the gateway of the console. Each thread starts on demand.
+//
+// Owned by the admin actor, which gets each answer as Commanded.
+#pragma once
+
+#include <caf/actor_addr.hpp>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "actors/admin/set_up_thread.h"
+#include "actors/console/console_gateway.h"
+#include "actors/process/background.h"
+#include "mqtt/admin/ready.h"
+
+namespace skald::actors {
+
+/// Lets another thread ask the admin actor at this address.
+BlockingAsk::Send asking_as(caf::actor_addr admin, admin::Origin origin);
+
+class AdminJobs {
+ public:
+  AdminJobs(NodeState& node, caf::actor_addr admin);
+
+  void run(admin::Executor::Kind kind, admin::OperatorCommand job);
+  void console_opened(const admin::Answer& answer);
+  /// Call it once a second.
+  void tick();
+
+ private:
+  void open_console(admin::Reply reply);
+
+  NodeState& node_;
+  const caf::actor_addr admin_;
+  SetUpThread set_up_;
+  std::unique_ptr<ConsoleGateway> console_;  // it closes when it is idle
+  std::optional<admin::Answer> console_open_;
+  std::vector<admin::Reply> console_requesters_;
+  std::optional<Background> sink_tester_;
+  // Its queue is bounded, because the monitor passes on at most Monitor::kQuestionsMax requests.
+  std::optional<Background> hasher_;
+};
+
+}  // namespace skald::actors
