@@ -33,7 +33,7 @@ shell_units = {
     'bridge/bridge_actor.cc', 'bridge/bridges.cc', 'cluster/balancer_actor.cc',
     'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc')],
   'admin_shells': [cold_unit, files(
-    '../mqtt/admin/own_parts.cc', 'admin/admin_actor.cc', 'admin/admin_gathering.cc',
+    'admin/admin_actor.cc', 'admin/admin_jobs.cc', 'admin/process_parts.cc',
     'admin/set_up_thread.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
     'backup/scheduled_backups.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
     'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/node_readings.cc',

@@ -29,12 +29,12 @@ struct RecordsWanted {
   std::function<void(const Status&)> then{};  // in place of both, for a thread that is no actor
 };
 
-/// Console gateway or scheduled backups -> admin: an encoded question. The admin actor passes the
-/// encoded answer to `answer`, which may be called on any thread.
+/// Console gateway, set-up or scheduled backups -> admin: an encoded question. The admin actor
+/// passes the encoded answer to `answer`, which may be called on any thread.
 struct ConsoleAsked {
   std::string question;
   std::function<void(std::string)> answer;
-  const char* by = "";  // for the audit log
+  admin::Origin origin{};
 };
 
 /// Monitor -> admin: a question that came by HTTP. Answered by ApiAnswered.

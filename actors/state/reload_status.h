@@ -6,12 +6,11 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
-#include <memory>
 #include <mutex>
-#include <string>
 #include <utility>
 #include <vector>
+
+#include "mqtt/admin/reload_outcome.h"
 
 namespace skald::actors {
 
@@ -19,13 +18,7 @@ class ReloadStatus {
  public:
   static constexpr std::size_t kRequestersMax = 64;
 
-  struct Outcome {
-    /// Of the settings in effect; see digests_of() in actors/process/watched_files.h.
-    std::shared_ptr<const std::map<std::string, std::string>> digests;
-    std::string error;                       ///< why the last reload failed; empty if it succeeded
-    std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
-    std::string skipped{};  ///< the edits of definitions that have not taken effect, one a line
-  };
+  using Outcome = admin::ReloadOutcome;
   /// A callback that gets the outcome of a reload. It runs on the main thread.
   using Requester = std::function<void(const Outcome&)>;
 

@@ -7,9 +7,9 @@ admin_units = {
     'store/store_backup.cc', 'store/store_commands.cc', 'store/store_queries.cc',
     'store/stream_queries.cc')],
   'admin': [cold_unit, files(
-    'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'known_tenants.cc', 'node_readings.cc',
-    'room_answers.cc', 'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc',
-    'tenant_limits.cc')],
+    'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'dispatcher.cc', 'known_tenants.cc',
+    'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
+    'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc')],
 }
 admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
 admin_libs = []

@@ -16,6 +16,15 @@
 
 namespace skald::admin {
 
+/// Where a request comes from.
+struct Origin {
+  enum Way : std::uint8_t { socket, http, own_thread };
+
+  Way way = socket;
+  std::string by{};      ///< for the audit log
+  std::string tenant{};  ///< to which the token is confined, if any
+};
+
 /// Admin -> cluster, store: asks for their view of nodes and ranges. Answered by ClusterInfo and
 /// RangesInfo.
 struct StatusWanted {

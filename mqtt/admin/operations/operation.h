@@ -15,7 +15,7 @@
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
 // The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the
-// messages between nodes and the admin actor's dispatch all follow from that struct.
+// messages between nodes and the Dispatcher's work all follow from that struct.
 #pragma once
 
 #include <cstdint>
@@ -66,7 +66,7 @@ Parameter yes_parameter(bool& yes);
 /// The actors that answer a question.
 struct Handler {
   enum Way : std::uint8_t {
-    admin,       ///< AdminActor::handle()
+    admin,       ///< OwnOperations::handle()
     cluster,     ///< the cluster actor, which gets an OperatorCommand
     store,       ///< the store that the question names, or else dist, which gets an OperatorCommand
     first_loop,  ///< the first loop, in LoopQueries::execute()
@@ -78,9 +78,9 @@ struct Handler {
   /// Bit flags for the actors to ask. If the question has a `store` field, only that one of the
   /// three stores is asked.
   enum Actor : unsigned {
-    own = 1,      ///< OwnParts::part()
+    own = 1,      ///< own_part()
     loops = 2,    ///< LoopQueries::part()
-    inbox = 4,    ///< part() in mqtt/admin/store/store_queries.cc
+    inbox = 4,    ///< StoreQueries::answer()
     stores = 8,   ///< as `inbox`, but for all three stores
     retain = 16,  ///< RetainedLists
   };
