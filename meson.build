@@ -81,8 +81,8 @@ hot_units = [codec_lib, session_lib, dispatch_lib, broker_lib, inbox_lib, queue_
   dist_lib, retain_lib, auth_lib, raft_lib, range_lib, host_lib, store_lib, services_lib,
   balancers_lib, gossip_lib, net_lib, rpc_lib, sinks_lib, bridge_lib, shell_libs]
 # Declared here so that it lands at build/skald.
-skald_program = executable('skald', link_whole: hot_units,
-  dependencies: [allocator, commands, actors])
+skald_program = executable('skald', 'tools/skald/main.cc', link_whole: hot_units,
+  include_directories: root,   dependencies: [allocator, commands, actors])
 
 if get_option('tests')
   add_languages('c', native: false)  # the example of a balancer

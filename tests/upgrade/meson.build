@@ -1,6 +1,6 @@
 # The linker takes kRelease from this source, and so leaves the library's object file out.
-skald_trial = executable('skald-trial', 'trial_release.cc', include_directories: root,
-  dependencies: [commands, actors])
+skald_trial = executable('skald-trial', 'trial_release.cc', '../../tools/skald/main.cc',
+  include_directories: root, dependencies: [commands, actors])
 dump = executable('dump', 'dump.cc', include_directories: root, dependencies: range)
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
   depends: [skald_trial, dump], suite: 'wire', timeout: 600)

@@ -304,8 +304,7 @@ int run_lines(bool json, const AskFunction& ask) {
 }  // namespace
 
 CLI::App* add_console_command(CLI::App& app, ConsoleArguments& arguments) {
-  CLI::App* console =
-      app.add_subcommand("console", "inspect and control a running node interactively");
+  CLI::App* console = app.add_subcommand("console", kConsoleHelp);
   console->require_subcommand(0, 1);
   console->add_option("--data", arguments.data,
                       "data directory of a node on this machine; by default taken from "

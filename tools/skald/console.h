@@ -9,6 +9,8 @@
 
 namespace skald::tools {
 
+inline constexpr const char* kConsoleHelp = "inspect and control a running node interactively";
+
 struct ConsoleArguments {
   std::string data;
   OperatorArguments command;  ///< the command to run; without one, commands are read from stdin

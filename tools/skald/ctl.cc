@@ -1,10 +1,12 @@
 #include "tools/skald/ctl.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -16,6 +18,8 @@
 #include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/admin/operations/maintenance.h"
 #include "tools/skald/backup.h"
+#include "tools/skald/empty_values.h"
+#include "tools/skald/habits.h"
 #include "tools/skald/rebalance.h"
 
 namespace skald::tools {
@@ -66,7 +70,19 @@ void add_remote_options(CLI::App& ctl, CtlArguments& arguments) {
   });
 }
 
+int run_parsed(const CtlArguments& arguments, const AskFunction& ask, const Timer& timer) {
+  if (arguments.command.run) return run_operator(arguments.command, ask, "skald ctl: ", timer);
+  // Besides `verify`, only `backup` does not set `run`.
+  return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
+}
+
 }  // namespace
+
+std::uint64_t steady_ms() {
+  return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+void sleep_ms(std::uint64_t ms) { poll(nullptr, 0, static_cast<int>(ms)); }
 
 bool send_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -105,8 +121,9 @@ Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question que
   return admin::decode_answer(in.rest(), question);
 }
 
-CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
-  CLI::App* ctl = app.add_subcommand("ctl", "inspect and control a running node and its cluster");
+CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
+                          const std::vector<std::string>& words) {
+  CLI::App* ctl = app.add_subcommand("ctl", kCtlHelp);
   ctl->require_subcommand(1);
   ctl->add_option("--data", arguments.data,
                   "data directory of a node on this machine; by default taken from "
@@ -114,7 +131,9 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments) {
   add_remote_options(*ctl, arguments);
   ctl->add_flag("--json", arguments.command.json, "print JSON");
   ctl->fallthrough();  // --json may follow the command
-  add_operator_commands(*ctl, arguments.command);
+  const std::size_t at = command_in(words);
+  const bool wants_help = std::ranges::count(words, "--help") + std::ranges::count(words, "-h") > 0;
+  add_operator_commands(*ctl, arguments.command, at < words.size() && !wants_help ? words[at] : "");
   CLI::App* backup =
       ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file")
           ->group(admin::kMaintenanceTask.title);
@@ -155,10 +174,22 @@ int run_ctl(const CtlArguments& arguments) {
     }
     ask = *remote;
   }
-  if (!arguments.command.run) {  // `backup` is the only other command that does not set `run`
-    return back_up(arguments.backup, arguments.backup_megabytes, arguments.command.json, ask);
+  return run_parsed(arguments, ask, {});
+}
+
+int run_ctl_words(std::vector<std::string> words, const AskFunction& ask, const Timer& timer) {
+  rewrite_habits(words);
+  CLI::App app("", "skald");
+  CtlArguments arguments;
+  add_ctl_command(app, arguments, words);
+  reject_empty_values(app);
+  words.insert(words.begin(), "ctl");
+  try {
+    app.parse(std::vector(words.rbegin(), words.rend()));
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : 1;
   }
-  return run_operator(arguments.command, ask, "skald ctl: ");
+  return arguments.verified.empty() ? run_parsed(arguments, ask, timer) : run_ctl(arguments);
 }
 
 }  // namespace skald::tools

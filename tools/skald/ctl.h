@@ -12,6 +12,8 @@
 
 namespace skald::tools {
 
+inline constexpr const char* kCtlHelp = "inspect and control a running node and its cluster";
+
 struct CtlArguments {
   std::string data;
   RemoteNode remote;                    ///< used instead of `data` if it has a URL
@@ -23,7 +25,9 @@ struct CtlArguments {
   OperatorArguments command;
 };
 
-CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments);
+/// `words` follow `skald ctl`, and have passed rewrite_habits().
+CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
+                          const std::vector<std::string>& words);
 /// Runs `skald ctl`, and returns the exit code.
 int run_ctl(const CtlArguments& arguments);
 

@@ -1,8 +1,6 @@
 #include "tools/skald/erase.h"
 
-#include <chrono>
 #include <cstdio>
-#include <thread>
 
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/overview.h"
@@ -45,7 +43,7 @@ int wait_for_rewrites(const Invocation& call) {
           stderr,
           "still rewriting files, after any running backup:%s; that goes on if you stop waiting\n",
           config::escaped(working).c_str());
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    call.timer.sleep(200);
   }
 }
 

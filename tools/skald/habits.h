@@ -9,11 +9,17 @@
 
 namespace skald::tools {
 
-/// Rewrites the words that follow `skald ctl`, or those of a line in the console.
-inline void rewrite_habits(std::vector<std::string>& words) {
+/// The index of the first word after the options; at least the size if there is none.
+inline std::size_t command_in(const std::vector<std::string>& words) {
   std::size_t at = 0;
   while (at < words.size() && words[at].starts_with('-'))
     at += words[at] == "--json" || words[at].find('=') != std::string::npos ? 1 : 2;
+  return at;
+}
+
+/// Rewrites the words that follow `skald ctl`, or those of a line in the console.
+inline void rewrite_habits(std::vector<std::string>& words) {
+  const std::size_t at = command_in(words);
   if (at < words.size() && (words[at] == "rule" || words[at] == "rules"))
     words[at].replace(0, 4, "sink");
   if (at + 1 >= words.size()) return;

@@ -3,12 +3,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -302,24 +300,24 @@ void add_words(Command& command, admin::ListQueues&) {
 int perform(const Command& command, admin::ListQueues& list, const Invocation& call) {
   if (!command.rates) return call.show(list);
   if (call.json) return call.fail("--rates has no JSON; subtract the counts of two answers");
-  const auto start = std::chrono::steady_clock::now();
+  const std::uint64_t start_ms = call.timer.now_ms();
   const auto before = admin::expect<admin::Queues>(call.ask(list));
   if (!before) return call.fail(before.error().message);
-  std::this_thread::sleep_for(std::chrono::seconds(1));
-  const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - start;
+  call.timer.sleep(1000);
+  const double passed_s = static_cast<double>(call.timer.now_ms() - start_ms) / 1000;
   const auto now = admin::expect<admin::Queues>(call.ask(list));
   if (!now) return call.fail(now.error().message);
-  return print(admin::rates_text(*before, *now, passed.count(), call.status));
+  return print(admin::rates_text(*before, *now, passed_s, call.status));
 }
 
 /// Looks for the queue. Its absence counts only if all nodes have answered, and each range had one
 /// leader before and after. So this waits while leaders change, as they do after a node's start.
 Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const Invocation& call) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = call.timer.now_ms() + 10'000;
   const auto is_steady = [](const admin::RangeInfo& before, const admin::RangeInfo& after) {
     return before.leader && before.leader == after.leader;
   };
-  for (auto before = call.status.ranges; std::chrono::steady_clock::now() < deadline;) {
+  for (auto before = call.status.ranges; call.timer.now_ms() < deadline;) {
     auto found = admin::expect<admin::QueueDetail>(
         call.ask(admin::PeekQueue{declare.tenant, declare.name, 1, UINT64_MAX}));
     if (!found || !found->queue.empty()) return found;
@@ -328,7 +326,7 @@ Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const 
     if (found->scope.silent.empty() && std::ranges::equal(before, after->ranges, is_steady))
       return found;
     before = std::move(after->ranges);
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    call.timer.sleep(200);
   }
   return Error{
       "nodes do not answer or ranges have no steady leader, so the present settings are not known; "
@@ -535,7 +533,7 @@ int perform(const Command& command, admin::DeleteTenant& tenant, const Invocatio
     return one.name == tenant.name && one.purging;
   };
   for (unsigned polls = 1;; ++polls) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    call.timer.sleep(200);
     const auto found = admin::expect<admin::Tenants>(call.ask(list));
     if (!found) return call.fail(found.error().message);
     if (std::ranges::none_of(found->tenants, is_purging))
@@ -716,8 +714,14 @@ int Invocation::fail(const std::string& reason) const {
   return 1;
 }
 
-void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
+void add_operator_commands(CLI::App& to, OperatorArguments& arguments, const std::string& typed) {
+  const auto is_typed = [&typed](const admin::Descriptor& one) {
+    return one.is_typed() &&
+           (one.name == typed || std::string_view(one.name).starts_with(typed + "-"));
+  };
+  const bool adds_all = std::ranges::none_of(admin::descriptors(), is_typed);
   for (admin::Descriptor one : admin::descriptors()) {
+    if (!adds_all && !is_typed(one) && !one.question.is<admin::SinkCommand>()) continue;
     if (auto* sink = one.question.get_if<admin::SinkCommand>()) {  // it is two commands
       one.name = "sink-test";
       one.help = "try its target; or show what a message becomes, also by new SQL";
@@ -734,8 +738,8 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments) {
 }
 
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
-                 const std::string& program) {
-  Invocation call{ask, program, arguments.json};
+                 const std::string& program, const Timer& timer) {
+  Invocation call{ask, timer, program, arguments.json};
   Result<admin::ClusterStatus> status =
       admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
   if (!status) return call.fail(status.error().message);

@@ -10,15 +10,14 @@
 
 #include "config/base/result.h"
 #include "mqtt/admin/operations/descriptor.h"
+#include "tools/skald/node_link.h"
 
 namespace skald::tools {
-
-/// Sends a question to the node, and returns its answer.
-using AskFunction = std::function<Result<admin::Answer>(admin::Question)>;
 
 /// The context of a running command. Its functions return the exit code.
 struct Invocation {
   const AskFunction& ask;
+  const Timer& timer;
   std::string program;  ///< prefix of error messages
   bool json = false;
   admin::ClusterStatus status{};  ///< the cluster's status, used to name nodes and ranges
@@ -42,12 +41,14 @@ struct OperatorArguments {
   std::function<int(const Invocation&)> run;  ///< runs the parsed command; empty if there is none
 };
 
-/// Adds all commands as subcommands of `to`. Each sets OperatorArguments::run when it is parsed.
-void add_operator_commands(CLI::App& to, OperatorArguments& arguments);
+/// Adds the commands as subcommands of `to`. Each sets OperatorArguments::run when it is parsed.
+/// Adding all takes 15 ms, so if `typed` is the first word of some, it adds only those.
+void add_operator_commands(CLI::App& to, OperatorArguments& arguments,
+                           const std::string& typed = {});
 
 /// Runs the parsed command, prints its answer, and returns the exit code. `program` is the prefix
 /// of error messages.
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
-                 const std::string& program);
+                 const std::string& program, const Timer& timer = {});
 
 }  // namespace skald::tools

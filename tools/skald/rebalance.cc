@@ -1,9 +1,7 @@
 #include "tools/skald/rebalance.h"
 
-#include <chrono>
 #include <cstdio>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "balancers/rebalance.h"
@@ -65,8 +63,7 @@ int rebalance(const Invocation& call, std::uint64_t rate) {
   }
   if (nodes.size() < 2) return call.fail("this needs two nodes or more that are ready");
   for (Rebalance core(rate);;) {
-    const auto next =
-        std::chrono::steady_clock::now() + std::chrono::milliseconds(Rebalance::kStepMs);
+    const auto next = call.timer.now_ms() + Rebalance::kStepMs;
     std::vector<std::uint64_t> clients;
     for (const ReadyNode& node : nodes) {
       const auto seen = move_clients(call, {node.id});
@@ -83,7 +80,7 @@ int rebalance(const Invocation& call, std::uint64_t rate) {
       if (!moved) return call.fail(moved.error().message);
       core.sent_away(moved->closed);
     }
-    std::this_thread::sleep_until(next);
+    call.timer.sleep(next - std::min(next, call.timer.now_ms()));
   }
 }
 

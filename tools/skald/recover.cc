@@ -1,8 +1,6 @@
 #include "tools/skald/recover.h"
 
 #include <algorithm>
-#include <chrono>
-#include <thread>
 
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/recovery.h"
@@ -15,7 +13,7 @@ namespace {
 
 /// Waits up to 5 s until the node knows the new voters. Before that, it would refuse a `remove`.
 void await_voters(const std::vector<admin::RecoverRange>& recovered, const Invocation& call) {
-  for (int i = 0; i < 50; ++i, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+  for (int i = 0; i < 50; ++i, call.timer.sleep(100)) {
     auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     if (!status) return;
     for (admin::RangeInfo& range : status->ranges) range.leader = {};  // only the voters count

@@ -1,10 +1,8 @@
 #include "tools/skald/remove.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <string>
-#include <thread>
 
 #include "mqtt/admin/operations/maintenance.h"
 #include "mqtt/admin/operations/overview.h"
@@ -51,7 +49,7 @@ int remove_and_wait(const Invocation& call, NodeId node) {
   const std::string name = admin::name_of(call.status, node);
   ProgressBar bar;
   std::size_t replicas = 1;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+  for (;; call.timer.sleep(200)) {
     const auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     if (!status)
       return call.fail(status.error().message + "\nKeep " + name +

@@ -1,9 +1,7 @@
 #include "tools/skald/scrub.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
-#include <thread>
 
 #include "config/base/hex.h"
 #include "mqtt/admin/operations/json.h"
@@ -92,7 +90,7 @@ int scrub_and_wait(const Invocation& call) {
   ProgressBar bar;
   admin::ClusterStatus status = call.status;
   for (std::uint64_t left = 1; left > 0;) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    call.timer.sleep(500);
     auto now = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
     // The asked node itself may be the one that is rebuilt.
     if (!now && std::ranges::count(all.nodes, "damaged", &NodeScrubbed::result) == 0)
@@ -105,8 +103,7 @@ int scrub_and_wait(const Invocation& call) {
   }
   bar.end();
   // The report refers to the list of problems, which follows within two looks of the monitor.
-  if (std::ranges::count(all.nodes, "damaged", &NodeScrubbed::result) > 0)
-    std::this_thread::sleep_for(std::chrono::seconds(2));
+  if (std::ranges::count(all.nodes, "damaged", &NodeScrubbed::result) > 0) call.timer.sleep(2000);
   return report_scrub(call, status, std::move(all));
 }
 

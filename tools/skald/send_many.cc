@@ -1,9 +1,7 @@
 #include "tools/skald/send_many.h"
 
-#include <chrono>
 #include <cstdio>
 #include <set>
-#include <thread>
 
 #include "config/base/text.h"
 #include "config/file.h"
@@ -17,13 +15,12 @@ namespace {
 /// Outlasts an election. These operations may be repeated, and their refusals say when that helps.
 template <class Question>
 Result<typename Question::Answer> ask_patiently(const Question& question, const Invocation& call) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  const auto deadline = call.timer.now_ms() + 20'000;
   for (;;) {
     auto answer = admin::expect<typename Question::Answer>(call.ask(question));
-    if (answer || !answer.error().message.ends_with("try again") ||
-        std::chrono::steady_clock::now() > deadline)
+    if (answer || !answer.error().message.ends_with("try again") || call.timer.now_ms() > deadline)
       return answer;
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    call.timer.sleep(200);
   }
 }
 

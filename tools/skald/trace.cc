@@ -1,9 +1,7 @@
 #include "tools/skald/trace.h"
 
-#include <poll.h>
 #include <signal.h>
 
-#include <chrono>
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -17,7 +15,7 @@ namespace skald::tools {
 
 namespace {
 
-constexpr int kAskAgainMs = 200;
+constexpr std::uint64_t kAskAgainMs = 200;
 
 volatile sig_atomic_t stop_asked = 0;
 
@@ -72,7 +70,7 @@ class TracePrinter {
 }  // namespace
 
 int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation& call) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
+  const auto end = call.timer.now_ms() + 1000 * seconds;
   const Interrupts interrupts;
   TracePrinter printer(call.json, call.status);
   for (bool is_first = true; stop_asked == 0; is_first = false) {
@@ -85,8 +83,8 @@ int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation
     }
     printer.print(*trace);
     question.after = trace->next;
-    if (std::chrono::steady_clock::now() >= end) break;
-    if (!trace->more) poll(nullptr, 0, kAskAgainMs);
+    if (call.timer.now_ms() >= end) break;
+    if (!trace->more) call.timer.sleep(kAskAgainMs);
   }
   return 0;
 }

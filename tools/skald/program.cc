@@ -1,0 +1,341 @@
+#include "tools/skald/program.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "actors/cluster/balancer_library.h"
+#include "actors/net/node_certificates.h"
+#include "actors/node/node.h"
+#include "actors/process/allocator.h"
+#include "actors/process/capacity.h"
+#include "actors/process/fail_points.h"
+#include "actors/sink/target.h"
+#include "actors/store/restore.h"
+#include "config/base/release.h"
+#include "config/cluster_check.h"
+#include "config/file.h"
+#include "config/keys.h"
+#include "config/load.h"
+#include "gossip/hello.h"
+#include "mqtt/auth/load_directory.h"
+#include "mqtt/session/configured_limits.h"
+#include "mqtt/sink/rule_chains.h"
+#include "mqtt/sink/shaper.h"
+#include "tools/bench/cli.h"
+#include "tools/skald/cert.h"
+#include "tools/skald/console.h"
+#include "tools/skald/ctl.h"
+#include "tools/skald/empty_values.h"
+#include "tools/skald/habits.h"
+#include "tools/skald/import.h"
+#include "tools/skald/init.h"
+#include "tools/skald/passwd.h"
+#include "tools/skald/salvage.h"
+#include "tools/skald/service_user.h"
+#include "tools/skald/token.h"
+
+extern char** environ;  // NOLINT: POSIX names it so
+
+namespace {
+
+constexpr const char* kConfigVariable = "SKALD_CONFIG";
+
+struct NodeArguments {
+  std::optional<std::string> config;
+  std::optional<std::string> port;
+  std::optional<std::string> data;
+  std::optional<std::string> restore;
+  bool check = false;
+  bool print_config = false;
+};
+
+void add_node_command(CLI::App& app, NodeArguments& arguments) {
+  CLI::App* node = app.add_subcommand("node", "serve MQTT clients");
+  node->add_option("--config", arguments.config, "TOML file; every key has a default")
+      ->envname(kConfigVariable);
+  node->add_option("--port", arguments.port, "listen on localhost:PORT only");
+  node->add_option("--data", arguments.data,
+                   "directory for all state; without it, everything is in memory");
+  CLI::Option* restore =
+      node->add_option("--restore", arguments.restore,
+                       "start a new cluster from a file written by `skald ctl backup`");
+  node->add_flag("--check", arguments.check, "check the configuration and exit")->excludes(restore);
+  node->add_flag("--print-config", arguments.print_config,
+                 "print the effective configuration, with the origin of each value")
+      ->excludes(restore);
+}
+
+std::vector<std::pair<std::string, std::string>> environment() {
+  std::vector<std::pair<std::string, std::string>> all;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string variable(*entry);
+    const std::size_t equals = variable.find('=');
+    if (equals == std::string::npos) continue;
+    all.emplace_back(variable.substr(0, equals), variable.substr(equals + 1));
+  }
+  return all;
+}
+
+skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
+  skald::config::LoadRequest request;
+  if (arguments.config) {
+    auto file = skald::config::read_config_file(*arguments.config);
+    if (!file) return file.error();
+    request.file = std::move(*file);
+  }
+  request.environment = environment();
+  request.port = arguments.port;
+  if (arguments.data) {
+    request.overrides.push_back({"--data", "node", "data_dir", *arguments.data});
+  }
+  return skald::tools::load_checked(request);
+}
+
+/// If `--data` was not given, sets `data` to the directory that a node would use in the same
+/// environment. Errors in the configuration file are tolerated, so that they cannot break a health
+/// check that runs `skald ctl`. If no directory is found, prints an error and returns false.
+bool find_data(std::string& data) {
+  if (!data.empty()) return true;
+  NodeArguments node;
+  if (const char* file = std::getenv(kConfigVariable); file != nullptr && *file != '\0')
+    node.config = file;
+  const auto loaded = load(node);
+  if (loaded) {
+    data = loaded->options.node.data_dir;
+  } else {
+    const auto file = skald::config::read_config_file(node.config.value_or(""));
+    data = skald::config::find_data_dir(file ? file->text : "", environment());
+  }
+  if (data.empty()) {
+    if (!loaded) std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
+    std::fputs(
+        "--data is required, unless SKALD_NODE__DATA_DIR or the file in SKALD_CONFIG names the "
+        "data directory\n",
+        stderr);
+  }
+  return !data.empty();
+}
+
+/// Restores a backup. On failure, prints an error and returns false.
+bool restore(const std::string& file, const skald::config::Options& options) {
+  const std::string& data_dir = options.node.data_dir;
+  if (!skald::config::is_founder(options.cluster)) {
+    std::fputs(
+        "--restore founds a cluster, so it is for one node only: the first of "
+        "cluster.seed_endpoints, or the one with cluster.bootstrap = true. Start the others "
+        "without it, and they get their copies. If this node is the first seed under another name "
+        "than its cluster.host, set cluster.bootstrap = true for this start\n",
+        stderr);
+    return false;
+  }
+  if (data_dir.empty()) {
+    std::fputs("--restore needs a data directory: --data, or node.data_dir\n", stderr);
+    return false;
+  }
+  const auto users = skald::auth::load_directory(options, skald::config::read_account_file, 0, 0);
+  std::vector<std::string> notes;
+  const auto restored =
+      users ? skald::actors::restore_backup(file, {options, **users}, notes) : users.error();
+  if (!restored) {
+    std::fprintf(stderr, "%s\n", restored.error().message.c_str());
+    return false;
+  }
+  std::fprintf(stderr, "%s: restored %llu sessions and %llu retained messages\n", data_dir.c_str(),
+               static_cast<unsigned long long>(restored->sessions),
+               static_cast<unsigned long long>(restored->retained));
+  for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
+  return true;
+}
+
+/// Reads systemd's environment variables for readiness and watchdog notifications. See sd_notify(3)
+/// and sd_watchdog_enabled(3).
+skald::actors::Supervision supervision() {
+  skald::actors::Supervision found;
+  if (const char* socket = std::getenv("NOTIFY_SOCKET")) found.socket = socket;
+  const char* watched = std::getenv("WATCHDOG_PID");
+  const char* period = std::getenv("WATCHDOG_USEC");
+  if (period != nullptr && (watched == nullptr || std::atoll(watched) == getpid())) {
+    found.watchdog_us = std::strtoull(period, nullptr, 10);
+  }
+  return found;
+}
+
+/// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
+/// restart. These problems do not keep the node from starting.
+void warn_of_sinks(const skald::config::Options& options) {
+  for (const skald::config::SinkOptions& one : options.sinks) {
+    const auto warn = [&one](const std::string& what) {
+      std::fprintf(stderr, "warning: sink %s: %s\n", one.name.c_str(),
+                   skald::config::escaped(what).c_str());
+    };
+    if (const auto whole = skald::actors::with_secrets(one); !whole) warn(whole.error().message);
+    if (options.node.data_dir.empty()) warn("without [node] data_dir, a restart loses its queue");
+  }
+}
+
+int run_node(const NodeArguments& arguments) {
+  skald::actors::WatchedFiles files(arguments.config.value_or(""));
+  const auto loaded = load(arguments);
+  if (!loaded) {
+    std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
+    return 1;
+  }
+  if (arguments.check) {
+    const auto users =
+        skald::auth::load_directory(loaded->options, skald::config::read_account_file, 0, 0);
+    if (!users) {
+      std::fprintf(stderr, "%s\n", users.error().message.c_str());
+      return 1;
+    }
+    for (const std::string& line : (*users)->warnings()) {
+      std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
+    }
+    for (const std::string& path : loaded->options.cluster.balancer_libraries) {
+      if (const auto opened = skald::actors::open_balancer(path, "dist"); !opened) {
+        std::fprintf(stderr, "warning: %s\n", opened.error().message.c_str());
+      }
+    }
+    warn_of_sinks(loaded->options);
+    const auto unreadable = skald::tools::unreadable_for_service(loaded->options);
+    for (const std::string& line : unreadable) {
+      std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());
+    }
+    if (!unreadable.empty()) return 1;
+    const skald::config::ClusterOptions& cluster = loaded->options.cluster;
+    const auto certificates = skald::actors::net::load_node_certificates(
+        cluster, skald::gossip::common_name(cluster.env, loaded->options.node.name));
+    if (!certificates) {
+      std::fprintf(stderr, "%s\n", skald::config::escaped(certificates.error().message).c_str());
+      return 1;
+    }
+  }
+  if (arguments.check || arguments.print_config) {
+    for (const std::string& line : loaded->warnings) {
+      std::fprintf(stderr, "warning: %s\n", line.c_str());
+    }
+  }
+  if (arguments.print_config) std::fputs(skald::config::print_config(*loaded).c_str(), stdout);
+  if (arguments.check) std::puts("configuration ok");
+  if (arguments.check || arguments.print_config) return 0;
+#ifdef SKALD_FAIL_POINTS
+  std::fputs("built with fail points: for tests only\n", stderr);
+  const char* const points = std::getenv("FAIL_POINTS");
+  if (const auto set = skald::actors::set_fail_points(points == nullptr ? "" : points); !set) {
+    std::fprintf(stderr, "FAIL_POINTS: %s\n", set.error().message.c_str());
+    return 1;
+  }
+#endif
+  if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
+  skald::actors::tune_allocator(skald::actors::capacity_for(loaded->options).loops);
+  return skald::actors::run_node(
+      *loaded, [&arguments] { return load(arguments); }, files, supervision());
+}
+
+/// Opens /dev/null for missing standard streams. A new file gets the lowest free descriptor; if a
+/// supervisor started us with one of 0 to 2 closed, log output would go into a data file.
+void keep_standard_streams() {
+  int fd = 0;
+  do {
+    fd = open("/dev/null", O_RDWR);
+  } while (fd >= 0 && fd <= STDERR_FILENO);
+  if (fd >= 0) close(fd);
+}
+
+/// If `word` is an unknown command, prints an error and returns true. CLI11's own message would
+/// only say that a command is missing.
+bool is_unknown_command(const CLI::App& app, std::string_view word) {
+  std::string commands;
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+    if (command->get_name() == word) return false;
+    commands += (commands.empty() ? "" : ", ") + command->get_name();
+  }
+  std::fprintf(stderr, "%s: unknown command; commands are %s (see skald --help)\n",
+               std::string(word).c_str(), commands.c_str());
+  return true;
+}
+
+}  // namespace
+
+skald::Result<skald::config::Loaded> skald::tools::load_checked(
+    const config::LoadRequest& request) {
+  auto loaded = config::load(request);
+  if (!loaded) return loaded;
+  if (const Status sound = sink::check_selects(*loaded); !sound) return sound.error();
+  if (const Status sound = setup::check_roles(loaded->options); !sound) return sound.error();
+  for (config::SecretOptions& secret : loaded->options.secrets) {
+    if (secret.value_file.empty()) continue;
+    const auto file = config::read_config_file(secret.value_file, 4096);
+    if (!file) return Error{secret.place.text + ": [[secret]] " + file.error().message};
+    secret.value = file->text.substr(0, file->text.find_last_not_of("\r\n") + 1);
+  }
+  for (std::string& line : sink::warnings_of_chains(loaded->options))
+    loaded->warnings.push_back(std::move(line));
+  for (std::string& line : session::ignored_settings(loaded->options)) {
+    loaded->warnings.push_back(std::move(line));
+  }
+  return loaded;
+}
+
+int skald::tools::run_program(int argc, char** argv) {
+  keep_standard_streams();
+  const auto is = [&](std::string_view command) { return argc > 1 && argv[1] == command; };
+  // `bench` has its own command line and help.
+  if (is("bench")) return bench::bench_main(argc - 1, argv + 1);
+  std::vector<std::string> words(argv + std::min(argc, 2), argv + argc);
+  if (is("ctl")) rewrite_habits(words);
+  CLI::App app("Skald, a distributed MQTT broker", "skald");
+  app.require_subcommand(1);
+  app.set_version_flag("--version", std::string("skald ") + kRelease.version);
+  NodeArguments node;
+  add_node_command(app, node);
+  InitArguments init;
+  const CLI::App* init_command = add_init_command(app, init);
+  PasswdArguments passwd;
+  const CLI::App* passwd_command = add_passwd_command(app, passwd);
+  CertArguments cert;
+  const CLI::App* cert_command = add_cert_command(app, cert);
+  TokenArguments token;
+  const CLI::App* token_command = add_token_command(app, token);
+  ImportArguments import;
+  const CLI::App* import_command = add_import_command(app, import);
+  SalvageArguments salvage;
+  const CLI::App* salvage_command = add_salvage_command(app, salvage);
+  // These two have a hundred subcommands each, which would slow the start of all others.
+  CtlArguments ctl;
+  const CLI::App* ctl_command =
+      is("ctl") ? add_ctl_command(app, ctl, words) : app.add_subcommand("ctl", kCtlHelp);
+  ConsoleArguments console;
+  const CLI::App* console_command = is("console") ? add_console_command(app, console)
+                                                  : app.add_subcommand("console", kConsoleHelp);
+  app.add_subcommand("bench", "put load on an MQTT broker, measure it and verify the deliveries");
+  reject_empty_values(app);
+  if (argc > 1 && *argv[1] != '-' && is_unknown_command(app, argv[1])) return 1;
+  try {
+    if (argc > 1) words.insert(words.begin(), argv[1]);
+    app.parse(std::vector(words.rbegin(), words.rend()));  // CLI11 takes them in reverse order
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error) == 0 ? 0 : 1;  // --help and --version end here too
+  }
+  if (init_command->parsed()) return run_init(init);
+  if (passwd_command->parsed()) return run_passwd(passwd);
+  if (cert_command->parsed()) return run_cert(cert);
+  if (token_command->parsed()) return run_token(token);
+  if (import_command->parsed()) return run_import(import);
+  if (salvage_command->parsed()) return run_salvage(salvage);
+  if (ctl_command->parsed()) {
+    const bool needs_data = ctl.verified.empty() && ctl.remote.url.empty();
+    return !needs_data || find_data(ctl.data) ? run_ctl(ctl) : 1;
+  }
+  if (console_command->parsed()) {
+    return find_data(console.data) ? run_console(console) : 1;
+  }
+  return run_node(node);
+}
