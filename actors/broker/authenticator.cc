@@ -15,7 +15,7 @@
 #include "actors/process/log.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/service.h"
-#include "mqtt/broker/loop/answer_time.h"
+#include "mqtt/broker/loop/login_options.h"
 
 namespace skald::actors {
 
@@ -25,15 +25,6 @@ using auth::LoginResult;
 using Authenticator = AuthenticatorActor;
 
 constexpr std::size_t kSecretBytes = 32;
-
-auth::LoginScheduler::Options options_of(const config::Options& options) {
-  return {.max_failures_user = options.auth.max_failures_user,
-          .max_failures_address = options.auth.max_failures_address,
-          .queue_max = options.auth.hash_queue,
-          .remember_ms = std::uint64_t{options.auth.remember_logins_s} * 1000,
-          .timeout_ms = broker::answer_time_ms(options.mqtt),
-          .questions_max = options.auth.http_requests};
-}
 
 void count(AuthCounters& counters, LoginResult result) {
   const auto one_more = [](std::atomic<std::uint64_t>& counter) {
@@ -170,7 +161,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
   secret.resize(kSecretBytes);
   SKALD_ASSERT(getentropy(secret.data(), secret.size()) == 0);
   self->state.scheduler = std::make_unique<auth::LoginScheduler>(
-      options_of(node->options), node->seed, secret, [node](std::string_view tenant) {
+      broker::login_options(node->options), node->seed, secret, [node](std::string_view tenant) {
         // Spending 0 only checks the tenant's connect rate limit. The connection is counted later,
         // when the client is admitted.
         return node->usage.spend(tenant, config::TenantKey::total_connect_per_second, 0,
@@ -206,7 +197,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
         go_on(self, *node);
       },
       [self, node](const NewRules& rules) {
-        self->state.scheduler->set_options(options_of(*rules.options));
+        self->state.scheduler->set_options(broker::login_options(*rules.options));
         set_options(self, *node, *rules.options);
         self->send(self->state.token_checker, rules);
       }};

@@ -44,14 +44,9 @@ std::string RulesInForce::await_edits() {
   for (const std::uint64_t until_us = Clock::cluster_us() + timing::kAwaitCommitsUs;
        Clock::cluster_us() < until_us; core_.take_mail(kPoll)) {
     const auto outcome = node_.file_outcome.newest();
-    if (!outcome || outcome->file != file) continue;
-    std::string lines;
-    for (const auto& one : outcome->conflicts) {
-      if (one.is_new) lines += "\n" + one.title + ": " + one.detail;
-    }
-    return lines;
+    if (outcome && outcome->file == file) return admin::skipped_edits(outcome.get());
   }
-  return "\nthe definitions, which follow when the cluster can store them";
+  return admin::skipped_edits(nullptr);
 }
 
 void RulesInForce::await_queues_of_sinks() {

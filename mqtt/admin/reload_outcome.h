@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "mqtt/admin/operations/question.h"
+#include "mqtt/setup/file.h"
 
 namespace skald::admin {
 
@@ -24,5 +25,15 @@ struct ReloadOutcome {
     return skipped.empty() ? Answer(Done{text}) : Refused{text + ", except for:" + skipped};
   }
 };
+
+/// For ReloadOutcome::skipped. `outcome` is null if the cluster has not taken the edits in time.
+inline std::string skipped_edits(const setup::FileOutcome* outcome) {
+  if (outcome == nullptr) return "\nthe definitions, which follow when the cluster can store them";
+  std::string lines;
+  for (const auto& one : outcome->conflicts) {
+    if (one.is_new) lines += "\n" + one.title + ": " + one.detail;
+  }
+  return lines;
+}
 
 }  // namespace skald::admin

@@ -9,7 +9,8 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/mqtt_node.cc', 'nodes/mqtt_scripts.cc', 'nodes/mqtt_socket.cc', 'nodes/mqtt_world.cc',
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
   'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
-  'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc')
+  'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc',
+  'nodes/node_admin.cc', 'nodes/node_rules.cc')
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
@@ -23,7 +24,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_c
   'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc',
   'cases/will_cases.cc')
-sim_dependencies = [range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
+sim_dependencies = [admin, range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.
 coroutine_args = get_option('fuzz') ? ['-fno-sanitize=function'] : []
@@ -44,7 +45,7 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
 # The same with guards that can be switched off: ./dev sabotage
 # In this order, the linker finds the libraries with guards first.
 sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,
-  services_sabotage, kv_wire, cluster_wire, problems, session_testing, history_checker,
+  services_sabotage, kv_wire, cluster_wire, admin, problems, session_testing, history_checker,
   linearizable]
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)

@@ -221,7 +221,7 @@ Violation a_node_that_rots_again_waits_for_an_operator() {
 /// One replica gets a record that the log never had.
 Violation a_scrub_names_the_copy_that_differs_and_rebuilds_nothing() {
   MqttNodeOptions options = broker::kThree;
-  options.has_monitor = true;
+  options.has_admin = true;
   broker::World world(options);
   const auto differences = [&world] {
     world.node.scrub();

@@ -60,6 +60,7 @@ void MqttNode::call_queues(std::function<void(broker::QueueCalls&)> what) {
 }
 
 void MqttNode::set_users(const auth::DirectoryRef& users) {
+  if (admin_) return take_files({file_->options, users});
   users_ = users;
   file_ = std::make_shared<const setup::File>(file_->options, *users_);
   for (const auto& loop : loops_)
@@ -141,7 +142,8 @@ void MqttNode::end_round(Loop& loop) {
 void MqttNode::carry_out(Loop& loop) {
   if (!loop.broker->has_ready()) return;
   broker::Ready ready = loop.broker->take_ready();
-  SKALD_ASSERT(ready.logins.empty());
+  SKALD_ASSERT(admin_ || ready.logins.empty());
+  verify(ready);
   for (auto& [to, batch] : ready.batches) {
     auto shared = std::make_shared<const dispatch::LoopBatch>(std::move(batch));
     tell(to, [shared](broker::Broker& broker) { broker.on_batch(*shared); });

@@ -6,6 +6,7 @@
 #include "config/base/assert.h"
 #include "kv/timing.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/auth/login_scheduler.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
@@ -13,6 +14,7 @@
 #include "mqtt/tenant/free_disk.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/mqtt_socket.h"
+#include "tests/sim/nodes/node_admin.h"
 #include "tests/sim/nodes/node_control.h"
 #include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"
@@ -47,9 +49,23 @@ MqttNode& MqttCluster::add(const std::function<void(config::Options&)>& edit) {
   const NodeId id{nodes.size() + 1};
   MqttNodeOptions own = options_;
   if (own.zones > 0) own.config.node.zone = std::to_string(id.value % own.zones);
+  if (own.has_admin) own.config.node.name = "n" + std::to_string(id.value);
   if (edit) edit(own.config);
   return *nodes.emplace_back(
       std::make_unique<MqttNode>(id, own, *this, scheduler_, trace_, random_.fork()));
+}
+
+bool MqttCluster::run_until(const std::function<bool()>& is_done, Micros most) {
+  for (const Micros end = scheduler_.now() + most; !is_done();) {
+    if (!threads.empty() && !std::exchange(is_in_thread_, true)) {
+      threads.front()();
+      threads.pop_front();
+      is_in_thread_ = false;
+    } else if (!scheduler_.step(end)) {
+      return false;
+    }
+  }
+  return true;
 }
 
 std::vector<MqttNode*> MqttCluster::in_use() const {
@@ -70,8 +86,8 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       trace_(trace),
       random_(random),
       disk_(scheduler, random_.fork(), options.disk),
-      wall_base_(kWallStartUs +
-                 mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)) {
+      wall_base_(kWallStartUs + mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)),
+      view_(std::make_unique<View>(*this)) {
   users_ = nobody(options.has_tenants);
   file_ = std::make_shared<const setup::File>(options.config, *users_);
   if (options.voters != 0) directory_.cluster = ClusterId{1};
@@ -80,7 +96,7 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
   }
 }
 
-MqttNode::~MqttNode() = default;
+MqttNode::~MqttNode() { admin_.reset(); }  // its clients close their sockets
 
 // -- the process
 
@@ -107,8 +123,13 @@ void MqttNode::start() {
   hash_seed_ = random_.next();
   receivers_->seed(hash_seed_);
   in_memory_sessions_ = std::make_unique<inbox::InMemorySessions>();
+  waits_for_.clear();
+  if (options_.has_admin) begin_rules();
   control_ = std::make_unique<Control>(*this);
-  if (options_.has_monitor) monitor_ = std::make_unique<Monitor>(*this);
+  if (options_.has_admin) {
+    monitor_ = std::make_unique<Monitor>(*this);
+    admin_ = std::make_unique<Admin>(*this);
+  }
   if (!alone()) cluster_.links.start(machine(), *control_);
   beat(0);
 }
@@ -136,6 +157,7 @@ void MqttNode::crash() {
   deferred_.clear();
   if (!alone()) cluster_.links.stop(machine());
   disk_.crash();
+  admin_.reset();
   for (const auto& store : stores_) store->crash();
   for (auto& [id, socket] : sockets_) socket->process_died(random_);
   mailboxes_.clear();
@@ -350,7 +372,11 @@ void MqttNode::beat(std::uint64_t beat_ms) {
   if (beat_ms % timing::kClusterTickMs == 0) measure_room();
   if (state().has_epoch()) verify_files();
   control_->beat(beat_ms);
-  if (monitor_ && beat_ms % 1000 == 0) post(kControl, [this] { monitor_->tick(); });
+  if (admin_ && serves_ && beat_ms % timing::kClusterTickMs == 0) follow_records();
+  if (admin_ && beat_ms % 1000 == 0) {
+    post(kControl, [this] { monitor_->tick(); });
+    admin_->tick();
+  }
   tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
 }
 
@@ -436,12 +462,23 @@ void MqttNode::create_loops() {
 void MqttNode::start_loops() {
   serves_ = true;
   if (trace_.loud()) trace_.say(id_.value, "serves");
+  if (admin_) {
+    view_->published.answered_us = scheduler_.now();
+    rules_.take(*records_, author());
+    tell_rules();
+  }
   tick_loops();
 }
 
 void MqttNode::end_loops() {
   ++epochs_;
   keeper_.reset();
+  if (admin_) {
+    monitor_->begin_anew();
+    admin_->begin_anew();
+    for (const NodeId node : control_->connected())
+      admin_->tell([node](admin::Dispatcher& to) { to.on_peer(node, true); });
+  }
   for (auto& loop : std::exchange(loops_, {})) {
     loop->has_ended = true;
     ended_loops_.push_back(std::move(loop));
@@ -469,6 +506,7 @@ void MqttNode::verify_files() {
   is_verifying_ = true;
   after(scrub_time, [this, pass, is_rotten = directory_.is_rotten] {
     is_verifying_ = false;
+    if (admin_) health_.percent = 100;
     is_rotten ? health_.note(Error{"a file is damaged", true})
               : void(health_.verified_ms = pass->since_ms);
   });
@@ -658,6 +696,8 @@ std::string MqttNode::left_of(const std::map<NodeId, EpochNumber>& ended) const 
 
 void MqttNode::on_peer(NodeId node, bool connected) {
   for (const auto& store : stores_) store->on_peer(node, connected);
+  if (admin_)
+    admin_->tell([node, connected](admin::Dispatcher& to) { to.on_peer(node, connected); });
   if (!connected) return;
   for (const auto& loop : loops_) {
     tell(loop->index, [node](broker::Broker& broker) { broker.on_connected(node); });

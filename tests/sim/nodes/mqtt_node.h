@@ -29,6 +29,8 @@
 #include "kv/host/disk_room.h"
 #include "kv/landscape/known_node.h"
 #include "kv/raft/options.h"
+#include "mqtt/admin/ready.h"
+#include "mqtt/admin/reload_outcome.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
@@ -36,6 +38,7 @@
 #include "mqtt/node/state.h"
 #include "mqtt/records/command.h"
 #include "mqtt/setup/file.h"
+#include "mqtt/setup/rules_in_force.h"
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/engine/disk.h"
@@ -44,6 +47,13 @@
 #include "tests/sim/nodes/mqtt_links.h"
 #include "tests/sim/nodes/rot.h"
 
+namespace skald::admin {
+class Node;
+class Statistics;
+}  // namespace skald::admin
+namespace skald::auth {
+class LoginScheduler;
+}
 namespace skald::cluster {
 class Cluster;
 }
@@ -87,7 +97,8 @@ struct MqttNodeOptions {
   bool has_tenants = false;  ///< clients may name their tenants by certificate
   std::uint64_t delivery_bytes = UINT64_MAX;  ///< broker::Node::queue_memory_bytes
   std::uint64_t connections_max = UINT64_MAX;
-  bool has_monitor = false;  ///< nodes list problems, and write the journal
+  /// Nodes answer operators, obey their records, list problems and write the journal.
+  bool has_admin = false;
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {
@@ -109,6 +120,9 @@ class MqttClientEnd {
   virtual std::optional<std::string> certified_user() const { return std::nullopt; }
   /// See broker::Peer::own.
   virtual auth::IdentityRef own_identity() const { return nullptr; }
+  virtual broker::Peer peer() const {
+    return {"127.0.0.1", 1, 1883, true, listener(), {}, {}, own_identity()};
+  }
 };
 
 inline constexpr tenant::Amount kBoundless{tenant::StorageBudgets::kUnlimited,
@@ -130,7 +144,12 @@ struct MqttCluster {
   std::vector<MqttNode*> in_use() const;
   std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
 
+  /// Runs the simulation until `is_done`, and returns false if that takes longer than `most`.
+  bool run_until(const std::function<bool()>& is_done, Micros most);
+
   MqttLinks links;
+  /// The work of threads that block. run_until() runs one at a time, outside of any event.
+  std::deque<std::function<void()>> threads;
   std::vector<std::unique_ptr<MqttNode>> nodes;  // node n is at index n - 1
   std::vector<std::string> seeds;  // seed addresses, which are the same for every node
 
@@ -139,6 +158,7 @@ struct MqttCluster {
   Scheduler& scheduler_;
   Trace& trace_;
   Random random_;
+  bool is_in_thread_ = false;
 };
 
 /// The contents of a data directory's metadata files (kv/store/data_directory.h).
@@ -215,8 +235,6 @@ class MqttNode final : private broker::Shared {
   /// True if a real node in this state would report ready at /readyz.
   bool is_ready() const { return serves_ && node::why_not_ready(state()).empty(); }
   node::State state() const;
-  /// Requires: the node is up, and has a monitor.
-  const std::vector<problem::Problem>& problems() const;
   const Directory& directory() const { return directory_; }
   /// The descriptors of this node's initialised replicas.
   std::vector<std::pair<StoreKind, range::Descriptor>> replicas() const;
@@ -243,6 +261,22 @@ class MqttNode final : private broker::Shared {
   /// Checks that every local replica has applied the end of these liveness epochs, and has removed
   /// their routes. Returns the problem, or an empty string. Call it only when no work is pending.
   std::string left_of(const std::map<NodeId, EpochNumber>& ended) const;
+
+  // -- for operators. These require MqttNodeOptions::has_admin, and a node that is up.
+
+  /// `reply` is not called if the process or its liveness epoch ends first.
+  void ask(admin::Question question, const admin::Origin& origin, admin::Reply reply);
+  /// Runs the simulation until the answer arrives. The node may be down.
+  Result<admin::Answer> ask(const admin::Question& question, const admin::Origin& origin);
+  const admin::Node& view() const;
+  const admin::Statistics& statistics() const;
+  const std::vector<problem::Problem>& problems() const;
+  struct Files {
+    config::Options options;
+    auth::DirectoryRef users;
+  };
+  /// If set, each start and each reload calls it. It must not fail for a start.
+  std::function<Result<Files>()> read_files;
 
   // -- for clients. `socket` identifies a connection, even one of an earlier process.
 
@@ -294,9 +328,11 @@ class MqttNode final : private broker::Shared {
 
  private:
   struct Loop;
+  class Admin;
   class Control;
   class Monitor;
   class StoreShell;
+  class View;
   using Socket = MqttSocket;
   using Letter = std::function<void()>;
 
@@ -323,6 +359,7 @@ class MqttNode final : private broker::Shared {
   }
   std::shared_ptr<const setup::File> file() const override { return file_; }
   bool has_file_outcome() const override { return file_outcome != nullptr; }
+  std::set<NodeId> members() const override;
   std::uint32_t nodes() const override {
     return static_cast<std::uint32_t>(cluster_.in_use().size());
   }
@@ -378,6 +415,18 @@ class MqttNode final : private broker::Shared {
   void tell_loops(stores::Ready& ready);
   void send_replies(StoreKind of, Actor requester, broker::Replies replies);
 
+  Result<admin::Answer> await_answer(const std::function<void(const admin::Reply&)>& begin);
+
+  // node_rules.cc
+  setup::Author author() const;
+  void begin_rules();
+  void take_files(Files files);
+  void follow_records();
+  void tell_rules();
+  void reload(const admin::Reply& reply);
+  void await_edits(Micros until, const admin::Reply& reply);
+  void verify(broker::Ready& ready);
+
   // mqtt_loops.cc
   void tick_loops();
   void stop_loops();
@@ -395,7 +444,7 @@ class MqttNode final : private broker::Shared {
   void ask_inboxes(Actor requester, broker::InboxRequest ask);
 
   const NodeId id_;
-  const MqttNodeOptions options_;
+  MqttNodeOptions options_;
   MqttCluster& cluster_;
   Scheduler& scheduler_;
   Trace& trace_;
@@ -412,10 +461,17 @@ class MqttNode final : private broker::Shared {
   LivenessEpoch epoch_;
   // The liveness epochs in which this node has served, including those before a restart.
   std::vector<EpochNumber> served_;
+  const std::unique_ptr<View> view_;
 
   // State of the current process:
   std::unique_ptr<Control> control_;
   std::unique_ptr<Monitor> monitor_;
+  std::unique_ptr<Admin> admin_;
+  setup::RulesInForce rules_;
+  admin::ReloadOutcome reload_;
+  std::unique_ptr<auth::LoginScheduler> logins_;
+  std::uint64_t failed_logins_ = 0;
+  std::string waits_for_;  // why it does not serve yet
   Micros paused_until_ = 0;
   std::deque<Letter> deferred_;  // actions that wait while the process is frozen
   std::map<Actor, std::deque<Letter>> mailboxes_;

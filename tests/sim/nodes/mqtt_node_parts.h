@@ -8,14 +8,22 @@ namespace skald::sim {
 class MqttNode::ClientLog final : public broker::ClientLog {
  public:
   explicit ClientLog(MqttNode& of) : node(of) {}
-  void accepted(mqtt::TimeMs, const broker::Connection&, std::string_view, bool) override {}
+  void accepted(mqtt::TimeMs, const broker::Connection&, std::string_view, bool) override {
+    count(broker::EventKind::client_connected);
+  }
   void ended(mqtt::TimeMs, const broker::Connection&) override {}
-  void denied(mqtt::TimeMs, broker::EventKind, const broker::LoopClient&, std::string_view,
-              std::string_view) override {}
-  void refused(mqtt::TimeMs, broker::EventKind, std::string_view, const broker::LoopClient&,
-               std::string_view) override {}
-  void done(mqtt::TimeMs, broker::EventKind, std::string_view, std::string_view,
-            std::string_view) override {}
+  void denied(mqtt::TimeMs, broker::EventKind kind, const broker::LoopClient&, std::string_view,
+              std::string_view) override {
+    count(kind);
+  }
+  void refused(mqtt::TimeMs, broker::EventKind kind, std::string_view, const broker::LoopClient&,
+               std::string_view) override {
+    count(kind);
+  }
+  void done(mqtt::TimeMs, broker::EventKind kind, std::string_view, std::string_view,
+            std::string_view) override {
+    count(kind);
+  }
   void stalled(mqtt::TimeMs, const broker::Connection&, const mqtt::Publication&) override {}
   void stalled_member(mqtt::TimeMs, const broker::Connection&) override {}
   void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
@@ -26,7 +34,10 @@ class MqttNode::ClientLog final : public broker::ClientLog {
   void takeover_loop(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
   bool wants_details() const override { return false; }
 
+  void count(broker::EventKind kind) { ++events[static_cast<std::size_t>(kind)]; }
+
   MqttNode& node;
+  broker::EventCounts events{};
 };
 
 class MqttNode::Totals final : public tenant::Totals {

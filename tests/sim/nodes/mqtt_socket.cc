@@ -10,14 +10,11 @@ MqttSocket::MqttSocket(Around around, broker::Broker& broker, MqttClientEnd& cli
     : around_(std::move(around)),
       client_(&client),
       random_(random),
-      connection_(broker.host(), *this,
-                  {.address = "127.0.0.1",
-                   .port = 1,
-                   .local_port = 1883,
-                   .loopback = true,
-                   .anonymous = client.listener(),
-                   .own = client.own_identity(),
-                   .number = around_.number}) {
+      connection_(broker.host(), *this, [&] {
+        broker::Peer peer = client.peer();
+        peer.number = around_.number;
+        return peer;
+      }()) {
   around_.input([this](broker::Broker& of) { of.add(connection_); });
 }
 

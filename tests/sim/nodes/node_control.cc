@@ -41,7 +41,10 @@ void MqttNode::Control::beat(std::uint64_t beat_ms) {
     // A boundless node limits nobody, and its reports would change the runs of regression seeds.
     if (node_.capacity != kBoundless)
       cluster.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets_->report());
-    if (node_.monitor_) node_.monitor_->watch().gossip_with(cluster);
+    if (node_.monitor_) {
+      node_.monitor_->watch().gossip_with(cluster);
+      tenant::UsageExchange::tell(cluster.gossip(), node_.totals_->usage().news(wall_us() / 1000));
+    }
     cluster.tick();
   });
   tell_lifecycle([](node::Lifecycle&) {});
@@ -142,7 +145,7 @@ void MqttNode::Control::take(node::Step step) {
       return state_.has_loops() ? stop(rebuild) : node_.after(0, rebuild);
     }
     case node::Step::give_up:
-      return node_.end_as_too_old(waits_for_);
+      return node_.end_as_too_old(node_.waits_for_);
     case node::Step::begin_founding:
       directory_.is_founding = true;
       return;
@@ -287,7 +290,7 @@ void MqttNode::Control::carry_out() {
   };
   for (const Notice& notice : ready.notices) say(notice.text);
   if (ready.symptoms && node_.monitor_) node_.monitor_->watch().add(std::move(*ready.symptoms));
-  if (ready.waits_for) waits_for_ = *ready.waits_for;
+  if (ready.waits_for) node_.waits_for_ = *ready.waits_for;
   for (const NodeId node : connected_) {
     if (!ready.introduction) break;
     send_to_cluster(node, ready.is_urgent,
@@ -324,16 +327,22 @@ void MqttNode::Control::carry_out() {
       if (one.store == store && cluster_->controls().is_on(one.name)) balance(one, *view);
     }
   }
-  if (ready.registry_changed) {
-    node_.budgets_->hear(cluster_->gossip().registry().values(tenant::StorageBudgets::kGossipKey,
-                                                              cluster_->peers().members_heard()));
-  }
+  if (ready.registry_changed) learn_usage();
   if (ready.news.empty()) return;
   tell_lifecycle([this, news = std::move(ready.news)](node::Lifecycle& lifecycle) {
     if (news.members) directory_.members = *news.members;
     if (news.removed) directory_.removed = *news.removed;
     if (news.status) lifecycle.on_status(*news.status);
   });
+}
+
+void MqttNode::Control::learn_usage() {
+  const gossip::Registry& registry = cluster_->gossip().registry();
+  const gossip::Nodes heard = cluster_->peers().members_heard();
+  node_.budgets_->hear(registry.values(tenant::StorageBudgets::kGossipKey, heard));
+  tenant::Usage& usage = node_.totals_->usage();
+  for (const tenant::UsageExchange::Update& one : usage_exchange_.learn(registry, heard))
+    one.is_whole ? usage.heard(one.node, one.use) : usage.heard_changes(one.node, one.use);
 }
 
 void MqttNode::Control::balance(Balancer& balancer, const balancers::View& view) {

@@ -14,6 +14,7 @@
 #include "balancers/cluster/cluster.h"
 #include "balancers/pace.h"
 #include "mqtt/node/lifecycle.h"
+#include "mqtt/tenant/usage_exchange.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::sim {
@@ -35,6 +36,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void end_as_outdated();
 
   node::State state() const { return state_.with_bad_disk(sheds_clients_); }
+  std::int64_t margin() const { return cluster_ ? cluster_->margin() : 0; }
   const std::set<NodeId>& connected() const { return connected_; }
 
  private:
@@ -75,6 +77,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void collect();
   void write(records::Changes changes);
   void carry_out();
+  void learn_usage();
   void balance(Balancer& balancer, const balancers::View& view);
   /// Sends a message to node `to`. On arrival, `deliver` is called with that node's Control.
   void send(NodeId to, bool is_urgent, std::function<void(Control&)> deliver);
@@ -91,7 +94,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::vector<std::function<void(cluster::Cluster&)>> arrived_;  // frames that wait for collect()
   std::set<NodeId> connected_;
   std::set<NodeId> gone_;
-  std::string waits_for_;
+  tenant::UsageExchange usage_exchange_;
   bool is_refused_as_removed_ = false;
   bool sheds_clients_ = false;
   Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true

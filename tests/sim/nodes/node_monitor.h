@@ -1,36 +1,46 @@
-// Runs the list of problems and the journal of a simulated node, as actors/monitor/ does.
+// Runs the statistics, the list of problems and the journal of a simulated node, as actors/monitor/
+// does.
 //
 // Each start of the node creates a new Monitor.
 #pragma once
 
 #include <map>
+#include <optional>
 
+#include "mqtt/admin/node_readings.h"
+#include "mqtt/admin/statistics.h"
 #include "mqtt/journal/buffer.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/stores/store_symptoms.h"
-#include "tests/sim/nodes/mqtt_node.h"
+#include "tests/sim/nodes/node_view.h"
 
 namespace skald::sim {
 
 class MqttNode::Monitor {
  public:
-  explicit Monitor(MqttNode& node)
-      : node_(node), watch_(node.id_, node.address, node.machine_ms()), journal_(node.address) {}
+  explicit Monitor(MqttNode& node);
 
+  /// Call it when the loops have ended.
+  void begin_anew();
   /// Call it once a second.
   void tick();
   problem::Watch& watch() { return watch_; }
+  journal::Buffer& journal() { return journal_; }
+  const admin::Statistics& statistics() const { return *statistics_; }
 
  private:
-  void ask_parts();
-  void write_journal();
+  void look();
+  /// Takes a LoopReport or a StoreReport on the control loop.
+  void take(auto report);
 
   MqttNode& node_;
+  View& view_;
   problem::Watch watch_;
   journal::Buffer journal_;
-  LivenessEpoch writer_;  // of the loop that got the last batch
+  admin::NodeReadings readings_;
+  std::optional<admin::Statistics> statistics_;
   std::map<StoreKind, stores::StoreSymptoms> stores_;
-  std::map<std::string, std::uint64_t> clients_;  // by tenant, as reported since the last tick
+  mqtt::DropsByTenant drops_;  // of the stores
 };
 
 }  // namespace skald::sim

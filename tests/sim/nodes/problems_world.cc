@@ -43,7 +43,7 @@ class ProblemsWorld : broker::World {
   static MqttNodeOptions draw_nodes(std::uint32_t nodes, Random random) {
     MqttNodeOptions options = draw_shop_nodes(nodes, random);
     options.voters = nodes == 1 ? 1 : 0;
-    options.balances = options.has_monitor = true;
+    options.balances = options.has_admin = true;
     options.config.mqtt.max_queued_messages = kQueued;
     return options;
   }

@@ -33,7 +33,7 @@ void MqttNode::StoreShell::start() {
                           .hash_seed = node_.hash_seed_,
                           .sweep = 3};
   if (node_.hash_seed_ % 2 == 0) options.retained_on_disk_bytes = 1;
-  options.store.name = std::to_string(static_cast<int>(kind_));
+  options.store.name = store_name(kind_);
   options.store.host.range.keep_entries = 20;  // a short log, to exercise snapshots
   options.store.host.range.hold_entries = 40;  // a small cache, to exercise reads from disk
   options.store.host.range.raft.inflight_bytes_max = node_.options_.raft_inflight_bytes;
@@ -226,6 +226,7 @@ void MqttNode::StoreShell::carry_out() {
       to.landscapes().announce(kind, news.says, news.loads);
     });
   }
+  if (!ready.waits_for.empty()) node_.waits_for_ = ready.waits_for;
   if (ready.started) process_->started = ready.started;
   node_.carry_out(kind_, ready);
   ready.clear();

@@ -128,9 +128,13 @@ class MqttNode::StoreShell final : private stores::Node {
   void stored(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
     node_.totals_->usage().stored(tenant, total, more);
   }
-  // Simulated nodes do not exchange their usage, so each judges by its own replicas.
-  void led(std::string_view, config::TenantKey, std::int64_t) override {}
-  void set_has_all(bool) override {}
+  // Nodes without an Admin do not exchange their usage, so each judges by its own replicas.
+  void led(std::string_view tenant, config::TenantKey total, std::int64_t more) override {
+    if (node_.options_.has_admin) node_.totals_->usage().led(tenant, total, more);
+  }
+  void set_has_all(bool has_all) override {
+    if (node_.options_.has_admin) node_.totals_->usage().set_has_all(has_all);
+  }
 
   Actor actor() const { return kStores + static_cast<Actor>(kind_); }
   void use_engine(store::MemoryEngine engine);
