@@ -12,7 +12,8 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc',
   'nodes/node_admin.cc', 'nodes/node_rules.cc')
 # A unit of their own, so that a change of one world compiles quickly.
-sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc')
+sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
+  'nodes/operator_requests.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc', 'cases/set_up_cases.cc',

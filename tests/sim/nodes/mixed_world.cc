@@ -4,10 +4,9 @@
 #include <deque>
 #include <map>
 
-#include "mqtt/broker/direct/receipt_calls.h"
-#include "mqtt/broker/queues/queue_calls.h"
-#include "mqtt/broker/streams/declared_streams.h"
+#include "mqtt/admin/operations/catalog.h"
 #include "mqtt/stores/inbox_replica.h"
+#include "tests/sim/nodes/operator_requests.h"
 #include "tests/sim/nodes/rule_shell.h"
 
 namespace skald::sim {
@@ -25,18 +24,24 @@ class MixedWorld {
         fault_until_ = begin_outage(shop_, options_, random_, stats_);
       if (has_[kFaults] && random_.one_in(500)) split_somewhere(shop_, options_, random_, stats_);
       if (random_.one_in(50)) change_a_setting();
+      if (random_.one_in(15)) operate();
       if (random_.one_in(6)) publish(any_client());
       if (has_[kReceipts] && random_.one_in(20)) send_command();
       if (has_[kReconnects] && random_.one_in(100))
         disturb(clients_[random_.below(clients_.size())]);
     }
     steps(10 * kSecond);
-    set_quotas(false);
+    while (requests_.check_open() > 0 && shop_.violation().none()) step();
+    for (limits_lifted_ = 0; has_[kQuotas] && limits_lifted_ != 3 && shop_.violation().none();) {
+      set_quotas(false);
+      steps(kSecond);
+    }
     if (has_[kRights]) shop_.allow_only("#");
     for (const Micros end = now() + 400 * kSecond; now() < end && !missing().empty();)
       steps(kSecond);
     steps(10 * kSecond);
     shop_.expect(missing().empty(), "I1", missing());
+    shop_.expect(requests_.answered() > 0, "operations", "every request was refused");
     if (has_[kStream]) check_stream();
     for (const auto& one : shop_.placed) shop_.expect(one->fault.empty(), "protocol", one->fault);
     shop_.expect(miscount_of_queues(shop_.cluster).empty(), "queues", "a queue has miscounted");
@@ -102,6 +107,7 @@ class MixedWorld {
     config::TenantSettings settings;
     settings.set(config::TenantKey::presence, has_[kPresence] ? 1 : 0);
     nodes.config.tenants = {{std::string(auth::kDefaultTenant), settings}};
+    nodes.has_admin = true;
     if (has_[kRule]) nodes.config.sinks = {rule_options_};
     return nodes;
   }
@@ -191,6 +197,7 @@ class MixedWorld {
       }
     }
     if (has_[kRule]) rule_.step(shop_.at(random_.below(options_.nodes)), now() / kMillisecond);
+    requests_.check_open();
     shop_.pass(10 * kMillisecond);
   }
   void steps(Micros time) {
@@ -218,24 +225,37 @@ class MixedWorld {
 
   // -- operators
 
-  void call(std::function<void(broker::Broker&)> what) {
-    MqttNode& node = shop_.at(random_.below(options_.nodes));
-    if (node.serves()) node.call_broker(std::move(what));
+  void operate() {
+    const std::uint64_t which = random_.below(8);
+    const std::string& client = clients_[random_.below(clients_.size())].session.client;
+    if (which == 0) return requests_.give_harmless_command();
+    if (which == 1) return publish_as_operator();
+    if (which == 2 && has_[kReconnects]) return requests_.ask(admin::Disconnect{{{}, client}});
+    requests_.ask_any_question(client);
+  }
+
+  void publish_as_operator() {
+    const std::uint64_t number = shop_.stage.history.new_message();
+    Fate& fate = fates_[number];
+    requests_.ask(
+        admin::Publish{{}, {.topic = "a/0", .payload = std::to_string(number)}},
+        [&fate](const admin::Answer& answer) { fate.is_acked = answer.is<admin::Done>(); });
   }
 
   void send_command() {
     const std::uint64_t number = shop_.stage.history.new_message();
     Fate& fate = fates_[number] = {.is_command = true};
-    const auto answered = [this, &fate](const Result<inbox::ReceiptAnswer>& answer) {
-      if (!answer) return;
-      const inbox::Receipt& receipt = answer->receipts.at(0);
-      fate.is_acked = !receipt.is_final();
-      shop_.expect(receipt.outcome != inbox::Receipt::Outcome::acknowledged || fate.came[kCommands],
-                   "I1", "a receipt tells of an ack that was never sent");
-    };
-    call([this, number, answered](broker::Broker& broker) {
-      broker.receipts().send({std::string(auth::kDefaultTenant), clients_[0].session.client},
-                             {.topic = "cmd", .payload = std::to_string(number)}, 100, answered);
+    admin::SendMessage send;
+    send.client.id = clients_[0].session.client;
+    send.topic = "cmd";
+    send.payload = std::to_string(number);
+    send.wait_s = random_.below(2);
+    requests_.ask(send, [this, &fate](const admin::Answer& answer) {
+      if (!answer.is<admin::Receipts>()) return;
+      const admin::ReceiptInfo& receipt = answer.get<admin::Receipts>().receipts.at(0);
+      fate.is_acked = !receipt.is_final;
+      shop_.expect(receipt.state != "acknowledged" || fate.came[kCommands], "I1",
+                   "a receipt tells of an ack that was never sent");
     });
   }
 
@@ -249,21 +269,28 @@ class MixedWorld {
   }
 
   void change_a_setting() {
-    const std::string tenant(auth::kDefaultTenant);
-    const auto ignore = [](const auto&) {};
     const std::uint64_t which = random_.below(4);
     shop_.stage.history.log("# change " + std::to_string(which));
     if (which == 0 && has_[kQueue]) {
-      call([tenant, ignore, settings = draw_queue()](broker::Broker& broker) {
-        broker.queues().manage(tenant, kGroup, queue::Declare{settings}, ignore);
-      });
+      const queue::Settings drawn = draw_queue();
+      requests_.ask(admin::DeclareQueue{{},
+                                        "g",
+                                        "a/#",
+                                        drawn.ordered,
+                                        drawn.max_bytes,
+                                        0,
+                                        {},
+                                        drawn.max_deliveries,
+                                        drawn.dead_letters,
+                                        drawn.retry_delay_s,
+                                        drawn.ack_timeout_s,
+                                        drawn.prefetch});
     } else if (which == 1 && has_[kStream]) {
-      stream::Change change{.replay_rate = random_.one_in(2) ? 0 : 200};
-      if (has_[kRetention])
-        change.max_bytes = kLeastStreamBytes << (random_.one_in(2) ? 10 : random_.below(3));
-      call([tenant, ignore, change](broker::Broker& broker) {
-        broker.declared_streams().command(tenant, "s", change, ignore);
-      });
+      const std::uint64_t bytes = kLeastStreamBytes << (random_.one_in(2) ? 10 : random_.below(3));
+      requests_.ask(admin::SetStream{{{}, "s"},
+                                     has_[kRetention] ? std::to_string(bytes) : "",
+                                     {},
+                                     random_.one_in(2) ? "0" : "200"});
     } else if (which == 2 && has_[kRights]) {
       constexpr const char* kReadable[] = {"#", "#", "a/1", "other"};
       shop_.allow_only(kReadable[random_.below(std::size(kReadable))]);
@@ -273,17 +300,17 @@ class MixedWorld {
   }
 
   void set_quotas(bool are_tight) {
-    config::TenantSettings totals;
+    constexpr const char* kLimits[] = {"total_queue_bytes", "total_persistent_session_space_bytes"};
     const bool by_disk = are_tight && random_.one_in(2);
-    if (are_tight && !by_disk) {
-      totals.set(random_.one_in(2) ? config::TenantKey::total_queue_bytes
-                                   : config::TenantKey::total_persistent_session_space_bytes,
-                 static_cast<std::int64_t>(random_.between(10'000, 100'000)));
+    const std::uint64_t tight = are_tight && !by_disk ? random_.below(2) : std::size(kLimits);
+    for (unsigned i = 0; i < std::size(kLimits); ++i) {
+      const std::string value = i == tight ? std::to_string(random_.between(10'000, 100'000)) : "";
+      requests_.ask(admin::SetLimit{{}, kLimits[i], value}, [this, i](const admin::Answer& answer) {
+        if (answer.is<admin::Done>()) limits_lifted_ |= 1U << i;
+      });
     }
-    for (const auto& node : shop_.cluster.nodes) {
+    for (const auto& node : shop_.cluster.nodes)
       node->capacity.disk = by_disk ? node->used_disk() + random_.below(200'000) : 1ULL << 40;
-      if (node->is_up()) node->set_totals(totals);
-    }
   }
 
   // -- the end
@@ -341,6 +368,8 @@ class MixedWorld {
       .retry_max_s = 2};
   RuleShell rule_{rule_options_};
   Shop shop_{draw_nodes(), 2};
+  OperatorRequests requests_{shop_, random_.fork()};
+  unsigned limits_lifted_ = 0;  // a bit for each that the cluster has confirmed
   std::deque<Client> clients_;
   std::map<std::uint64_t, Fate> fates_;  // by the number of the message
   std::size_t connacks_before_ = 0;
