@@ -1,0 +1,169 @@
+#include "tests/scripts/runner/nodes.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "config/file.h"
+#include "mqtt/auth/load_directory.h"
+#include "tools/skald/program.h"
+
+namespace skald::script {
+
+namespace {
+
+using sim::kSecond;
+using sim::MqttNode;
+
+constexpr sim::Micros kLongestWait = 60 * kSecond;
+
+Result<MqttNode::Files> read_files(const std::string& name, std::uint64_t version) {
+  const std::string own = name + ".toml";
+  config::LoadRequest request{.file = {},
+                              .environment = {},
+                              .overrides = {{"the script", "node", "name", name},
+                                            {"the script", "node", "data_dir", "data"}},
+                              .port = {}};
+  if (auto file = config::read_config_file(access(own.c_str(), F_OK) == 0 ? own : "skald.toml"))
+    request.file = std::move(*file);
+  Result<config::Loaded> loaded = tools::load_checked(request);
+  if (!loaded) return loaded.error();
+  const auto users = auth::load_directory(loaded->options, config::read_account_file, 1, version);
+  if (!users) return users.error();
+  return MqttNode::Files{std::move(loaded->options), *users};
+}
+
+}  // namespace
+
+bool Nodes::knows(std::string_view command) {
+  constexpr std::string_view kAll[] = {"start", "add",  "stop",  "kill", "freeze",
+                                       "cut",   "heal", "clock", "disk"};
+  return std::ranges::count(kAll, command) > 0;
+}
+
+Lines Nodes::run(const std::string& command, Words& words, bool waits) {
+  if (command == "start")
+    return cluster_ ? start(take_nodes(words, false), waits) : found(words, waits);
+  if (command == "add") {
+    words.end();
+    prepare(cluster().add([](config::Options&) {}));
+    return start({cluster().nodes.back().get()}, waits);
+  }
+  if (command == "stop") stop(take_nodes(words, true), waits);
+  if (command == "kill") {
+    for (MqttNode* one : take_nodes(words, true)) one->crash();
+  }
+  if (command == "cut") cut(words);
+  if (command == "heal") cluster().links.calm();
+  if (command == "freeze" || command == "clock" || command == "disk") {
+    MqttNode& node = named(words.next("the node"));
+    const std::string value = words.next(command == "disk" ? "the size" : "the duration");
+    if (command == "freeze") node.pause(Words::duration_in(value));
+    if (command == "disk") node.capacity.disk = Words::number_in(value);
+    if (command == "clock") {
+      const bool is_back = value.starts_with('-');
+      const auto ms = static_cast<std::int64_t>(Words::duration_in(value.substr(is_back)) / 1000);
+      node.step_clock(is_back ? -ms : ms);
+    }
+  }
+  words.end();
+  return {};
+}
+
+/// The ranges have their voters from the start: the first three nodes.
+Lines Nodes::found(Words& words, bool waits) {
+  sim::MqttNodeOptions options{
+      .loops = words.number<std::uint16_t>("--loops", 8).value_or(2),
+      .nodes = words.number<std::uint32_t>("--nodes", 9).value_or(1),
+      .balances = words.flag("--balancers"),
+      .socket_bytes = words.number("--socket-buffer").value_or(64 << 10),
+      .flush_bytes = 1 << 20,
+      .delivery_bytes = words.number("--delivery-memory").value_or(256 << 20),
+      .connections_max = words.number("--connections").value_or(10'000),
+      .has_admin = true};
+  capacity_ = {words.number("--disk").value_or(10ULL << 30),
+               words.number("--memory").value_or(1 << 30)};
+  words.end();
+  if (options.nodes == 0 || options.loops == 0) throw ScriptError("--nodes and --loops begin at 1");
+  options.voters = std::min(options.nodes, 3U);
+  cluster_.emplace(options, sim::NetworkOptions{.half_open_one_in = 0}, scheduler_, trace_,
+                   Random(seed_));
+  for (const auto& one : cluster_->nodes) prepare(*one);
+  return start(cluster_->in_use(), waits);
+}
+
+void Nodes::prepare(MqttNode& node) {
+  node.capacity = capacity_;
+  node.on_begin_anew = [] {};
+  node.read_files = [this, &node] { return read_files(node.address, ++reads_); };
+}
+
+Lines Nodes::start(const std::vector<MqttNode*>& nodes, bool waits) {
+  for (MqttNode* one : nodes) {
+    if (const auto files = one->read_files(); !files) return lines_of(files.error().message);
+  }
+  for (MqttNode* one : nodes) one->start();
+  if (!waits) return {};
+  // It ends a whole number of seconds after the start, and at least one after the nodes are ready.
+  // So the monitors have had a round, and times hardly depend on the seed.
+  const sim::Micros end = scheduler_.now() + kLongestWait;
+  for (pass(cluster().nodes.size() == 1 ? kSecond : 4 * kSecond);
+       !std::ranges::all_of(nodes, &MqttNode::serves); pass(kSecond)) {
+    if (scheduler_.now() >= end) return {"a node does not serve after a minute"};
+  }
+  pass(kSecond);
+  return {};
+}
+
+void Nodes::stop(const std::vector<MqttNode*>& nodes, bool waits) {
+  for (MqttNode* one : nodes) one->state().has_loops() ? one->stop() : one->crash();
+  const sim::Micros end = scheduler_.now() + kLongestWait;
+  while (waits && std::ranges::any_of(nodes, &MqttNode::is_up)) {
+    if (scheduler_.now() >= end) throw ScriptError("a node has not stopped after a minute");
+    pass(kSecond);
+  }
+}
+
+void Nodes::cut(Words& words) {
+  const auto machine = [](const MqttNode& one) {
+    return static_cast<sim::Machine>(one.id().value);
+  };
+  const MqttNode& one = named(words.next("the node"));
+  const auto second = words.next();
+  for (const MqttNode* other : second ? std::vector{&named(*second)} : cluster().in_use()) {
+    if (other == &one) continue;
+    cluster().links.network().cut(machine(one), machine(*other));
+    cluster().links.network().cut(machine(*other), machine(one));
+  }
+}
+
+sim::MqttCluster& Nodes::cluster() {
+  if (!cluster_) throw ScriptError("there is no node before `start`");
+  return *cluster_;
+}
+
+MqttNode& Nodes::named(const std::string& name) {
+  for (const auto& one : cluster().nodes) {
+    if (name.empty() ? one->is_up() : one->address == name) return *one;
+  }
+  if (name.empty()) return *cluster().nodes.front();
+  throw ScriptError("there is no node " + name + "; they are called n1, n2 and so on");
+}
+
+std::vector<MqttNode*> Nodes::take_nodes(Words& words, bool are_up) {
+  std::vector<MqttNode*> all;
+  while (const auto name = words.next()) {
+    if (all.emplace_back(&named(*name))->is_up() != are_up)
+      throw ScriptError(*name + (are_up ? " is down" : " is up"));
+  }
+  if (!all.empty()) return all;
+  all = cluster().in_use();
+  std::erase_if(all, [are_up](const MqttNode* one) { return one->is_up() != are_up; });
+  return all;
+}
+
+void Nodes::pass(sim::Micros time) {
+  cluster().run_until([] { return false; }, time);
+}
+
+}  // namespace skald::script
