@@ -373,6 +373,11 @@ Response response_to(admin::Answer answer, const config::ApiToken& token, bool i
   return response;
 }
 
+std::string holder_of(const config::ApiToken& token, const std::string& from) {
+  return (token.is_person ? "the person \"" : "the token \"") + token.name + "\"" +
+         (token.tenant.empty() ? "" : " of the tenant " + token.tenant) + " from " + from;
+}
+
 std::string token_headers(const config::ApiToken& token) {
   std::string headers = "Skald-Role: " + std::string(config::name_of(token.role)) + "\r\n";
   if (!token.tenant.empty()) headers += "Skald-Tenant: " + token.tenant + "\r\n";

@@ -92,6 +92,8 @@ Response response_to(admin::Answer answer, const config::ApiToken& token, bool i
 /// The HTTP headers, including line breaks, that tell the operators' page the role and tenant of
 /// its token.
 std::string token_headers(const config::ApiToken& token);
+/// Names the sender of a request for the audit log. `from` is its address.
+std::string holder_of(const config::ApiToken& token, const std::string& from);
 /// Builds a response with the body {"error": {"code": ..., "message": ...}}.
 Response error_response(int status, std::string_view code, std::string_view message);
 

@@ -383,17 +383,11 @@ std::string metrics_text(NodeState& node, const admin::NodeSummary& summary,
   add_expiries(node.expiries.all(), out);
   out.add({}, login_stats(node.auth_counters));
   add_bridges(node, out);
-  out.add({}, summary.of_loops);
-  for (std::size_t i = 0; i < stores.size(); ++i)
-    out.add({{"store", store_name(kStoreKinds[i])}}, stores[i].stats);
+  add_round_metrics(summary, stores, events, out);
   out.latency("skald_log_sync_seconds", "duration of synced writes to the log", node.log_stats);
   out.add({}, log_stats(node.log_stats));
   add_peers(node, out);
   add_voters(node, out);
-  for (std::size_t kind = 0; kind < kEventKinds; ++kind) {
-    out.add({{"kind", std::string(event_name(static_cast<EventKind>(kind)))}},
-            {{"skald_events_total", "events by kind", summary.events[kind] + events[kind]}});
-  }
   add_problems(*node.problems, out);
   out.add({}, operator_stats(node));
   const records::TableRef table = node.records.newest();

@@ -30,11 +30,6 @@ std::optional<http::Response> refusal_of_method(const http::Request& request) {
                         .headers = "Allow: GET, HEAD\r\n"};
 }
 
-std::string holder_of(const config::ApiToken& token, const http::Request& request) {
-  return (token.is_person ? "the person \"" : "the token \"") + token.name + "\"" +
-         (token.tenant.empty() ? "" : " of the tenant " + token.tenant) + " from " + request.from;
-}
-
 }  // namespace
 
 /// Only requests with a valid token have use for a body.
@@ -57,7 +52,7 @@ void Monitor::note_refusal(const http::Request& request,
                            (token                           ? " for " + request.path
                             : request.authorization.empty() ? " for a request without a token"
                                                             : " for a token that is not accepted");
-  const std::string by = token ? holder_of(*token, request) : request.from;
+  const std::string by = token ? api::holder_of(*token, request.from) : request.from;
   const journal::Event event{journal::Kind::refusal, what, by, token ? token->tenant : ""};
   if (node_.journal->sum(event, Clock::wall_ms()) == journal::Buffer::Summed::first)
     log_warning("api: {} by {}; the journal counts its repeats in this minute", what, by);
@@ -87,7 +82,7 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   note_refusal(request, reply.response, reply.token);
   if (reply.response) return reply.response;
   const std::string& tenant = reply.token->tenant;
-  const std::string by = holder_of(*reply.token, request);
+  const std::string by = api::holder_of(*reply.token, request.from);
   if (const auto* follow = reply.question->get_if<admin::FollowTopic>()) {
     std::vector<std::string> lines;
     admin::AuditLog(view_, *node_.journal, lines).request(*reply.question, by, tenant);

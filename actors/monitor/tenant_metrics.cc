@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "config/base/store_kind.h"
+
 namespace skald::actors {
 
 namespace {
@@ -141,6 +143,18 @@ void add_queue(const admin::QueueInfo& queue, Families& out) {
 }
 
 }  // namespace
+
+void add_round_metrics(const admin::NodeSummary& summary,
+                       const std::vector<admin::StoreReport>& stores,
+                       const broker::EventCounts& events, Families& out) {
+  out.add({}, summary.of_loops);
+  for (std::size_t i = 0; i < stores.size(); ++i)
+    out.add({{"store", store_name(kStoreKinds[i])}}, stores[i].stats);
+  for (std::size_t kind = 0; kind < broker::kEventKinds; ++kind) {
+    out.add({{"kind", std::string(event_name(static_cast<broker::EventKind>(kind)))}},
+            {{"skald_events_total", "events by kind", summary.events[kind] + events[kind]}});
+  }
+}
 
 void add_tenant_metrics(const admin::NodeSummary& summary, Families& out) {
   const admin::QueuesReport& queues = summary.queues;

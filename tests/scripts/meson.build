@@ -1,0 +1,14 @@
+# Scripts for simulated nodes (README.md). A new file in one of these folders needs no line here.
+script_runner = executable('script',
+  files('runner/case.cc', 'runner/client.cc', 'runner/filters.cc', 'runner/main.cc',
+    'runner/nodes.cc', 'runner/operators.cc', 'runner/packet_text.cc', 'runner/script_file.cc',
+    'runner/words.cc'),
+  include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
+  link_whole: hot_units, link_with: sim_lib, override_options: cold_unit,
+  dependencies: [allocator, commands, actors, sim_dependencies])
+foreach folder : ['admin']
+  place = meson.current_source_dir() / folder
+  test('scripts-' + folder, script_runner, args: [place], suite: 'scripts', timeout: 120)
+  test('more scripts-' + folder, script_runner, args: [place, '--seed', '2', '--seeds', '2'],
+    suite: ['scripts', 'slow'], timeout: 240)
+endforeach
