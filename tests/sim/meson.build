@@ -14,7 +14,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
   'nodes/operator_requests.cc')
-case_sources = files('cases/broker_cases.cc', 'cases/cases.cc', 'cases/cluster_cases.cc',
+case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc', 'cases/set_up_cases.cc',
   'cases/damage_cases.cc', 'cases/discard_cases.cc', 'cases/disk_cases.cc',
@@ -54,7 +54,7 @@ sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/wire/delivery
   queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources,
   sim_world_sources,
   raft_script_sources, budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
-  include_directories: root, link_with: sabotage_cases, dependencies: sabotage_dependencies,
+  include_directories: root, link_whole: sabotage_cases, dependencies: sabotage_dependencies,
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 
 # The world, its first seed, and the number of seeds.

@@ -79,6 +79,7 @@ Catch by_golden_script() {
 
 Catch by_case() {
   for (const ScriptedCase& one : scripted_cases()) {
+    if (one.has_clients) continue;
     const Violation violation = run_apart([&one] { return one.run(); });
     if (!violation.none()) return {0, "case " + std::string(one.name), violation.checker};
   }
@@ -88,8 +89,8 @@ Catch by_case() {
 /// Runs the cases that were written for the guard, and returns the first that fails. A case that
 /// also fails without sabotage proves nothing, and is skipped.
 Catch by_mqtt_case(int guard) {
-  for (const ScriptedCase& one : mqtt_cases()) {
-    if (one.guard != guard) continue;
+  for (const ScriptedCase& one : scripted_cases()) {
+    if (std::ranges::count(one.guards, guard) == 0) continue;
     const Violation violation = run_apart([&one] { return one.run(); });
     const int sabotaged = std::exchange(sabotaged_guard, 0);
     const Violation anyway = run_apart([&one] { return one.run(); });

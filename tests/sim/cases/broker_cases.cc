@@ -23,7 +23,7 @@ bool came_as_retained(const MqttConnection& reader, const std::string& topic) {
 
 /// Guard 204: a second publish arrives while the retained publish before it is still being stored.
 /// It must not overtake that publish.
-Violation a_publish_waits_for_the_retained_publish_before_it() {
+SKALD_MQTT_CASE(a_publish_waits_for_the_retained_publish_before_it, 204) {
   World world;
   MqttConnection& reader = world.connect("r");
   world.subscribe(reader, "t", QoS::at_least_once);
@@ -40,7 +40,7 @@ Violation a_publish_waits_for_the_retained_publish_before_it() {
 
 /// Guard 211: a client sends a retained PUBLISH, immediately followed by a SUBSCRIBE to the same
 /// topic. It must get the message as a retained message.
-Violation a_subscribe_waits_for_the_retained_publish_before_it() {
+SKALD_MQTT_CASE(a_subscribe_waits_for_the_retained_publish_before_it, 211) {
   World world;
   MqttConnection& client = world.connect(world.stage.session("c", 0));
   for (int i = 0; i < 20; ++i) {
@@ -55,7 +55,7 @@ Violation a_subscribe_waits_for_the_retained_publish_before_it() {
 
 /// Guard 212: a client subscribes while a retained publish on the topic is being stored. It must
 /// get the message, either live or as a retained message.
-Violation a_new_subscription_gets_a_message_live_or_as_retained() {
+SKALD_MQTT_CASE(a_new_subscription_gets_a_message_live_or_as_retained, 212) {
   for (const std::uint32_t expiry_s : {0U, kHour}) {
     World world;
     MqttConnection& writer = world.connect(world.stage.session("w", 0));
@@ -76,7 +76,7 @@ Violation a_new_subscription_gets_a_message_live_or_as_retained() {
 
 /// Guard 213: the connection is lost while retained messages are being sent. The client must get
 /// the rest after it reconnects.
-Violation a_session_that_returns_gets_the_rest_of_its_retained_messages() {
+SKALD_MQTT_CASE(a_session_that_returns_gets_the_rest_of_its_retained_messages, 213) {
   constexpr std::size_t kRetained = 1000;
   World world;
   MqttConnection& writer = world.connect(world.stage.session("w", 0));
@@ -101,7 +101,7 @@ Violation a_session_that_returns_gets_the_rest_of_its_retained_messages() {
 
 /// Guard 321: a member of a shared group stops reading, and then leaves with unacknowledged
 /// messages. Another member must get them.
-Violation what_a_member_has_not_finished_goes_to_another() {
+SKALD_MQTT_CASE(what_a_member_has_not_finished_goes_to_another, 321) {
   World world;
   MqttConnection& leaver = world.connect(world.stage.session("leaver", 0));
   MqttConnection& stayer = world.connect(world.stage.session("stayer", 0));
@@ -119,7 +119,7 @@ Violation what_a_member_has_not_finished_goes_to_another() {
 }
 
 /// One offline member of a shared group has a full inbox. The group must still lose no message.
-Violation a_full_inbox_of_a_member_costs_its_group_nothing() {
+SKALD_MQTT_CASE(a_full_inbox_of_a_member_costs_its_group_nothing) {
   MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 3;
   World world(options);
@@ -141,7 +141,7 @@ Violation a_full_inbox_of_a_member_costs_its_group_nothing() {
 
 /// Guard 218: an expired session's routes must be removed. Otherwise PUBACK would report success
 /// instead of "No matching subscribers".
-Violation no_route_of_an_ended_session_is_left() {
+SKALD_MQTT_CASE(no_route_of_an_ended_session_is_left, 218) {
   World world;
   MqttConnection& reader = world.connect(world.stage.session("r", 1));
   world.subscribe(reader, "a", QoS::at_least_once);
@@ -155,7 +155,7 @@ Violation no_route_of_an_ended_session_is_left() {
 
 /// Guard 220: a session reads its queued messages from another node, which dies during the read.
 /// The read must be retried.
-Violation a_read_of_a_queue_that_failed_is_tried_again() {
+SKALD_MQTT_CASE(a_read_of_a_queue_that_failed_is_tried_again, 220) {
   constexpr std::size_t kMessages = 900;
   for (Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {
     World world({.nodes = 3, .voters = 3});
@@ -184,7 +184,7 @@ Violation a_read_of_a_queue_that_failed_is_tried_again() {
 
 /// Guard 221: after the node has crashed, the client reuses the packet id of a completed QoS 2
 /// publish. The new message must not count as a duplicate.
-Violation a_packet_id_is_free_after_pubcomp() {
+SKALD_MQTT_CASE(a_packet_id_is_free_after_pubcomp, 221) {
   World world;
   MqttSession& reading = world.stage.session("r", kHour);
   MqttConnection& reader = world.connect(reading);
@@ -205,7 +205,7 @@ Violation a_packet_id_is_free_after_pubcomp() {
 
 /// Guard 224: a subscriber stops reading, which blocks the publisher. The publisher must resume
 /// when the subscriber reads again.
-Violation publishers_go_on_when_their_receiver_reads() {
+SKALD_MQTT_CASE(publishers_go_on_when_their_receiver_reads, 224) {
   MqttNodeOptions options;
   options.socket_bytes = 1000;
   options.config.mqtt.write_buffer_low = 2000;
@@ -229,7 +229,7 @@ Violation publishers_go_on_when_their_receiver_reads() {
 }
 
 /// Guard 225: messages that a client has acknowledged must not be resent after it reconnects.
-Violation what_a_client_has_finished_does_not_come_again() {
+SKALD_MQTT_CASE(what_a_client_has_finished_does_not_come_again, 225) {
   World world;
   MqttSession& session = world.stage.session("r", kHour);
   MqttConnection& before = world.connect(session);
@@ -247,7 +247,7 @@ Violation what_a_client_has_finished_does_not_come_again() {
 
 /// Guard 226: two clients on the same event loop subscribe to the same filter, and so share one
 /// route. The second client's SUBACK must also wait until that route is in effect.
-Violation a_second_subscriber_waits_for_the_route_too() {
+SKALD_MQTT_CASE(a_second_subscriber_waits_for_the_route_too, 226) {
   World world({.loops = 1, .nodes = 3, .voters = 3});
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
   MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));

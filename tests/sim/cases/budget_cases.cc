@@ -94,22 +94,19 @@ struct Tenement : broker::World {
 
 }  // namespace
 
-/// Guard 610.
-Violation stalled_subscribers_leave_memory_to_another_tenant() {
+SKALD_MQTT_CASE(stalled_subscribers_leave_memory_to_another_tenant, 610) {
   Tenement world;
   world.stall(4, 500);
   return world.keeps_a_backlog("b");
 }
 
-/// Guard 611.
-Violation a_stalled_subscriber_leaves_memory_to_its_tenant() {
+SKALD_MQTT_CASE(a_stalled_subscriber_leaves_memory_to_its_tenant, 611) {
   Tenement world;
   world.stall(1, 600);
   return world.keeps_a_backlog("a");
 }
 
-/// Guard 612.
-Violation a_healthy_subscriber_of_a_full_tenant_loses_nothing() {
+SKALD_MQTT_CASE(a_healthy_subscriber_of_a_full_tenant_loses_nothing, 612) {
   Tenement world(3);
   world.stall(4, 500);
   // The subscriber hesitates for less time than publishers wait. Each has one message under way.
@@ -124,22 +121,19 @@ Violation a_healthy_subscriber_of_a_full_tenant_loses_nothing() {
   return world.gets(healthy, 230, "P9");
 }
 
-/// Guard 613.
-Violation a_payload_for_many_subscribers_counts_once() {
+SKALD_MQTT_CASE(a_payload_for_many_subscribers_counts_once, 613) {
   Tenement world;
   for (int i = 0; i < 30; ++i) world.reader("a", "t", true);
   return world.keeps_a_backlog("a");
 }
 
-/// Guard 614.
-Violation a_crowd_of_small_backlogs_takes_no_room_from_another_tenant() {
+SKALD_MQTT_CASE(a_crowd_of_small_backlogs_takes_no_room_from_another_tenant, 614) {
   Tenement world;
   world.stall(80, 8);
   return world.keeps_a_backlog("b");
 }
 
-/// Guard 615.
-Violation unread_output_counts_for_its_tenant() {
+SKALD_MQTT_CASE(unread_output_counts_for_its_tenant, 615) {
   Tenement world;
   MqttConnection& deaf = world.knock("a");
   world.subscribe(deaf, "#", codec::QoS::at_most_once);
@@ -152,8 +146,7 @@ Violation unread_output_counts_for_its_tenant() {
   return Tenement::is("holders", world.node.broker_of(0).report().delivery_memory.held.size(), 0);
 }
 
-/// Guard 616.
-Violation a_tenant_leaves_connections_to_another() {
+SKALD_MQTT_CASE(a_tenant_leaves_connections_to_another, 616) {
   Tenement world(1, 20);
   world.list_tenants({"a", "b"});
   if (Violation found = Tenement::is("clients", world.admitted("a", 20), 16); !found.none())
@@ -162,22 +155,20 @@ Violation a_tenant_leaves_connections_to_another() {
   return Tenement::is("neighbours", world.admitted("b", 3), 3);
 }
 
-/// Guard 617.
-Violation the_only_tenant_takes_all_connections() {
+SKALD_MQTT_CASE(the_only_tenant_takes_all_connections, 617) {
   Tenement world(1, 20);
   world.list_tenants({"a"});
   return Tenement::is("clients", world.admitted("a", 20), 20, "P9");
 }
 
-/// Guard 618.
-Violation refused_sockets_leave_room_for_new_ones() {
+SKALD_MQTT_CASE(refused_sockets_leave_room_for_new_ones, 618) {
   Tenement world(1, 50);
   world.list_tenants({"a", "b"});
   world.admitted("a", 60);
   return Tenement::is("sockets", world.node.broker_of(0).report().connections, 48);
 }
 
-Violation a_channel_to_a_silent_node_keeps_room_for_another_tenant() {
+SKALD_MQTT_CASE(a_channel_to_a_silent_node_keeps_room_for_another_tenant) {
   Tenement world(3);
   world.reader("a", "t", false, 3);
   MqttConnection& modest = world.reader("b", "t", false, 3);

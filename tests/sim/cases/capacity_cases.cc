@@ -21,8 +21,7 @@ std::size_t inbox_seats(const MqttNode& node) {
 
 }  // namespace
 
-/// Guard 449.
-Violation nine_nodes_even_out_and_come_to_rest() {
+SKALD_MQTT_CASE(nine_nodes_even_out_and_come_to_rest, 449) {
   Site site(3);
   for (int i = 0; i < 6; ++i) site.by.add();
   site.by.await_even();
@@ -36,8 +35,7 @@ Violation nine_nodes_even_out_and_come_to_rest() {
   return placement() == before ? site.by.violation() : Violation{"P10", "replicas go on moving"};
 }
 
-/// Guard 452.
-Violation ranges_of_one_voter_spread_over_five_nodes() {
+SKALD_MQTT_CASE(ranges_of_one_voter_spread_over_five_nodes, 452) {
   Site site(5);
   site.by.set_voters(1);
   site.by.await_even();
@@ -45,7 +43,7 @@ Violation ranges_of_one_voter_spread_over_five_nodes() {
 }
 
 /// Guard 450: a change of members times out, and the copy must not begin again.
-Violation a_move_outlasts_the_timeout_of_its_change() {
+SKALD_MQTT_CASE(a_move_outlasts_the_timeout_of_its_change, 450) {
   Site site(3);
   MqttNode& slow = site.by.add();
   slow.chunk_delay = 1000 * kSecond;
@@ -67,8 +65,7 @@ Violation a_move_outlasts_the_timeout_of_its_change() {
   return site.by.violation();
 }
 
-/// Guard 451.
-Violation a_full_node_gets_replicas_only_when_it_has_room() {
+SKALD_MQTT_CASE(a_full_node_gets_replicas_only_when_it_has_room, 451) {
   Site site(3);
   MqttNode& full = site.by.add();
   full.capacity.disk = 0;
@@ -79,8 +76,7 @@ Violation a_full_node_gets_replicas_only_when_it_has_room() {
   return site.by.violation();
 }
 
-/// Guard 453.
-Violation the_file_of_one_node_changes_no_count() {
+SKALD_MQTT_CASE(the_file_of_one_node_changes_no_count, 453) {
   Site site(3);
   MqttNode& other =
       site.cluster.add([](config::Options& file) { file.inbox_store.voter_count = 1; });
@@ -95,8 +91,7 @@ Violation the_file_of_one_node_changes_no_count() {
   return inbox_seats(other) > 0 ? Violation{} : Violation{"sanity", "the node has no replica"};
 }
 
-/// Guard 454.
-Violation edge_nodes_count_for_no_quorum() {
+SKALD_MQTT_CASE(edge_nodes_count_for_no_quorum, 454) {
   Site site(3);
   for (int i = 0; i < 3; ++i) site.by.add(config::NodeRole::edge);
   site.pass(20 * kSecond);
@@ -108,7 +103,7 @@ Violation edge_nodes_count_for_no_quorum() {
 
 /// Guard 455: one edge node dies, and another is cut off for as long. That one must return as an
 /// edge node.
-Violation silent_edge_nodes_are_forgotten_and_may_return() {
+SKALD_MQTT_CASE(silent_edge_nodes_are_forgotten_and_may_return, 455) {
   Site site(3);
   for (int i = 0; i < 2; ++i) site.by.await_ready(site.by.add(config::NodeRole::edge));
   site.by.kill(site[4]);
@@ -122,8 +117,7 @@ Violation silent_edge_nodes_are_forgotten_and_may_return() {
   return site.in_balance();
 }
 
-/// Guard 456.
-Violation a_removed_node_publishes_no_will() {
+SKALD_MQTT_CASE(a_removed_node_publishes_no_will, 456) {
   Site site(4);
   MqttConnection& watcher = site.connect_to(1, site.stage.session("watcher", 0));
   site.subscribe(watcher, "will", codec::QoS::at_least_once);
@@ -145,8 +139,7 @@ Violation a_removed_node_publishes_no_will() {
   return site.delivered(watcher) == 0 ? site.by.violation() : Violation{"wills", "a will is false"};
 }
 
-/// Guard 457.
-Violation a_removal_passes_over_a_node_that_cannot_write() {
+SKALD_MQTT_CASE(a_removal_passes_over_a_node_that_cannot_write, 457) {
   Site site(5, 3);
   site.by.await_even();
   site[5].break_data(StoreKind::inbox, 1000 * kSecond);
@@ -159,7 +152,7 @@ Violation a_removal_passes_over_a_node_that_cannot_write() {
 }
 
 /// Otherwise the sessions of a dead node would stay online there, and their wills unpublished.
-Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split() {
+SKALD_MQTT_CASE(the_end_of_an_epoch_reaches_the_child_of_an_unknown_split) {
   range::Descriptor range;
   range.id = RangeId{1};
   route::RouteTable known;
@@ -176,7 +169,7 @@ Violation the_end_of_an_epoch_reaches_the_child_of_an_unknown_split() {
 }
 
 /// The delivery waits on the way to the old connection's node, ahead of the order to close it.
-Violation a_replaced_connection_gets_nothing_when_its_node_returns() {
+SKALD_MQTT_CASE(a_replaced_connection_gets_nothing_when_its_node_returns) {
   broker::World world(broker::kThree);
   const std::size_t leader = world.node.leader_of("c").value;
   std::size_t away = 1;
@@ -194,8 +187,7 @@ Violation a_replaced_connection_gets_nothing_when_its_node_returns() {
   return world.delivered(old) == 0 ? Violation{} : Violation{"I2", "both connections have it"};
 }
 
-/// Guard 458.
-Violation the_only_link_between_two_voters_may_not_stop() {
+SKALD_MQTT_CASE(the_only_link_between_two_voters_may_not_stop, 458) {
   Site site(3);
   site.cut(2, 3, true);
   site.pass(2 * timing::kConnectionSilenceUs);

@@ -100,8 +100,7 @@ Violation purge_despite(void (*fault)(Attic&, MqttNode&)) {
 
 }  // namespace
 
-/// Guard 660.
-Violation a_client_that_returns_during_a_bulk_end_keeps_its_session() {
+SKALD_MQTT_CASE(a_client_that_returns_during_a_bulk_end_keeps_its_session, 660) {
   Attic world;
   world.join("gone").disconnect();
   world.join("back").disconnect();
@@ -113,8 +112,7 @@ Violation a_client_that_returns_during_a_bulk_end_keeps_its_session() {
   return Attic::holds(world.node, "1 0 0 0 1", "I1");
 }
 
-/// Guard 661.
-Violation a_bulk_end_closes_connections_on_other_nodes() {
+SKALD_MQTT_CASE(a_bulk_end_closes_connections_on_other_nodes, 661) {
   Attic world;
   const MqttConnection& ended = world.join("app_1", "b", 2);
   const MqttConnection& spared = world.join("other", "a", 2);
@@ -126,7 +124,7 @@ Violation a_bulk_end_closes_connections_on_other_nodes() {
 
 /// Guard 667: the subscriber's node reaches its session's range, but not the dist range. With a
 /// group, a loop removes the routes instead of the route keeper.
-Violation a_session_that_is_ended_while_it_subscribes_leaves_no_route() {
+SKALD_MQTT_CASE(a_session_that_is_ended_while_it_subscribes_leaves_no_route, 667) {
   for (const char* earlier : {"b", "$share/g/b"}) {
     for (const Machine step : {0U, 1U}) {
       Attic world;
@@ -151,13 +149,11 @@ Violation a_session_that_is_ended_while_it_subscribes_leaves_no_route() {
   return {};
 }
 
-/// Guard 662.
-Violation a_deleted_tenant_is_purged_although_its_purger_dies() {
+SKALD_MQTT_CASE(a_deleted_tenant_is_purged_although_its_purger_dies, 662) {
   return purge_despite([](Attic&, MqttNode& leader) { leader.crash(); });
 }
 
-/// Guard 663.
-Violation a_deleted_tenant_is_purged_across_splits_and_restarts() {
+SKALD_MQTT_CASE(a_deleted_tenant_is_purged_across_splits_and_restarts, 663) {
   return purge_despite([](Attic& world, MqttNode&) {
     for (const auto& one : world.cluster.nodes)
       one->split_inbox(std::uint64_t{0x40} << 56, RangeId{77});
@@ -168,7 +164,7 @@ Violation a_deleted_tenant_is_purged_across_splits_and_restarts() {
   });
 }
 
-Violation an_erasure_goes_on_across_a_split_and_a_crash() {
+SKALD_MQTT_CASE(an_erasure_goes_on_across_a_split_and_a_crash) {
   for (Micros delay = 0; delay < 3 * kSecond; delay = 3 * delay + 10 * kMillisecond) {
     Attic world;
     world.declare("jobs");
@@ -195,7 +191,7 @@ Violation an_erasure_goes_on_across_a_split_and_a_crash() {
 }
 
 /// Guard 664: a step of a deposed leader arrives after the tenant was added again.
-Violation a_late_purge_spares_the_next_tenant() {
+SKALD_MQTT_CASE(a_late_purge_spares_the_next_tenant, 664) {
   Attic world;
   MqttNode& leader = world.cluster.node(world.node.leader_of_dist());
   MqttNode& other = *world.cluster.nodes[leader.id().value % 3];
@@ -213,8 +209,7 @@ Violation a_late_purge_spares_the_next_tenant() {
   return Attic::holds(other, "8 0 0 0 1", "I1");
 }
 
-/// Guard 665.
-Violation a_lowered_expiry_limit_reaches_offline_sessions() {
+SKALD_MQTT_CASE(a_lowered_expiry_limit_reaches_offline_sessions, 665) {
   Attic world;
   world.join("early").disconnect();
   world.pass(10 * kSecond);
@@ -230,8 +225,7 @@ Violation a_lowered_expiry_limit_reaches_offline_sessions() {
   return Attic::holds(world.node, "0 0 0 0 0", "P9");
 }
 
-/// Guard 666.
-Violation the_queue_of_a_removed_sink_takes_nothing() {
+SKALD_MQTT_CASE(the_queue_of_a_removed_sink_takes_nothing, 666) {
   Attic world;
   world.declare("sink:removed");
   world.declare("jobs");

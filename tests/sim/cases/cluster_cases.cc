@@ -39,7 +39,7 @@ std::string got(std::size_t count) { return "delivered " + std::to_string(count)
 }  // namespace
 
 /// Guard 231: PUBACK must wait until the subscriber's node has received the message.
-Violation an_ack_waits_for_the_subscribers_node() {
+SKALD_MQTT_CASE(an_ack_waits_for_the_subscribers_node, 231) {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
   world.subscribe(reader, "a", QoS::at_least_once);
@@ -55,7 +55,7 @@ Violation an_ack_waits_for_the_subscribers_node() {
 }
 
 /// Guard 232: when a client reconnects through another node, its old connection must be closed.
-Violation a_takeover_from_another_node_closes_the_earlier_connection() {
+SKALD_MQTT_CASE(a_takeover_from_another_node_closes_the_earlier_connection, 232) {
   Cluster world(kThree);
   MqttSession& session = world.stage.session("c", kHour);
   const MqttConnection& first = world.connect_to(2, session);
@@ -66,7 +66,7 @@ Violation a_takeover_from_another_node_closes_the_earlier_connection() {
 
 /// Guards 233, 250: a node dies while it is being asked for a session's state and queue. The
 /// request must be retried.
-Violation a_question_to_a_node_that_dies_is_asked_again() {
+SKALD_MQTT_CASE(a_question_to_a_node_that_dies_is_asked_again, 233, 250) {
   for (const std::size_t number : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 80 * kMillisecond; moment += 2 * kMillisecond) {
       Cluster world(kThree);
@@ -89,7 +89,7 @@ Violation a_question_to_a_node_that_dies_is_asked_again() {
 }
 
 /// Guard 234: when a node dies for good, the other nodes must publish the wills of its clients.
-Violation a_node_that_never_returns_leaves_its_wills() {
+SKALD_MQTT_CASE(a_node_that_never_returns_leaves_its_wills, 234) {
   Cluster world(kThree);
   MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", kHour));
   world.subscribe(watcher, "will", QoS::at_least_once);
@@ -102,7 +102,7 @@ Violation a_node_that_never_returns_leaves_its_wills() {
 
 /// Guard 235: the leader of the dist range declares a node dead by ending that node's liveness
 /// epoch. The leader then dies before it has told the other ranges. They must still learn of it.
-Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
+SKALD_MQTT_CASE(the_end_of_an_epoch_outlives_the_leader_that_decided_it, 235) {
   // Try both nodes that may lead the dist range after node 3 has died.
   for (const std::size_t leader : {0U, 1U}) {
     Cluster world(kThree);
@@ -127,7 +127,7 @@ Violation the_end_of_an_epoch_outlives_the_leader_that_decided_it() {
 
 /// Guard 236: a connection between nodes breaks just when the inbox ranges are told to end a dead
 /// node's liveness epoch. The epoch must still end in every range.
-Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
+SKALD_MQTT_CASE(an_epoch_ends_in_every_range_though_a_connection_breaks, 236) {
   for (const std::size_t dead : {1U, 2U, 3U}) {
     Cluster world(kThree);
     const std::size_t one = dead % 3 + 1;
@@ -153,7 +153,7 @@ Violation an_epoch_ends_in_every_range_though_a_connection_breaks() {
 }
 
 /// Guard 237: a dead node's routes must be removed when its liveness epoch ends.
-Violation no_route_of_an_ended_epoch_is_left() {
+SKALD_MQTT_CASE(no_route_of_an_ended_epoch_is_left, 237) {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
   for (int i = 0; i < 10; ++i) {
@@ -169,7 +169,7 @@ Violation no_route_of_an_ended_epoch_is_left() {
 
 /// Guard 238: a node is frozen for so long that the others end its liveness epoch. When it wakes
 /// up, it must disconnect its clients.
-Violation a_node_whose_epoch_was_ended_closes_its_clients() {
+SKALD_MQTT_CASE(a_node_whose_epoch_was_ended_closes_its_clients, 238) {
   Cluster world(kThree);
   const MqttConnection& client = world.connect_to(3, world.stage.session("c", kHour));
   begin_anew_by_itself(*world.cluster.nodes[2]);
@@ -180,7 +180,7 @@ Violation a_node_whose_epoch_was_ended_closes_its_clients() {
 
 /// Guard 324: a member of a shared group is connected to a node that dies. Another member must get
 /// the messages that were assigned to the lost member.
-Violation messages_of_a_member_whose_node_dies_go_to_another() {
+SKALD_MQTT_CASE(messages_of_a_member_whose_node_dies_go_to_another, 324) {
   Cluster world(kThree);
   MqttConnection& first = world.connect_to(2, world.stage.session("first", 0));
   world.subscribe(first, "$share/g/a", QoS::at_least_once);
@@ -199,7 +199,7 @@ Violation messages_of_a_member_whose_node_dies_go_to_another() {
 
 /// Guard 240: a message is lost on its way to the subscriber's node, because the link breaks. The
 /// session must fetch it from its queue, even though no later message reveals the gap.
-Violation a_message_whose_delivery_was_lost_is_read_from_the_queue() {
+SKALD_MQTT_CASE(a_message_whose_delivery_was_lost_is_read_from_the_queue, 240) {
   for (const std::size_t number : {1U, 2U, 3U}) {
     Cluster world(kThree);
     MqttConnection& reader = world.connect_to(number, world.stage.session("r", kHour));
@@ -222,7 +222,7 @@ Violation a_message_whose_delivery_was_lost_is_read_from_the_queue() {
 
 /// Guard 241: a session is taken over while the node of its old connection is cut off. The order to
 /// close the old connection is lost, and must be repeated.
-Violation an_eviction_that_was_lost_is_repeated() {
+SKALD_MQTT_CASE(an_eviction_that_was_lost_is_repeated, 241) {
   Cluster world(kThree);
   MqttSession& session = world.stage.session("c", kHour);
   const MqttConnection& first = world.connect_to(2, session);
@@ -238,7 +238,7 @@ Violation an_eviction_that_was_lost_is_repeated() {
 
 /// Guard 240: the leader of the session's range commits a message, and dies before delivering it.
 /// The new leader must notify the session, because no later message reveals the gap.
-Violation a_new_leader_tells_sessions_of_their_queues() {
+SKALD_MQTT_CASE(a_new_leader_tells_sessions_of_their_queues, 240) {
   for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, because any may be the leader
     for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond) {
       Cluster world(kThree);
@@ -256,7 +256,7 @@ Violation a_new_leader_tells_sessions_of_their_queues() {
 
 /// Guard 241: the leader of a session's range grants a takeover, and dies before its order to close
 /// the old connection has arrived. That connection must still be closed.
-Violation an_eviction_outlives_the_leader_that_ordered_it() {
+SKALD_MQTT_CASE(an_eviction_outlives_the_leader_that_ordered_it, 241) {
   // Try both nodes that may lead the session's range while node 2 is cut off.
   for (const std::size_t dead : {1U, 3U}) {
     Cluster world(kThree);
@@ -277,7 +277,7 @@ Violation an_eviction_outlives_the_leader_that_ordered_it() {
 /// Guard 242: the publisher's node freezes while it still has a message to forward. The other nodes
 /// declare it dead, and the client resends the message through one of them. When the frozen node
 /// wakes up, its old copy must not be delivered.
-Violation nothing_comes_late_from_an_ended_epoch() {
+SKALD_MQTT_CASE(nothing_comes_late_from_an_ended_epoch, 242) {
   // Allow time for elections. If the frozen node led the dist range, its liveness timeout starts
   // again under the new leader.
   constexpr Micros kPause = 4 * timing::kElectionUs + timing::kLivenessUs;
@@ -312,7 +312,7 @@ Violation nothing_comes_late_from_an_ended_epoch() {
 }
 
 /// Guard 243: a QoS 2 message must arrive exactly once, even if the publisher's node dies.
-Violation a_qos_2_publish_comes_once_though_its_node_dies() {
+SKALD_MQTT_CASE(a_qos_2_publish_comes_once_though_its_node_dies, 243) {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
   world.subscribe(reader, "a", QoS::exactly_once);
@@ -330,7 +330,7 @@ Violation a_qos_2_publish_comes_once_though_its_node_dies() {
 /// Guard 243: a leader publishes a will, and dies before recording that it has done so. The next
 /// leader publishes the will again. No subscriber may get it twice, even without a queue that
 /// detects duplicates.
-Violation a_will_comes_once_though_the_next_leader_repeats_it() {
+SKALD_MQTT_CASE(a_will_comes_once_though_the_next_leader_repeats_it, 243) {
   for (const std::size_t dead : {1U, 2U, 3U}) {  // try each node, because any may be the leader
     Cluster world(kThree);
     const std::size_t other = dead % 3 + 1;
@@ -356,7 +356,7 @@ Violation a_will_comes_once_though_the_next_leader_repeats_it() {
 
 /// Guard 227: a session drops an expired message and sends the next one. Its node dies 20 ms later,
 /// which is enough for a commit. The expired message must not follow on the next connection.
-Violation a_dropped_message_does_not_follow_a_later_one() {
+SKALD_MQTT_CASE(a_dropped_message_does_not_follow_a_later_one, 227) {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
     for (const std::size_t dead : {1U, 2U, 3U}) {
       Cluster world(kThree);
@@ -392,7 +392,7 @@ Violation a_dropped_message_does_not_follow_a_later_one() {
 /// Guard 244: QoS 0 messages go through the Raft log so that they do not overtake earlier QoS 1
 /// messages. The leader of the session's range freezes before delivering them. It must not deliver
 /// them out of order when it wakes up. The test tries each node, because any may be the leader.
-Violation a_leader_that_stood_still_passes_nothing_old_on() {
+SKALD_MQTT_CASE(a_leader_that_stood_still_passes_nothing_old_on, 244) {
   for (const std::size_t still : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 12 * kMillisecond; moment += kMillisecond) {
       Cluster world(kThree);

@@ -75,7 +75,7 @@ void stop_balancing_leaders(MqttNode& asked) {
 }  // namespace
 
 /// Guard 411: no balancer helps.
-Violation a_damaged_node_gives_up_its_leaderships() {
+SKALD_MQTT_CASE(a_damaged_node_gives_up_its_leaderships, 411) {
   broker::World world(broker::kThree);
   MqttNode& leader = world.cluster.node(world.node.leader_of("r"));
   for (const auto& node : world.cluster.nodes) {
@@ -88,7 +88,7 @@ Violation a_damaged_node_gives_up_its_leaderships() {
 }
 
 /// Guard 414: only a read meets the damage.
-Violation a_leader_that_cannot_read_lets_another_deliver() {
+SKALD_MQTT_CASE(a_leader_that_cannot_read_lets_another_deliver, 414) {
   Rotting site;
   stop_balancing_leaders(site.second);
   site.store_by(site.second);
@@ -98,8 +98,7 @@ Violation a_leader_that_cannot_read_lets_another_deliver() {
   return site.delivers_by(site.second);
 }
 
-/// Guard 412.
-Violation a_damaged_node_wins_no_election_against_a_sound_one() {
+SKALD_MQTT_CASE(a_damaged_node_wins_no_election_against_a_sound_one, 412) {
   Rotting site;
   site.damage_for_long(site.second);
   for (MqttNode* dying : {&site.leader, &site.third}) {
@@ -115,7 +114,7 @@ Violation a_damaged_node_wins_no_election_against_a_sound_one() {
 }
 
 /// Guard 413: the data fails while another node is down, and then again at a start.
-Violation a_node_without_its_data_keeps_the_quorum() {
+SKALD_MQTT_CASE(a_node_without_its_data_keeps_the_quorum, 413) {
   Rotting site;
   site.by.kill(site.third);
   site.pass(5 * kSecond);
@@ -130,8 +129,7 @@ Violation a_node_without_its_data_keeps_the_quorum() {
   return site.heals();
 }
 
-/// Guard 459.
-Violation no_node_may_stop_beside_a_damaged_one() {
+SKALD_MQTT_CASE(no_node_may_stop_beside_a_damaged_one, 459) {
   Rotting site;
   site.damage_for_long(site.second);
   if (site.leader.command([&](cluster::Cluster& to) { return to.may_stop(site.third.id()); }))
@@ -140,7 +138,7 @@ Violation no_node_may_stop_beside_a_damaged_one() {
 }
 
 /// Guard 487: the only node that still has the messages starts last.
-Violation a_log_without_its_end_elects_nobody() {
+SKALD_MQTT_CASE(a_log_without_its_end_elects_nobody, 487) {
   Rotting site;
   site.by.kill(site.third);
   site.by.kill(site.second);
@@ -161,8 +159,7 @@ Violation a_log_without_its_end_elects_nobody() {
   return site.heals();
 }
 
-/// Guard 751.
-Violation a_damaged_node_stays_while_the_quorum_needs_it() {
+SKALD_MQTT_CASE(a_damaged_node_stays_while_the_quorum_needs_it, 751) {
   Rotting site;
   site.store_by(site.leader);
   site.by.kill(site.third);
@@ -175,7 +172,7 @@ Violation a_damaged_node_stays_while_the_quorum_needs_it() {
 }
 
 /// Guard 752: the other nodes do not know of their damage yet.
-Violation nothing_is_deleted_if_all_copies_are_damaged() {
+SKALD_MQTT_CASE(nothing_is_deleted_if_all_copies_are_damaged, 752) {
   Rotting site;
   site.store_by(site.leader);
   for (MqttNode* node : site.by.members()) node->rot(Rot::kUnreadBit);
@@ -186,7 +183,7 @@ Violation nothing_is_deleted_if_all_copies_are_damaged() {
 }
 
 /// Guard 753: five voters could spare both, but the first is slow to come back.
-Violation two_damaged_nodes_rebuild_one_after_the_other() {
+SKALD_MQTT_CASE(two_damaged_nodes_rebuild_one_after_the_other, 753) {
   Site site(5, 5);
   std::vector<MqttNode*> blanks;
   for (MqttNode* node : {&site[1], &site[2]}) {
@@ -205,8 +202,7 @@ Violation two_damaged_nodes_rebuild_one_after_the_other() {
   return site.in_balance();
 }
 
-/// Guard 754.
-Violation a_node_that_rots_again_waits_for_an_operator() {
+SKALD_MQTT_CASE(a_node_that_rots_again_waits_for_an_operator, 754) {
   Rotting site;
   site.second.rot(Rot::kLog);
   site.by.await_healing();
@@ -219,7 +215,7 @@ Violation a_node_that_rots_again_waits_for_an_operator() {
 }
 
 /// One replica gets a record that the log never had.
-Violation a_scrub_names_the_copy_that_differs_and_rebuilds_nothing() {
+SKALD_MQTT_CASE(a_scrub_names_the_copy_that_differs_and_rebuilds_nothing) {
   MqttNodeOptions options = broker::kThree;
   options.has_admin = true;
   broker::World world(options);
@@ -242,8 +238,7 @@ Violation a_scrub_names_the_copy_that_differs_and_rebuilds_nothing() {
                                         : Violation{};
 }
 
-/// Guard 755.
-Violation clients_leave_a_node_whose_disk_hangs() {
+SKALD_MQTT_CASE(clients_leave_a_node_whose_disk_hangs, 755) {
   Rotting site;
   MqttConnection& client = site.connect_to(site.second.id().value, site.stage.session("w", 0));
   site.second.disk().stall(60 * kSecond);

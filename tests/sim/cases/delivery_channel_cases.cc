@@ -51,7 +51,7 @@ static Violation break_again_and_again(Micros message_delay) {
   return std::ranges::is_sorted(got) ? Violation{} : Violation{"I3", "out of order"};
 }
 
-Violation what_a_broken_connection_lost_comes_once() {
+SKALD_MQTT_CASE(what_a_broken_connection_lost_comes_once, 301, 302, 303, 305) {
   for (const Micros message_delay : {100, 200, 400, 800}) {
     if (Violation found = break_again_and_again(message_delay); !found.none()) return found;
   }
@@ -60,7 +60,7 @@ Violation what_a_broken_connection_lost_comes_once() {
 
 /// Guard 304: messages from a node must still arrive after it has restarted in a new liveness
 /// epoch.
-Violation publications_of_a_new_epoch_arrive() {
+SKALD_MQTT_CASE(publications_of_a_new_epoch_arrive, 304) {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
   world.subscribe(reader, "a", QoS::at_least_once);
@@ -78,7 +78,7 @@ Violation publications_of_a_new_epoch_arrive() {
 
 /// Guard 306: if the subscriber's node is frozen, the publisher must still get its PUBACK within a
 /// second.
-Violation a_node_that_says_nothing_delays_an_ack_only_briefly() {
+SKALD_MQTT_CASE(a_node_that_says_nothing_delays_an_ack_only_briefly, 306) {
   Cluster world(kThree);
   MqttConnection& reader = world.connect_to(2, world.stage.session("r", 0));
   world.subscribe(reader, "a", QoS::at_least_once);
@@ -91,7 +91,7 @@ Violation a_node_that_says_nothing_delays_an_ack_only_briefly() {
 
 /// A shared group's only online member is on a node that is cut off. The publisher's node dies
 /// right after sending PUBACK. Another member must still get the message.
-Violation a_message_for_a_silent_node_goes_to_another_member() {
+SKALD_MQTT_CASE(a_message_for_a_silent_node_goes_to_another_member) {
   Cluster world(kThree);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
   MqttSession& away = world.stage.session("away", kHour);

@@ -46,7 +46,7 @@ struct LateFollower : ScriptedStores {
 
 }  // namespace
 
-Violation crash_at_every_step_of_a_discard() {
+SKALD_STORES_CASE(crash_at_every_step_of_a_discard) {
   for (std::uint64_t after = 0;; ++after) {
     LateFollower stores;
     stores.isolate(stores.late);
@@ -64,8 +64,8 @@ Violation crash_at_every_step_of_a_discard() {
   }
 }
 
-/// Guard 48. The leader dies, so the range needs the replica's vote, and then its acks.
-Violation a_replica_without_data_votes_only_for_a_complete_log() {
+/// The leader dies, so the range needs the replica's vote, and then its acks.
+SKALD_MQTT_CASE(a_replica_without_data_votes_only_for_a_complete_log, 48) {
   LateFollower stores;
   stores.discard();
   stores.crash(stores.late);
@@ -84,9 +84,9 @@ Violation a_replica_without_data_votes_only_for_a_complete_log() {
   return stores.finish();
 }
 
-/// Guard 49. The leader sends a snapshot because the follower's acks are delayed. When they arrive,
+/// The leader sends a snapshot because the follower's acks are delayed. When they arrive,
 /// the leader's log would be enough for that follower, had it kept its own.
-Violation a_late_ack_of_a_replica_without_data() {
+SKALD_MQTT_CASE(a_late_ack_of_a_replica_without_data, 49) {
   LateFollower stores;
   stores.isolate(stores.late);
   stores.fall_behind();
@@ -104,9 +104,9 @@ Violation a_late_ack_of_a_replica_without_data() {
   return stores.finish();
 }
 
-/// Guard 50. The leader dies, and the other follower forgets in a crash that the snapshot's last
+/// The leader dies, and the other follower forgets in a crash that the snapshot's last
 /// entry is committed.
-Violation a_new_leader_lacks_the_commit_of_a_discard() {
+SKALD_MQTT_CASE(a_new_leader_lacks_the_commit_of_a_discard, 50) {
   LateFollower stores;
   stores.isolate(stores.late);
   stores.fall_behind();
@@ -126,7 +126,7 @@ Violation a_new_leader_lacks_the_commit_of_a_discard() {
 }
 
 /// A replica ignores the other side of a forced recovery, with or without its data.
-Violation a_replica_without_data_keeps_its_generation() {
+SKALD_MQTT_CASE(a_replica_without_data_keeps_its_generation) {
   LateFollower stores;
   stores.discard();
   for (const bool restarts : {false, true}) {
@@ -141,8 +141,8 @@ Violation a_replica_without_data_keeps_its_generation() {
   return stores.finish();
 }
 
-/// Guard 138. The head of a snapshot arrives again, after the replica has acked later entries.
-Violation a_late_snapshot_discards_nothing() {
+/// The head of a snapshot arrives again, after the replica has acked later entries.
+SKALD_MQTT_CASE(a_late_snapshot_discards_nothing, 138) {
   LateFollower stores;
   stores.isolate(stores.late);
   stores.fall_behind();
@@ -165,8 +165,8 @@ Violation a_late_snapshot_discards_nothing() {
   return stores.finish();
 }
 
-/// Guard 139. The child gets a snapshot and discards it, before its parent applies the split.
-Violation a_late_split_spares_a_child_without_data() {
+/// The child gets a snapshot and discards it, before its parent applies the split.
+SKALD_MQTT_CASE(a_late_split_spares_a_child_without_data, 139) {
   constexpr RangeId kChild{2};
   LateFollower stores;
   stores.node(stores.late).hold_apply(true);

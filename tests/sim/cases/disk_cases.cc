@@ -70,7 +70,7 @@ struct FullFollower {
 }  // namespace
 
 /// Guards 620, 621: the other program takes all that is free, between any two looks of the node.
-Violation the_ballast_outlasts_a_program_that_fills_the_disk() {
+SKALD_MQTT_CASE(the_ballast_outlasts_a_program_that_fills_the_disk, 620, 621) {
   host::DiskRoom room{.free = 1000 << 20, .reserve = 256 << 20, .used = 30 << 20};
   for (int look = 0; look < 20; ++look) room.free = room.ballast = room.next_ballast();
   constexpr std::uint64_t kWrite = 64 << 10;
@@ -83,7 +83,7 @@ Violation the_ballast_outlasts_a_program_that_fills_the_disk() {
 }
 
 /// Guard 627: a snapshot beside the replica that it replaces has taken a part of the reserve.
-Violation garbage_stops_no_tenant_that_holds_little() {
+SKALD_MQTT_CASE(garbage_stops_no_tenant_that_holds_little, 627) {
   const host::DiskRoom room{.free = 200 << 20, .reserve = 256 << 20, .used = 1000 << 20};
   const std::uint64_t free = room.for_tenants(700 << 20);
   if (!tenant::may_grow(10 << 20, free)) return {"P9", "a modest tenant is refused"};
@@ -93,7 +93,7 @@ Violation garbage_stops_no_tenant_that_holds_little() {
 }
 
 /// Guard 614: a node has caught up with all that a tenant stored while the node was away.
-Violation a_tenant_beyond_its_share_leaves_room_to_another() {
+SKALD_MQTT_CASE(a_tenant_beyond_its_share_leaves_room_to_another, 614) {
   const host::DiskRoom room{.free = 250 << 20, .reserve = 256 << 20, .used = 1000 << 20};
   tenant::StorageBudgets budgets;
   budgets.charge("greedy", {}, {room.used, 110 << 20});
@@ -106,7 +106,7 @@ Violation a_tenant_beyond_its_share_leaves_room_to_another() {
 }
 
 /// Guards 622, 623: a tenth of a store is erased while a backup reads it.
-Violation garbage_is_reclaimed_sooner_with_little_room() {
+SKALD_MQTT_CASE(garbage_is_reclaimed_sooner_with_little_room, 622, 623) {
   const auto data = std::move(*store::DataStore::open(std::make_unique<store::MemoryEngine>()));
   const store::Space space = data->allocate_space();
   store::DataBatch all, erased;
@@ -136,15 +136,13 @@ Violation garbage_is_reclaimed_sooner_with_little_room() {
   return compacts(8 << 20) ? Violation{} : Violation{"P9", "garbage outlasts the backup"};
 }
 
-/// Guards 625, 629.
-Violation a_full_follower_catches_up_after_the_deletion() {
+SKALD_MQTT_CASE(a_full_follower_catches_up_after_the_deletion, 625, 629) {
   FullFollower nodes;
   nodes.fall_behind();
   return nodes.catches_up_after_the_deletion();
 }
 
-/// Guards 624, 626.
-Violation a_full_leader_holds_no_log_and_a_full_follower_takes_no_snapshot() {
+SKALD_MQTT_CASE(a_full_leader_holds_no_log_and_a_full_follower_takes_no_snapshot, 624, 626) {
   FullFollower nodes;
   nodes.leader.disk_room = kNoDiskRoom;
   nodes.fall_behind();
@@ -156,7 +154,7 @@ Violation a_full_leader_holds_no_log_and_a_full_follower_takes_no_snapshot() {
 }
 
 /// Guard 140: the follower's disk holds the range once, but not twice.
-Violation a_snapshot_takes_the_room_of_the_data_that_it_replaces() {
+SKALD_MQTT_CASE(a_snapshot_takes_the_room_of_the_data_that_it_replaces, 140) {
   FullFollower nodes;
   nodes.leader.disk_room = kNoDiskRoom;
   nodes.store(9);
@@ -166,8 +164,7 @@ Violation a_snapshot_takes_the_room_of_the_data_that_it_replaces() {
   return nodes.is_behind() ? Violation{"P9", "a replica stays behind"} : Violation{};
 }
 
-/// Guard 628.
-Violation a_snapshot_that_is_too_large_takes_no_room() {
+SKALD_MQTT_CASE(a_snapshot_that_is_too_large_takes_no_room, 628) {
   FullFollower nodes;
   nodes.leader.disk_room = kNoDiskRoom;
   nodes.follower.capacity.disk = 4 << 20;
@@ -178,8 +175,7 @@ Violation a_snapshot_that_is_too_large_takes_no_room() {
   return nodes.catches_up_after_the_deletion();
 }
 
-/// Guard 631.
-Violation a_snapshot_waits_for_compactions_that_lack_room() {
+SKALD_MQTT_CASE(a_snapshot_waits_for_compactions_that_lack_room, 631) {
   FullFollower nodes;
   nodes.leader.disk_room = kNoDiskRoom;
   nodes.follower.crash();
@@ -195,7 +191,7 @@ Violation a_snapshot_waits_for_compactions_that_lack_room() {
 }
 
 /// Guard 630: snapshots come again and again, and each is abandoned.
-Violation a_snapshot_in_the_reserve_leaves_room_to_compact_it() {
+SKALD_MQTT_CASE(a_snapshot_in_the_reserve_leaves_room_to_compact_it, 630) {
   constexpr std::uint64_t kChunk = 64 << 10;
   host::DiskRoom room{.free = 48 << 20, .reserve = 48 << 20, .used = 100 << 20};
   std::uint64_t staged = 0;

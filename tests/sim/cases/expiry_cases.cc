@@ -105,14 +105,14 @@ constexpr std::int64_t kTwoDaysMs = 2 * 86'400'000;
 
 }  // namespace
 
-/// Guard 355.
-Violation expired_messages_leave_an_offline_session() { return expire_during_a_crash("a"); }
+SKALD_MQTT_CASE(expired_messages_leave_an_offline_session, 355) {
+  return expire_during_a_crash("a");
+}
 
-/// Guard 348.
-Violation expired_messages_leave_a_group() { return expire_during_a_crash("$share/g/a"); }
+SKALD_MQTT_CASE(expired_messages_leave_a_group, 348) { return expire_during_a_crash("$share/g/a"); }
 
 /// Guard 356: the client still holds the packet id.
-Violation an_expired_message_that_was_sent_comes_again() {
+SKALD_MQTT_CASE(an_expired_message_that_was_sent_comes_again, 356) {
   Pantry world(broker::kThree);
   world.first.set_hanging(true);
   world.put(1);
@@ -122,7 +122,7 @@ Violation an_expired_message_that_was_sent_comes_again() {
 }
 
 /// Guard 357: the queue is full before the sweep.
-Violation an_expired_message_makes_room_behind_a_live_one() {
+SKALD_MQTT_CASE(an_expired_message_makes_room_behind_a_live_one, 357) {
   MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 2;
   Pantry world(options);
@@ -135,7 +135,7 @@ Violation an_expired_message_makes_room_behind_a_live_one() {
 
 /// Guard 358: the client returns before the sweep. The range drops the expired message, although
 /// the client's window never reaches it.
-Violation a_returning_client_does_not_wait_for_its_expired_messages() {
+SKALD_MQTT_CASE(a_returning_client_does_not_wait_for_its_expired_messages, 358) {
   Pantry world(broker::kThree);
   world.leave();
   world.put();
@@ -147,7 +147,7 @@ Violation a_returning_client_does_not_wait_for_its_expired_messages() {
 }
 
 /// Guard 359: the client returns, gets a later message, and leaves again before the sweep.
-Violation a_hidden_message_does_not_follow_a_later_one() {
+SKALD_MQTT_CASE(a_hidden_message_does_not_follow_a_later_one, 359) {
   Pantry world(broker::kThree);
   world.leave();
   world.put_and_let_expire();
@@ -160,8 +160,7 @@ Violation a_hidden_message_does_not_follow_a_later_one() {
   return world.returns_to(0, "I3");
 }
 
-/// Guard 349.
-Violation a_claim_that_has_expired_leaves_when_it_returns() {
+SKALD_MQTT_CASE(a_claim_that_has_expired_leaves_when_it_returns, 349) {
   Pantry world(broker::kThree, "$share/g/a");
   world.first.set_hanging(true);
   world.put(1);
@@ -173,13 +172,11 @@ Violation a_claim_that_has_expired_leaves_when_it_returns() {
   return world.holds(1);
 }
 
-/// Guard 491.
-Violation a_restart_after_the_clock_was_set_expires_nothing() {
+SKALD_MQTT_CASE(a_restart_after_the_clock_was_set_expires_nothing, 491) {
   return restart_with_set_clocks(kTwoDaysMs, 0);
 }
 
-/// Guard 492.
-Violation a_clock_that_was_behind_expires_nothing_when_it_is_right_again() {
+SKALD_MQTT_CASE(a_clock_that_was_behind_expires_nothing_when_it_is_right_again, 492) {
   return restart_with_set_clocks(-kTwoDaysMs, kTwoDaysMs);
 }
 

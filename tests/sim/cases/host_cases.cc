@@ -79,7 +79,7 @@ class SteadyWriter {
 
 /// Guards 401, 402: a loop reads from a range before it sends its first command there. That read
 /// needs a round of Raft heartbeats, which must not wait for the slow idle tick.
-Violation a_request_to_idle_stores_does_not_wait_for_their_ticks() {
+SKALD_MQTT_CASE(a_request_to_idle_stores_does_not_wait_for_their_ticks, 401, 402) {
   for (const std::size_t number : {1U, 2U, 3U}) {  // covers the leader and the followers
     for (const Micros moment : {10 * kMillisecond, 120 * kMillisecond}) {
       World world(kThree);
@@ -95,7 +95,7 @@ Violation a_request_to_idle_stores_does_not_wait_for_their_ticks() {
 
 /// Guards 403, 404: idle nodes delay their lease renewals, but must not lose their leases. The case
 /// runs on a fast network, and on one so slow that a delayed renewal would come too late.
-Violation idle_nodes_keep_their_leases() {
+SKALD_MQTT_CASE(idle_nodes_keep_their_leases, 403, 404) {
   for (const Micros delay : {kMillisecond, 60 * kMillisecond}) {
     World world(kThree, 2, {.delay_min = delay});
     world.pass(kUntilIdle);
@@ -110,7 +110,7 @@ Violation idle_nodes_keep_their_leases() {
 }
 
 /// The first liveness lease of a node must not wait for a tick, neither its own nor the leader's.
-Violation a_node_that_starts_gets_its_lease_at_once() {
+SKALD_MQTT_CASE(a_node_that_starts_gets_its_lease_at_once) {
   for (const std::size_t index : {0U, 1U, 2U}) {
     World world(kThree);
     MqttNode& node = *world.cluster.nodes[index];
@@ -125,7 +125,7 @@ Violation a_node_that_starts_gets_its_lease_at_once() {
 }
 
 /// Guard 405: a delayed will must be published on time, even if the node is in idle mode.
-Violation an_idle_node_publishes_a_delayed_will_in_time() {
+SKALD_MQTT_CASE(an_idle_node_publishes_a_delayed_will_in_time, 405) {
   World world;
   MqttConnection& watcher = world.connect("watcher");
   world.subscribe(watcher, "will", QoS::at_least_once);
@@ -145,7 +145,7 @@ Violation an_idle_node_publishes_a_delayed_will_in_time() {
 
 /// Guard 406: a request to a frozen leader must be retried early. Otherwise the publisher would
 /// wait for the full request timeout.
-Violation a_request_to_a_leader_that_stands_still_is_asked_again() {
+SKALD_MQTT_CASE(a_request_to_a_leader_that_stands_still_is_asked_again, 406) {
   // Vary the timing of the election.
   for (Micros moment = 0; moment < kSecond; moment += 270 * kMillisecond) {
     World world(kThree);
@@ -160,7 +160,7 @@ Violation a_request_to_a_leader_that_stands_still_is_asked_again() {
 
 /// Guard 406: the leader's inbox store fails, while its node still answers on the network. A
 /// request to that store must be retried.
-Violation a_request_to_a_store_that_has_failed_is_asked_again() {
+SKALD_MQTT_CASE(a_request_to_a_store_that_has_failed_is_asked_again, 406) {
   World world(kThree);
   SteadyWriter writer(world);
   writer.leader().break_data(StoreKind::inbox, 10 * kSecond);
@@ -170,7 +170,7 @@ Violation a_request_to_a_store_that_has_failed_is_asked_again() {
 
 /// Guards 407, 408, 483: a node hands over its leaderships, and then freezes. Publishers must not
 /// have to wait for an election.
-Violation no_ack_waits_for_an_election_after_a_hand_over() {
+SKALD_MQTT_CASE(no_ack_waits_for_an_election_after_a_hand_over, 407, 408, 483) {
   World world(kThree);
   SteadyWriter writer(world);
   MqttNode& node = writer.leader();
@@ -182,7 +182,7 @@ Violation no_ack_waits_for_an_election_after_a_hand_over() {
 }
 
 /// Guard 409: a node's attempt to hand over its leaderships must end even if no peer is reachable.
-Violation a_hand_over_ends_though_the_other_nodes_are_gone() {
+SKALD_MQTT_CASE(a_hand_over_ends_though_the_other_nodes_are_gone, 409) {
   World world(kThree);
   MqttNode& node = SteadyWriter(world).leader();
   world.cut_off(static_cast<Machine>(node.id().value), true);
@@ -191,7 +191,7 @@ Violation a_hand_over_ends_though_the_other_nodes_are_gone() {
                                          : Violation{"liveness", late("a hand-over", took).what};
 }
 
-Violation a_store_whose_data_fails_reopens_it_and_loses_nothing() {
+SKALD_MQTT_CASE(a_store_whose_data_fails_reopens_it_and_loses_nothing) {
   for (const MqttNodeOptions& options : {MqttNodeOptions{}, kThree}) {
     World world(options);
     SteadyWriter writer(world);
@@ -206,7 +206,7 @@ Violation a_store_whose_data_fails_reopens_it_and_loses_nothing() {
 
 /// Guard 410: on a node alone, retained publishes of QoS 0 wait for a later sync. One of QoS 1
 /// among them must still be on disk when it is acked, and the others within a second.
-Violation only_retained_qos_0_waits_for_a_later_sync() {
+SKALD_MQTT_CASE(only_retained_qos_0_waits_for_a_later_sync, 410) {
   World world;
   MqttConnection& writer = world.connect("w");
   const std::uint64_t syncs = world.node.disk().counters().syncs;

@@ -40,7 +40,7 @@ std::uint64_t install_with_crash(Victim victim, std::uint64_t crash_after, bool 
 /// Crashes the receiver or the sender at successive points of a snapshot install. These cover the
 /// start, the chunks, staging, writing and flushing the data, resetting the log, and rebuilding the
 /// state machine.
-Violation crash_at_every_step_of_a_snapshot_install() {
+SKALD_STORES_CASE(crash_at_every_step_of_a_snapshot_install) {
   for (const Victim victim : {Victim::kReceiver, Victim::kSender}) {
     const std::uint64_t stride = victim == Victim::kReceiver ? 1 : 4;
     std::uint64_t took = 0;
@@ -61,7 +61,7 @@ Violation crash_at_every_step_of_a_snapshot_install() {
 /// The receiver restarts during a snapshot, and gets a late duplicate of the first chunk. It starts
 /// over and asks for the second chunk, but the sender is already further on. The transfer must
 /// neither loop for ever nor block the leader.
-Violation late_first_chunk_of_a_snapshot() {
+SKALD_STORES_CASE(late_first_chunk_of_a_snapshot) {
   ScriptedStores stores(3, 3);
   const Machine receiver = stores.leads(kFirstRange) == 3 ? 2 : 3;
   stores.isolate(receiver);

@@ -31,7 +31,7 @@ bool renew(LeaseHolder& holder, LeaseGranter& granter, ReplicaId who, Micros anc
 /// The leader is paused. Another is elected and answers a command. The old leader wakes up,
 /// believes that it still leads, and grants leases based on its last acked heartbeat round. These
 /// leases must not let a replica serve stale data.
-Violation serve_lease_after_a_paused_leader() {
+SKALD_STORES_CASE(serve_lease_after_a_paused_leader) {
   LeaseHolder replica;
   replica.published(10);
   LeaseGranter old_leader(0, 10);
@@ -68,7 +68,7 @@ Violation serve_lease_after_a_paused_leader() {
 /// A replica that holds a serve lease is cut off. The leader must delay its replies until that
 /// lease has expired, allowing for a slow clock on the replica. The replica gets no new lease until
 /// it has caught up.
-Violation serve_lease_after_a_cut_off_replica() {
+SKALD_STORES_CASE(serve_lease_after_a_cut_off_replica) {
   LeaseHolder near;
   LeaseHolder cut_off;
   near.published(10);
@@ -102,7 +102,7 @@ Violation serve_lease_after_a_cut_off_replica() {
 /// Like serve_lease_after_a_paused_leader(), but with whole stores. The new leader must not answer
 /// a command until the paused leader's serve lease has expired by that store's own clock. After
 /// waking, the old leader may serve only once it has applied the command.
-Violation paused_leader_beside_its_successor() {
+SKALD_STORES_CASE(paused_leader_beside_its_successor) {
   ScriptedStores stores(3, 3, true);
   const Machine old = stores.leads(kFirstRange);
   stores.run(2 * kSecond);
@@ -130,7 +130,7 @@ Violation paused_leader_beside_its_successor() {
 
 /// A follower that is cut off keeps serving until its lease expires. The leader must delay the
 /// reply to a write until then.
-Violation cut_off_replica_beside_a_reply() {
+SKALD_STORES_CASE(cut_off_replica_beside_a_reply) {
   ScriptedStores stores(3, 3, true);
   const Machine away = stores.leads(kFirstRange) == 3 ? 2 : 3;
   stores.run(2 * kSecond);

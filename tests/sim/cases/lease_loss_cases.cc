@@ -31,7 +31,7 @@ std::vector<MqttConnection*> connect_devices(broker::World& world, std::size_t n
 
 /// Guard 245: the node that must publish a will is cut off from the dist range's leader, and so
 /// misses a new subscription. It must hold the will until its routes are current.
-Violation a_will_waits_for_the_routes_of_its_node() {
+SKALD_MQTT_CASE(a_will_waits_for_the_routes_of_its_node, 245) {
   for (const Machine third : {1U, 2U, 3U}) {
     broker::World world(kThree);
     const std::vector<MqttConnection*> devices = connect_devices(world, third);
@@ -53,7 +53,7 @@ Violation a_will_waits_for_the_routes_of_its_node() {
 /// Guard 246: the retain range refuses a publish because the publisher's node has been declared
 /// dead. Nothing is wrong with the message, so the node must close the connection without an ack.
 /// The client then resends the message. A will that is refused in this way stays pending.
-Violation an_ended_epoch_answers_no_retained_publish() {
+SKALD_MQTT_CASE(an_ended_epoch_answers_no_retained_publish, 246) {
   broker::World world(kThree);
   MqttConnection& writer = world.connect_to(3, world.stage.session("w", 0));
   world.cut_off(3, true);
@@ -67,7 +67,7 @@ Violation an_ended_epoch_answers_no_retained_publish() {
 
 /// Guard 247: a client moves to another node while its old node is frozen. When the old node wakes
 /// up, it must not deliver newer messages to the old connection.
-Violation a_node_that_stood_still_hears_of_takeovers_first() {
+SKALD_MQTT_CASE(a_node_that_stood_still_hears_of_takeovers_first, 247) {
   for (const std::size_t still : {1U, 2U, 3U}) {
     broker::World world(kThree);
     MqttSession& session = world.stage.session("r", 0);
@@ -87,7 +87,7 @@ Violation a_node_that_stood_still_hears_of_takeovers_first() {
 
 /// Guard 248: a node is cut off while it reads a session's queue, and its liveness epoch ends. When
 /// it retries the read, it must not get the message that was queued in the meantime.
-Violation an_epoch_that_has_ended_reads_no_queue() {
+SKALD_MQTT_CASE(an_epoch_that_has_ended_reads_no_queue, 248) {
   for (const Machine away : {1U, 2U, 3U}) {
     for (Micros moment = 0; moment < 30 * kMillisecond; moment += kMillisecond) {
       broker::World world(kThree);
@@ -113,7 +113,7 @@ Violation an_epoch_that_has_ended_reads_no_queue() {
 
 /// The only member of a shared group disconnects with unacknowledged messages while its node is cut
 /// off. A new member has meanwhile joined on another node, and must get these messages.
-Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
+SKALD_MQTT_CASE(a_message_waits_for_members_that_its_node_has_not_heard_of) {
   for (const Machine away : {1U, 2U, 3U}) {
     broker::World world(kThree);
     MqttConnection& first = world.connect_to(away, world.stage.session("first", 0));
@@ -137,7 +137,7 @@ Violation a_message_waits_for_members_that_its_node_has_not_heard_of() {
 
 /// Guard 421: the publisher's node is cut off, and so misses a new subscription on another node. It
 /// must not acknowledge a later publish without delivering it to that subscriber.
-Violation a_publish_waits_for_the_lease_of_its_node() {
+SKALD_MQTT_CASE(a_publish_waits_for_the_lease_of_its_node, 421) {
   std::size_t acked = 0;
   for (const Machine away : {1U, 2U, 3U}) {
     broker::World world(kThree);
@@ -159,7 +159,7 @@ Violation a_publish_waits_for_the_lease_of_its_node() {
 
 /// Guard 422: a node that is cut off must close new connections within 2 s of the cut
 /// (docs/reference/waits.md). Existing connections may stay open for longer.
-Violation a_node_without_a_lease_closes_new_clients() {
+SKALD_MQTT_CASE(a_node_without_a_lease_closes_new_clients, 422) {
   broker::World world(kThree);
   MqttConnection& old = world.connect_to(3, world.stage.session("old", 0));
   world.cut_off(3, true);

@@ -40,7 +40,7 @@ struct NewerSite : Site {
 }  // namespace
 
 /// Guard 800: the data format level must not be raised while a node runs the older release.
-Violation the_level_stays_while_a_node_has_the_older_release() {
+SKALD_MQTT_CASE(the_level_stays_while_a_node_has_the_older_release, 800) {
   NewerSite site;
   site.by.install(site[3], kLevelNow);
   site.by.await_level(kLevelNow);
@@ -50,7 +50,7 @@ Violation the_level_stays_while_a_node_has_the_older_release() {
 
 /// Guard 801: node 3 had the newer release when it died. Node 1 restarts and never hears from node
 /// 3, so it must not raise the format level.
-Violation the_level_stays_while_a_member_is_silent() {
+SKALD_MQTT_CASE(the_level_stays_while_a_member_is_silent, 801) {
   NewerSite site;
   site.by.kill(site[3]);
   site.by.install(site[1], kNextLevel);
@@ -64,7 +64,7 @@ Violation the_level_stays_while_a_member_is_silent() {
 }
 
 /// Guard 802: once the data format level is raised, a node with the older release must be refused.
-Violation an_older_release_is_refused_after_the_raise() {
+SKALD_MQTT_CASE(an_older_release_is_refused_after_the_raise, 802) {
   NewerSite site;
   const auto leader = static_cast<Machine>(site[1].leader_of_dist().value);
   const Machine absent = leader % 3 + 1;
@@ -90,7 +90,7 @@ Violation an_older_release_is_refused_after_the_raise() {
   return site.in_balance();
 }
 
-Violation a_raise_is_completed_after_all_nodes_have_crashed() {
+SKALD_MQTT_CASE(a_raise_is_completed_after_all_nodes_have_crashed) {
   NewerSite site;
   site.by.raise_level(kNextLevel);
   for (MqttNode* node : site.by.members()) site.by.crash(*node);

@@ -34,7 +34,7 @@ std::uint64_t change_with_crash(Machine victim, std::uint64_t crash_after, Viola
 
 /// A replica that is removed and added again on the same store is a new replica. It has a new id,
 /// and none of the old votes or log.
-Violation readded_on_the_same_store() {
+SKALD_STORES_CASE(readded_on_the_same_store) {
   ScriptedStores stores(4, 3);
   for (int round = 0; round < 3 && stores.clean(); ++round) {
     stores.must_manage(kFirstRange, voters({1, 2}));
@@ -61,7 +61,7 @@ Violation readded_on_the_same_store() {
 
 /// A replica is removed while it is cut off, and keeps campaigning. Once it is reachable again, it
 /// must learn of its removal and be destroyed.
-Violation removed_while_away_stays_dead() {
+SKALD_STORES_CASE(removed_while_away_stays_dead) {
   ScriptedStores stores(5, 3);
   const Machine leader = stores.leads(kFirstRange);
   const Machine away = leader == 3 ? 2 : 3;
@@ -88,7 +88,7 @@ Violation removed_while_away_stays_dead() {
 
 /// Crashes a store at every step of a joint-consensus membership change. The crashed store is in
 /// turn the leader, an outgoing voter and a new voter.
-Violation crash_at_every_step_of_a_joint_change() {
+SKALD_STORES_CASE(crash_at_every_step_of_a_joint_change) {
   for (const Machine victim : {1u, 2u, 4u}) {
     std::uint64_t took = 0;
     for (std::uint64_t after = 0; took + kStride >= after; after += kStride) {

@@ -41,7 +41,7 @@ MqttNode& other_dist_voter(Site& site, const MqttNode& than) {
 
 /// Guard 431: if the first seed node restarts with an empty disk, it must not create a second
 /// cluster.
-Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster() {
+SKALD_MQTT_CASE(a_first_seed_that_lost_its_disk_founds_no_second_cluster, 431) {
   Site site(3);
   MqttNode& blank = site.by.replace(site[1], true);
   site.cut_off(4, true);
@@ -52,7 +52,7 @@ Violation a_first_seed_that_lost_its_disk_founds_no_second_cluster() {
 }
 
 /// Guard 432: a new cluster must not serve clients until it can survive the loss of its first node.
-Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
+SKALD_MQTT_CASE(a_new_cluster_serves_when_it_survives_the_loss_of_its_founder, 432) {
   Site site(3, 0, false);
   for (MqttNode* node : site.by.members()) site.by.start(*node);
   while (std::ranges::none_of(site.by.members(), &MqttNode::serves)) site.pass(kMillisecond);
@@ -63,7 +63,7 @@ Violation a_new_cluster_serves_when_it_survives_the_loss_of_its_founder() {
 
 /// Guard 433: a request to remove a node must be refused while a range has no quorum. The dist
 /// range keeps three of its five voters, so it could record the removal.
-Violation no_node_is_removed_without_a_quorum() {
+SKALD_MQTT_CASE(no_node_is_removed_without_a_quorum, 433) {
   Site site(5);
   const auto replicas = site[1].replicas();
   const auto inbox =
@@ -77,7 +77,7 @@ Violation no_node_is_removed_without_a_quorum() {
 }
 
 /// Guard 434: the leaders of all ranges must learn that a node has been removed.
-Violation a_removal_reaches_the_leaders_of_all_ranges() {
+SKALD_MQTT_CASE(a_removal_reaches_the_leaders_of_all_ranges, 434) {
   Site site(4);
   SKALD_ASSERT(remove_by(site[2], site[1]).ok());
   site[1].is_retired = true;
@@ -87,7 +87,7 @@ Violation a_removal_reaches_the_leaders_of_all_ranges() {
 
 /// Guards 435, 436: in a cluster of two, the operator removes the founder, which has the only copy
 /// of every session. The founder must keep serving until its ranges have moved.
-Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
+SKALD_MQTT_CASE(a_removed_node_serves_and_is_heard_until_its_ranges_have_moved, 435, 436) {
   Site site(2);
   switch_replica_cnt(site[1], false);
   site.pass(kSecond);
@@ -102,7 +102,7 @@ Violation a_removed_node_serves_and_is_heard_until_its_ranges_have_moved() {
 
 /// Guard 437: a node that was removed in its absence must learn of the removal when it returns,
 /// although no node talks to it any more.
-Violation a_node_that_was_away_learns_of_its_removal() {
+SKALD_MQTT_CASE(a_node_that_was_away_learns_of_its_removal, 437) {
   Site site(4);
   site.by.kill(site[4]);
   site[4].is_retired = true;
@@ -115,7 +115,7 @@ Violation a_node_that_was_away_learns_of_its_removal() {
 }
 
 /// Guard 481: a removed node must not serve clients after a restart.
-Violation a_removed_node_does_not_begin_to_serve() {
+SKALD_MQTT_CASE(a_removed_node_does_not_begin_to_serve, 481) {
   Site site(4);
   switch_replica_cnt(site[1], false);
   site.pass(kSecond);
@@ -127,7 +127,7 @@ Violation a_removed_node_does_not_begin_to_serve() {
 }
 
 /// Guard 438: drained nodes must accept clients again when the last undrained node dies.
-Violation drained_nodes_take_clients_when_the_last_other_one_dies() {
+SKALD_MQTT_CASE(drained_nodes_take_clients_when_the_last_other_one_dies, 438) {
   Site site(3);
   site.by.drain(site[1], 10);
   site.by.drain(site[2], 10);
@@ -138,7 +138,7 @@ Violation drained_nodes_take_clients_when_the_last_other_one_dies() {
   return site.by.violation();
 }
 
-Violation a_drain_outlasts_a_restart() {
+SKALD_MQTT_CASE(a_drain_outlasts_a_restart) {
   Site site(3);
   site.by.drain(site[3], 10);
   site.pass(kSecond);
@@ -157,7 +157,7 @@ Violation a_drain_outlasts_a_restart() {
 }
 
 /// Guard 439: a new node at a dead node's address must replace the dead node as a voter.
-Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
+SKALD_MQTT_CASE(a_new_node_at_the_address_of_a_dead_one_gets_its_seats, 439) {
   Site site(3);
   site.by.replace(site[2], true);
   return site.in_balance();
@@ -165,7 +165,7 @@ Violation a_new_node_at_the_address_of_a_dead_one_gets_its_seats() {
 
 /// Guard 442: one of four nodes dies and is replaced. For some seconds, both the dead node and its
 /// replacement seem alive. The ranges must not grow to five voters because of that.
-Violation four_nodes_keep_three_voters_when_one_is_replaced() {
+SKALD_MQTT_CASE(four_nodes_keep_three_voters_when_one_is_replaced, 442) {
   // Each node votes in only some ranges. Each dies at ten moments between two plans of the
   // balancers.
   for (std::uint32_t run = 0; run < 40; ++run) {
@@ -185,7 +185,7 @@ Violation four_nodes_keep_three_voters_when_one_is_replaced() {
 
 /// Guard 447: a third node joins while the second node is down. It must not report ready, because
 /// it has no copy of the sessions yet.
-Violation a_third_node_is_not_ready_while_the_second_is_silent() {
+SKALD_MQTT_CASE(a_third_node_is_not_ready_while_the_second_is_silent, 447) {
   Site site(2);
   site.by.await_ready(site.by.replace(site[2], true));  // a replacement is not a third node
   site.by.kill(site[3]);
@@ -198,7 +198,7 @@ Violation a_third_node_is_not_ready_while_the_second_is_silent() {
 
 /// Guard 448: while node 4 is cut off, a new node replaces it as a voter. Then node 5 dies. When
 /// node 4 returns, it must become a voter again in place of node 5.
-Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
+SKALD_MQTT_CASE(a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one, 448) {
   Site site(5);
   site.cut_off(4, true);
   site.pass(2 * timing::kDeadUs);
@@ -213,7 +213,7 @@ Violation a_node_that_lost_its_seats_in_a_silence_gets_those_of_a_dead_one() {
 
 /// Guard 750: the cluster starts in two zones, and a node in a third zone joins later. After that,
 /// every range must keep its quorum when one zone fails.
-Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
+SKALD_MQTT_CASE(the_loss_of_one_of_three_zones_costs_no_quorum, 750) {
   Site site(2, 0, true, 3);
   MqttNode& late = site.cluster.add();
   late.is_retired = true;
@@ -230,7 +230,7 @@ Violation the_loss_of_one_of_three_zones_costs_no_quorum() {
 }
 
 /// Guard 440: a voter that is unreachable for only a few seconds must not be replaced.
-Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
+SKALD_MQTT_CASE(a_voter_that_is_away_for_some_seconds_keeps_its_seat, 440) {
   Site site(4);
   const auto voters = dist_voters(site[1]);
   site.by.kill(other_dist_voter(site, site[1]));
@@ -241,7 +241,7 @@ Violation a_voter_that_is_away_for_some_seconds_keeps_its_seat() {
 
 /// Guard 463: the link between the dist range's leader and another voter breaks. That voter is
 /// still alive, and must not be replaced.
-Violation a_broken_link_kills_no_node() {
+SKALD_MQTT_CASE(a_broken_link_kills_no_node, 463) {
   Site site(4);
   MqttNode& leader = site[site[1].leader_of_dist().value];
   const auto voters = dist_voters(leader);
@@ -253,7 +253,7 @@ Violation a_broken_link_kills_no_node() {
 
 /// Guard 441: a node returns after all its former peers have been replaced. Its outdated replicas
 /// must still be removed.
-Violation a_replica_whose_members_are_all_gone_is_removed() {
+SKALD_MQTT_CASE(a_replica_whose_members_are_all_gone_is_removed, 441) {
   Site site(3, 3);
   site.by.kill(site[3]);
   site[3].is_retired = true;
@@ -273,7 +273,7 @@ Violation a_replica_whose_members_are_all_gone_is_removed() {
 
 /// Guards 461, 462: a node starts from an old copy of its data directory, and its peers must refuse
 /// it. This must work even if the node first restarts several times in isolation.
-Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
+SKALD_MQTT_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461, 462) {
   Site site(3);
   MqttNode& node = site[3];
   site.by.stop(node);
@@ -302,7 +302,7 @@ Violation a_node_on_an_old_copy_of_its_directory_is_never_heard() {
 
 /// Guard 485, and guard 423 of mqtt/broker/loop/guards.h: a node that is cut off must report that
 /// it is not ready, and disconnect its clients.
-Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
+SKALD_MQTT_CASE(a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go, 423) {
   Site site(3);
   const MqttConnection& client = site.connect_to(3, site.stage.session("c", 0));
   site.cut_off(3, true);
@@ -321,7 +321,7 @@ Violation a_node_that_is_cut_off_turns_unready_and_lets_its_clients_go() {
 /// Guard 251 of mqtt/broker/loop/guards.h: the publisher's node is told to stop during a short
 /// break of its link to the subscriber's node. It must first deliver the message that it has
 /// already acknowledged.
-Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
+SKALD_MQTT_CASE(a_stop_waits_for_acknowledged_messages_to_a_silent_node, 251) {
   Site site(5);
   MqttConnection& reader = site.connect_to(4, site.stage.session("r", 0));
   MqttConnection& writer = site.connect_to(5, site.stage.session("w", 0));
@@ -338,7 +338,7 @@ Violation a_stop_waits_for_acknowledged_messages_to_a_silent_node() {
 
 /// Guard 484: without a quorum, a stopping node cannot record that its clients have disconnected.
 /// It must stop anyway.
-Violation a_node_without_a_majority_stops_all_the_same() {
+SKALD_MQTT_CASE(a_node_without_a_majority_stops_all_the_same, 484) {
   Site site(3);
   site.connect_to(3, site.stage.session("c", broker::kHour));
   site.cut_off(3, true);

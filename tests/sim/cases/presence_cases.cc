@@ -45,7 +45,7 @@ Violation expect_events(broker::World& world, std::size_t owed) {
 
 /// The node that leads an inbox range loses its serve lease, and then its liveness epoch. Devices
 /// keep reconnecting meanwhile, and none of their presence events may be lost.
-Violation events_outlast_the_epoch_of_their_leader() {
+SKALD_MQTT_CASE(events_outlast_the_epoch_of_their_leader) {
   for (const std::size_t number : {1U, 2U, 3U}) {
     broker::World world(three_with_events());
     MqttNode& node = *world.cluster.nodes[number - 1];
@@ -63,7 +63,7 @@ Violation events_outlast_the_epoch_of_their_leader() {
 
 /// Guard 603: a range's leader cannot deliver a presence event to the watcher's inbox, and then
 /// dies. The watcher must still get the event.
-Violation an_event_on_its_way_outlives_its_leader() {
+SKALD_MQTT_CASE(an_event_on_its_way_outlives_its_leader, 603) {
   for (const char* name : {"w", "x", "y", "z"}) {
     for (const Machine step : {0U, 1U}) {
       broker::World world(three_with_events());
@@ -83,7 +83,7 @@ Violation an_event_on_its_way_outlives_its_leader() {
 
 /// Guard 608: the node that publishes a presence event is cut off from the dist range's leader, and
 /// so misses the watcher's subscription. It must hold the event until its routes are current.
-Violation an_event_waits_for_the_routes_of_its_node() {
+SKALD_MQTT_CASE(an_event_waits_for_the_routes_of_its_node, 608) {
   for (const Machine third : {1U, 2U, 3U}) {
     broker::World world(three_with_events());
     MqttConnection& watcher = world.connect_to(third, world.stage.session("w", broker::kHour));

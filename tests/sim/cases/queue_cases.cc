@@ -18,7 +18,7 @@ using codec::QoS;
 
 /// Guard 333: the queue's leader assigns a message to a member, and dies before delivering it. The
 /// new leader must deliver it without waiting for another publish.
-Violation a_new_leader_tells_consumers_of_their_claims() {
+SKALD_MQTT_CASE(a_new_leader_tells_consumers_of_their_claims, 333) {
   for (Micros moment = 0; moment < 16 * kMillisecond; moment += 2 * kMillisecond) {
     Shop shop(kThree);
     const MqttConnection& member = shop.join(1);
@@ -33,7 +33,7 @@ Violation a_new_leader_tells_consumers_of_their_claims() {
 }
 
 /// Guard 333: a broken link loses a message on its way to a member. The queue must send it again.
-Violation a_claim_that_a_broken_link_lost_is_told_again() {
+SKALD_MQTT_CASE(a_claim_that_a_broken_link_lost_is_told_again, 333) {
   Shop shop(kThree);
   const MqttConnection& member = shop.join(1);
   MqttConnection& writer = shop.client(0);
@@ -48,7 +48,7 @@ Violation a_claim_that_a_broken_link_lost_is_told_again() {
 /// A member's session is taken over while its old node is cut off. The queue keeps assigning
 /// messages to the old connection. When the node is reachable again, it must close that connection
 /// without delivering them.
-Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims() {
+SKALD_MQTT_CASE(a_member_that_was_taken_over_is_closed_before_it_gets_claims) {
   for (Micros moment = 0; moment < 800 * kMillisecond; moment += 100 * kMillisecond) {
     Shop shop(kThree);
     MqttSession& session = shop.new_session();
@@ -70,7 +70,7 @@ Violation a_member_that_was_taken_over_is_closed_before_it_gets_claims() {
 }
 
 /// Guards 323, 336: a member on a frozen node may hold up at most one send window of messages.
-Violation a_member_whose_node_stands_still_holds_one_window() {
+SKALD_MQTT_CASE(a_member_whose_node_stands_still_holds_one_window, 323, 336) {
   for (const QoS qos : {QoS::at_least_once, QoS::exactly_once}) {
     Shop shop(kThree);
     const MqttConnection& still = shop.join(1, {.qos = qos, .window = 2});
@@ -91,7 +91,7 @@ Violation a_member_whose_node_stands_still_holds_one_window() {
 
 /// Guard 321: when sixty members leave at once, their unacknowledged messages must return to the
 /// queue.
-Violation claims_return_when_sixty_members_leave_at_once() {
+SKALD_MQTT_CASE(claims_return_when_sixty_members_leave_at_once, 321) {
   Shop shop(kThree);
   std::vector<MqttConnection*> leavers;
   for (std::size_t i = 0; i < 60; ++i) {
@@ -107,7 +107,7 @@ Violation claims_return_when_sixty_members_leave_at_once() {
 
 /// Guard 322: the queue assigns QoS 2 messages to a member before it learns that the member has
 /// left. These messages must go to another member.
-Violation a_qos_2_claim_that_crosses_a_leave_returns() {
+SKALD_MQTT_CASE(a_qos_2_claim_that_crosses_a_leave_returns, 322) {
   Shop shop(kThree);
   MqttConnection& leaver = shop.join(1, {.qos = QoS::exactly_once});
   const MqttConnection& stayer = shop.join(0, {.qos = QoS::exactly_once});
@@ -125,7 +125,7 @@ Violation a_qos_2_claim_that_crosses_a_leave_returns() {
 
 /// Guard 325: the publisher's node dies before sending PUBREC, so the client resends its message.
 /// The group must get the message only once, even though its members have changed.
-Violation a_publish_that_comes_again_is_appended_once() {
+SKALD_MQTT_CASE(a_publish_that_comes_again_is_appended_once, 325) {
   Shop shop(kThree);
   MqttConnection& first = shop.join(0, {.qos = QoS::exactly_once});
   MqttSession& writer = shop.new_session(kHour);
@@ -145,7 +145,7 @@ Violation a_publish_that_comes_again_is_appended_once() {
 /// Guards 326, 327: two QoS 2 messages must move from a group's queue into a member's inbox. The
 /// member's node dies after moving one. The queue's leader takes over the job, but freezes partway,
 /// so the next leader starts again. Each message must still arrive exactly once.
-Violation a_claim_that_two_leaders_hand_over_comes_once() {
+SKALD_MQTT_CASE(a_claim_that_two_leaders_hand_over_comes_once, 326, 327) {
   for (Micros moment = 0; moment <= 9 * kMillisecond; moment += 3 * kMillisecond) {
     Shop shop(kThree);
     MqttSession& session = shop.new_session(kHour);
@@ -171,7 +171,7 @@ Violation a_claim_that_two_leaders_hand_over_comes_once() {
   return {};
 }
 
-Violation a_member_joins_while_the_last_one_leaves() {
+SKALD_MQTT_CASE(a_member_joins_while_the_last_one_leaves) {
   Shop shop(kThree);
   MqttConnection& writer = shop.client(2);
   MqttConnection* last = &shop.join(0);
@@ -197,7 +197,7 @@ Violation a_member_joins_while_the_last_one_leaves() {
 /// A command to add a queue's route arrives after the queue has been deleted. The command is
 /// refused if the old route has left a tombstone. Otherwise the next publish removes the stale
 /// route.
-Violation a_late_route_to_an_ended_queue_does_not_stay() {
+SKALD_MQTT_CASE(a_late_route_to_an_ended_queue_does_not_stay) {
   Shop shop(kThree);
   MqttConnection& member = shop.join(1);
   const queue::Route route = shop.only_queue().header().route;
@@ -218,7 +218,7 @@ Violation a_late_route_to_an_ended_queue_does_not_stay() {
 
 /// Guard 328: a member that never acknowledges may hold up at most one send window of messages. The
 /// queue must still free the storage of later messages.
-Violation a_member_that_never_acknowledges_holds_one_window() {
+SKALD_MQTT_CASE(a_member_that_never_acknowledges_holds_one_window, 328) {
   constexpr std::size_t kJobs = 4 * queue::Segments::kMessages;
   Shop shop;
   MqttConnection& hangs = shop.join(0, {.window = 1, .hangs = true});
@@ -240,7 +240,7 @@ Violation a_member_that_never_acknowledges_holds_one_window() {
 
 /// Guard 331: one message crashes every member that receives it. Only that message may become a
 /// dead letter, not the messages behind it.
-Violation only_the_message_that_ends_its_members_is_a_dead_letter() {
+SKALD_MQTT_CASE(only_the_message_that_ends_its_members_is_a_dead_letter, 331) {
   Shop shop;
   shop.declare("$share/dead/none", {});
   shop.declare(kGroup, {.max_deliveries = 5, .dead_letters = "dead"});
@@ -263,7 +263,7 @@ Violation only_the_message_that_ends_its_members_is_a_dead_letter() {
 
 /// Guard 330: a message is too large for every member. An ordinary shared group drops it, but a
 /// queue that an operator has declared keeps it.
-Violation a_message_that_all_members_pass_does_not_go_round() {
+SKALD_MQTT_CASE(a_message_that_all_members_pass_does_not_go_round, 330) {
   for (const bool is_declared : {false, true}) {
     Shop shop;
     if (is_declared) shop.declare(kGroup, {});
@@ -290,7 +290,7 @@ Violation a_message_that_all_members_pass_does_not_go_round() {
 
 /// Guards 337, 338: a device passes thousands of messages while the worker is away. It must still
 /// get its own, and the worker must get the others from the next leader.
-Violation passed_messages_wait_for_an_absent_member() {
+SKALD_MQTT_CASE(passed_messages_wait_for_an_absent_member, 337, 338) {
   constexpr std::size_t kJobs = queue::kMaxReturned + 300;
   for (const char* group : {kGroup, "$oshare/g/a/#"}) {
     Shop shop(kThree);
@@ -314,7 +314,7 @@ Violation passed_messages_wait_for_an_absent_member() {
 }
 
 /// Guard 339: two members that are never connected together both pass a message.
-Violation a_message_is_unreadable_when_the_last_member_passes_it() {
+SKALD_MQTT_CASE(a_message_is_unreadable_when_the_last_member_passes_it, 339) {
   Shop shop;
   shop.allow_only("a/own");
   MqttSession& second = shop.new_session(kHour);
@@ -333,7 +333,7 @@ Violation a_message_is_unreadable_when_the_last_member_passes_it() {
 
 /// Guard 340: messages for an absent member fill more than half of the group, while a device is
 /// connected.
-Violation no_publisher_waits_for_an_absent_member() {
+SKALD_MQTT_CASE(no_publisher_waits_for_an_absent_member, 340) {
   MqttNodeOptions options;
   options.config.mqtt.max_group_bytes = 16'384;
   Shop shop(options);
@@ -350,7 +350,7 @@ Violation no_publisher_waits_for_an_absent_member() {
 }
 
 /// Guard 341: the only consumer of a declared queue loses its right, and gets it back.
-Violation a_member_with_new_rights_gets_the_messages_that_it_passed() {
+SKALD_MQTT_CASE(a_member_with_new_rights_gets_the_messages_that_it_passed, 341) {
   Shop shop(kThree);
   shop.declare(kGroup, {});
   const MqttConnection& member = shop.join(1, {.filter = "$queue/g"});
@@ -365,7 +365,7 @@ Violation a_member_with_new_rights_gets_the_messages_that_it_passed() {
 }
 
 /// Guard 342: a member loses a part of its rights, which the publisher's node does not know.
-Violation qos_0_goes_to_a_member_that_may_read_it() {
+SKALD_MQTT_CASE(qos_0_goes_to_a_member_that_may_read_it, 342) {
   Shop shop(kThree);
   shop.join(1);
   shop.allow_only("a/own");
@@ -378,7 +378,7 @@ Violation qos_0_goes_to_a_member_that_may_read_it() {
 }
 
 /// Guard 350: another user connects with a clean start and the id of an absent worker.
-Violation a_clean_start_spares_the_session_of_another_user() {
+SKALD_MQTT_CASE(a_clean_start_spares_the_session_of_another_user, 350) {
   Shop shop(kThree);
   MqttSession& away = shop.absent_worker("a/#");
   shop.publish_all(shop.client(0), "a/other", 20);
@@ -392,7 +392,7 @@ Violation a_clean_start_spares_the_session_of_another_user() {
 
 /// Guard 329: in an ordered group, only one member at a time may have unacknowledged messages of a
 /// topic.
-Violation a_topic_of_an_ordered_group_is_open_at_one_member() {
+SKALD_MQTT_CASE(a_topic_of_an_ordered_group_is_open_at_one_member, 329) {
   Shop shop(kThree);
   MqttConnection& holder = shop.join(1, {.filter = "$oshare/g/+", .hangs = true});
   MqttConnection& writer = shop.client(0);
@@ -411,7 +411,7 @@ Violation a_topic_of_an_ordered_group_is_open_at_one_member() {
 
 /// An ordered group gets a QoS 1 and a QoS 2 message after a member's node has died, but before the
 /// queue knows that. The messages must stay in order.
-Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group() {
+SKALD_MQTT_CASE(qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group) {
   Shop shop(kThree);
   MqttSession& session = shop.new_session(kHour);
   shop.join(1, session, {.filter = "$oshare/g/a", .qos = QoS::exactly_once});
@@ -427,7 +427,7 @@ Violation qos_2_does_not_overtake_qos_1_that_returns_to_an_ordered_group() {
 
 /// Guard 332: a member's Join reaches the queue late, from a node that was cut off. The client has
 /// meanwhile unsubscribed through another node, so the Join must not recreate the queue.
-Violation a_join_after_its_resign_founds_no_queue() {
+SKALD_MQTT_CASE(a_join_after_its_resign_founds_no_queue, 332) {
   Shop shop(kThree);
   MqttConnection& member = shop.join(1, {.expiry_s = kHour});
   const queue::Join late{{}, shop.only_queue().consumers().begin()->second.member};
@@ -439,7 +439,7 @@ Violation a_join_after_its_resign_founds_no_queue() {
 }
 
 /// Guard 334: PUBACK must wait until the group's queue has stored the message.
-Violation an_ack_waits_for_the_queue() {
+SKALD_MQTT_CASE(an_ack_waits_for_the_queue, 334) {
   Shop shop(kThree);
   const MqttConnection& member = shop.join(2);
   MqttConnection& writer = shop.client(1);
@@ -453,7 +453,7 @@ Violation an_ack_waits_for_the_queue() {
 }
 
 /// Guard 335: a slow group must apply back-pressure to its publisher instead of losing messages.
-Violation a_slow_group_holds_its_publisher() {
+SKALD_MQTT_CASE(a_slow_group_holds_its_publisher, 335) {
   MqttNodeOptions options = kThree;
   options.config.mqtt.max_group_bytes = 4096;
   Shop shop(options);
@@ -466,7 +466,7 @@ Violation a_slow_group_holds_its_publisher() {
 
 /// Guard 324: a member stops acknowledging, and then its node dies. Another member must get its
 /// messages.
-Violation messages_of_a_worker_that_hangs_outlive_its_node() {
+SKALD_MQTT_CASE(messages_of_a_worker_that_hangs_outlive_its_node, 324) {
   Shop shop(kThree);
   shop.join(0, {.hangs = true});
   const MqttConnection& works = shop.join(1);
@@ -478,7 +478,7 @@ Violation messages_of_a_worker_that_hangs_outlive_its_node() {
   return shop.verdict();
 }
 
-Violation qos_1_of_a_persistent_member_returns_and_is_not_sent_again() {
+SKALD_MQTT_CASE(qos_1_of_a_persistent_member_returns_and_is_not_sent_again) {
   Shop shop;
   MqttSession& session = shop.new_session(kHour);
   MqttConnection& first = shop.join(0, session, {.hangs = true});

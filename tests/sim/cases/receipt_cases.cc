@@ -42,8 +42,7 @@ struct Commanded : Shop {
 
 }  // namespace
 
-/// Guard 352.
-Violation a_message_that_was_sent_cannot_be_cancelled() {
+SKALD_MQTT_CASE(a_message_that_was_sent_cannot_be_cancelled, 352) {
   Commanded shop(true);
   shop.expect_got(*shop.device, 1);
   shop.device->disconnect();
@@ -52,16 +51,14 @@ Violation a_message_that_was_sent_cannot_be_cancelled() {
   return shop.violation();
 }
 
-/// Guard 353.
-Violation a_repeated_id_sends_nothing() {
+SKALD_MQTT_CASE(a_repeated_id_sends_nothing, 353) {
   Commanded shop(false);
   shop.send();
   shop.expect_got(*shop.device, 1, "I2");
   return shop.violation();
 }
 
-/// Guard 354.
-Violation a_dropped_message_is_not_acknowledged() {
+SKALD_MQTT_CASE(a_dropped_message_is_not_acknowledged, 354) {
   Commanded shop(false, 100);
   shop.expect(shop.ask(false) == Commanded::Fate::too_large, "I1", "a wrong receipt");
   return shop.violation();

@@ -8,7 +8,7 @@
 namespace skald::sim {
 
 /// Guard 343: each worker gets all jobs, does one and leaves.
-Violation a_job_that_was_only_in_flight_is_charged_no_try() {
+SKALD_MQTT_CASE(a_job_that_was_only_in_flight_is_charged_no_try, 343) {
   Shop shop;
   shop.declare(kGroup, {.max_deliveries = 1});
   shop.publish_all(shop.client(0), "a", 20);
@@ -32,7 +32,7 @@ Violation a_job_that_was_only_in_flight_is_charged_no_try() {
 
 /// Guards 344, 345: a worker rejects the first job of an ordered queue once. That job must wait,
 /// and so must the next of its topic. Another topic passes.
-Violation a_rejected_job_pauses_with_its_topic() {
+SKALD_MQTT_CASE(a_rejected_job_pauses_with_its_topic, 344, 345) {
   Shop shop(broker::kThree);
   shop.declare(kGroup, {.ordered = true, .prefetch = 1});
   MqttConnection& writer = shop.client(2);
@@ -54,7 +54,7 @@ Violation a_rejected_job_pauses_with_its_topic() {
 }
 
 /// Guard 346: a worker withholds an ack. Only its oldest job is charged.
-Violation a_worker_that_withholds_an_ack_is_closed() {
+SKALD_MQTT_CASE(a_worker_that_withholds_an_ack_is_closed, 346) {
   Shop shop(broker::kThree);
   shop.declare(kGroup, {.max_deliveries = 1, .ack_timeout_s = 5});
   const MqttConnection& hangs = shop.join(1, {.hangs = true});
@@ -71,7 +71,7 @@ Violation a_worker_that_withholds_an_ack_is_closed() {
 
 /// Guard 347: the leader of the delayed messages dies while it publishes one. The message is in
 /// the inbox for only about 2 ms before its queue knows that, so the steps must be smaller.
-Violation a_delayed_message_that_two_leaders_publish_comes_once() {
+SKALD_MQTT_CASE(a_delayed_message_that_two_leaders_publish_comes_once, 347) {
   for (Micros moment = 0; moment < 20 * kMillisecond; moment += kMillisecond / 2) {
     Shop shop(broker::kThree);
     const NodeId leader = shop.node.leader_of(queue::inbox_of(queue::kDelayedId));

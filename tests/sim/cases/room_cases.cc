@@ -114,8 +114,7 @@ Violation leaves_room_for_another(const std::string& prefix) {
 
 }  // namespace
 
-/// Guard 640.
-Violation a_greedy_tenant_leaves_room_for_another() {
+SKALD_MQTT_CASE(a_greedy_tenant_leaves_room_for_another, 640) {
   Cellar world;
   world.resize(&tenant::Amount::memory, kMebibyte);
   world.padding = 0;  // a large payload would stay on disk, but a topic counts three times
@@ -123,8 +122,7 @@ Violation a_greedy_tenant_leaves_room_for_another() {
   return world.expect_room_for_another_tenant();
 }
 
-/// Guard 641.
-Violation the_smallest_disk_limits_a_publisher_on_another_node() {
+SKALD_MQTT_CASE(the_smallest_disk_limits_a_publisher_on_another_node, 641) {
   Cellar world(broker::kThree);
   world.resize(&tenant::Amount::disk, 4 * kMebibyte, 2);
   world.put("r/", 300, true);
@@ -132,8 +130,7 @@ Violation the_smallest_disk_limits_a_publisher_on_another_node() {
                       2 * kMebibyte, 4 * kMebibyte);
 }
 
-/// Guard 642.
-Violation a_full_node_limits_nobody_while_it_is_drained() {
+SKALD_MQTT_CASE(a_full_node_limits_nobody_while_it_is_drained, 642) {
   Cellar world(broker::kThree);
   Operator by(world.cluster, world.stage, world.scheduler, Random(1));
   world.abandon("a");
@@ -144,8 +141,7 @@ Violation a_full_node_limits_nobody_while_it_is_drained() {
   return world.expect("P9", "taken during the drain", world.put("a", 3), 3);
 }
 
-/// Guard 643.
-Violation a_burst_behind_a_stalled_disk_stays_within_its_share() {
+SKALD_MQTT_CASE(a_burst_behind_a_stalled_disk_stays_within_its_share, 643) {
   Cellar world;
   world.resize(&tenant::Amount::disk, 4 * kMebibyte);
   for (int i = 0; i < 10; ++i) world.abandon("$share/g" + std::to_string(i) + "/a");
@@ -154,16 +150,16 @@ Violation a_burst_behind_a_stalled_disk_stays_within_its_share() {
   return world.expect_room_for_another_tenant();
 }
 
-/// Guard 644.
-Violation an_absent_session_leaves_room_for_another() { return leaves_room_for_another(""); }
+SKALD_MQTT_CASE(an_absent_session_leaves_room_for_another, 644) {
+  return leaves_room_for_another("");
+}
 
-/// Guard 645.
-Violation an_abandoned_group_leaves_room_for_another() {
+SKALD_MQTT_CASE(an_abandoned_group_leaves_room_for_another, 645) {
   return leaves_room_for_another("$share/g/");
 }
 
 /// Guard 646: more than the allowance passes through.
-Violation a_full_tenant_reaches_consumers_that_keep_up() {
+SKALD_MQTT_CASE(a_full_tenant_reaches_consumers_that_keep_up, 646) {
   Cellar world(broker::kThree);
   world.resize(&tenant::Amount::disk, 0, 2);
   const MqttConnection& session = world.reader("a");
@@ -172,8 +168,7 @@ Violation a_full_tenant_reaches_consumers_that_keep_up() {
   return world.expect("P9", "delivered", world.delivered(session) + world.delivered(member), 100);
 }
 
-/// Guard 647.
-Violation a_full_tenant_stores_nothing_for_the_absent() {
+SKALD_MQTT_CASE(a_full_tenant_stores_nothing_for_the_absent, 647) {
   Cellar world;
   world.abandon("a");
   world.abandon("$share/g/b");
@@ -186,7 +181,7 @@ Violation a_full_tenant_stores_nothing_for_the_absent() {
 }
 
 /// Guard 648: also on the loops that have never heard from the queue.
-Violation a_publish_that_a_full_queue_refuses_reaches_nobody() {
+SKALD_MQTT_CASE(a_publish_that_a_full_queue_refuses_reaches_nobody, 648) {
   Cellar world(broker::kThree);
   world.declare("$share/q/a", 3 * kCrateBytes + 1000);
   const MqttConnection& bystander = world.reader("a", 0);
@@ -196,7 +191,7 @@ Violation a_publish_that_a_full_queue_refuses_reaches_nobody() {
 }
 
 /// Guard 649: each loop sees room for its own publish.
-Violation a_queue_takes_what_several_nodes_have_admitted() {
+SKALD_MQTT_CASE(a_queue_takes_what_several_nodes_have_admitted, 649) {
   Cellar world(broker::kThree);
   world.declare("$share/q/a", kCrateBytes + 1000);
   const MqttConnection& bystander = world.reader("a", 0);
@@ -207,8 +202,7 @@ Violation a_queue_takes_what_several_nodes_have_admitted() {
   return world.expect("P9", "taken", taken, 2, 6);
 }
 
-/// Guard 650.
-Violation a_publish_that_all_receivers_drop_is_refused() {
+SKALD_MQTT_CASE(a_publish_that_all_receivers_drop_is_refused, 650) {
   MqttNodeOptions options;
   options.config.mqtt.max_queued_messages = 2;
   Cellar world(options);
@@ -219,7 +213,7 @@ Violation a_publish_that_all_receivers_drop_is_refused() {
 }
 
 /// Guard 651: the sessions do not acknowledge at first.
-Violation retained_messages_for_sessions_wait_for_room() {
+SKALD_MQTT_CASE(retained_messages_for_sessions_wait_for_room, 651) {
   Cellar world;
   world.put("r/", 20, true);
   world.resize(&tenant::Amount::disk, 0);
@@ -236,8 +230,7 @@ Violation retained_messages_for_sessions_wait_for_room() {
   return world.expect("P9", "delivered", world.count(" deliver "), 400);
 }
 
-/// Guard 652.
-Violation long_filters_leave_room_for_another_tenant() {
+SKALD_MQTT_CASE(long_filters_leave_room_for_another_tenant, 652) {
   for (const std::uint32_t expiry_s : {0U, broker::kHour}) {
     Cellar world;
     world.resize(&tenant::Amount::memory, kMebibyte);
@@ -250,8 +243,7 @@ Violation long_filters_leave_room_for_another_tenant() {
   return {};
 }
 
-/// Guard 639.
-Violation long_filters_fill_no_other_node_between_its_reports() {
+SKALD_MQTT_CASE(long_filters_fill_no_other_node_between_its_reports, 639) {
   for (const std::uint32_t expiry_s : {0U, broker::kHour}) {
     Cellar world(broker::kThree);
     world.resize(&tenant::Amount::memory, kMebibyte, 2);
@@ -267,7 +259,7 @@ Violation long_filters_fill_no_other_node_between_its_reports() {
 }
 
 /// Guard 653: the allowance of 64 KiB holds about 200 sessions.
-Violation a_full_tenant_resumes_sessions_but_begins_few() {
+SKALD_MQTT_CASE(a_full_tenant_resumes_sessions_but_begins_few, 653) {
   Cellar world;
   MqttSession& old = world.new_session(broker::kHour);
   world.connect(old).disconnect();
@@ -281,8 +273,7 @@ Violation a_full_tenant_resumes_sessions_but_begins_few() {
   return world.expect("P9", "delivered to a transient session", world.delivered(transient), 1);
 }
 
-/// Guard 654.
-Violation presence_states_leave_the_retained_limit_to_clients() {
+SKALD_MQTT_CASE(presence_states_leave_the_retained_limit_to_clients, 654) {
   config::TenantSettings settings;
   settings.set(config::TenantKey::presence, static_cast<std::int64_t>(config::Presence::state));
   MqttNodeOptions options;
@@ -294,7 +285,7 @@ Violation presence_states_leave_the_retained_limit_to_clients() {
 }
 
 /// Guard 655: each publish would take a quarter of the disk, and six come at once.
-Violation large_publishes_on_all_loops_stay_within_their_share() {
+SKALD_MQTT_CASE(large_publishes_on_all_loops_stay_within_their_share, 655) {
   Cellar world(broker::kThree);
   world.resize(&tenant::Amount::disk, 16 * kMebibyte, 2);
   for (int i = 0; i < 20; ++i) world.abandon("$share/g" + std::to_string(i) + "/a");
@@ -306,7 +297,7 @@ Violation large_publishes_on_all_loops_stay_within_their_share() {
 
 /// Guard 656: the consumer keeps up, so the tenant holds next to nothing. Its loop may write
 /// 2 MiB a second.
-Violation a_tenant_with_little_room_writes_slowly() {
+SKALD_MQTT_CASE(a_tenant_with_little_room_writes_slowly, 656) {
   Cellar world;
   world.resize(&tenant::Amount::disk, 8 * kMebibyte);
   world.reader("a");
@@ -317,7 +308,7 @@ Violation a_tenant_with_little_room_writes_slowly() {
 }
 
 /// Guard 658: 3 MB pass through, and the reserve is on another node.
-Violation a_tenant_writes_into_the_reserve_only_slowly() {
+SKALD_MQTT_CASE(a_tenant_writes_into_the_reserve_only_slowly, 658) {
   Cellar world(broker::kThree);
   world.reader("a");
   world.resize(&tenant::Amount::disk, 0, 2);
@@ -328,7 +319,7 @@ Violation a_tenant_writes_into_the_reserve_only_slowly() {
 }
 
 /// Guard 659: each loop takes half a MiB at once. The share would hold all of it.
-Violation large_wills_filters_and_clears_keep_a_pace() {
+SKALD_MQTT_CASE(large_wills_filters_and_clears_keep_a_pace, 659) {
   Cellar world;
   world.resize(&tenant::Amount::disk, 8 * kMebibyte);
   world.padding = 60'000;
@@ -356,7 +347,7 @@ Violation large_wills_filters_and_clears_keep_a_pace() {
 }
 
 /// Guard 619: each record of a session or queue has its name in the key.
-Violation long_names_leave_room_for_another_tenant() {
+SKALD_MQTT_CASE(long_names_leave_room_for_another_tenant, 619) {
   const std::string name(30'000, 'n');
   for (const bool is_group : {false, true}) {
     Cellar world;
@@ -372,8 +363,7 @@ Violation long_names_leave_room_for_another_tenant() {
   return {};
 }
 
-/// Guard 657.
-Violation wills_for_the_absent_leave_room_for_another_tenant() {
+SKALD_MQTT_CASE(wills_for_the_absent_leave_room_for_another_tenant, 657) {
   for (const std::string prefix : {"", "$share/g"}) {
     Cellar world;
     world.resize(&tenant::Amount::disk, 12 * kMebibyte);

@@ -154,7 +154,7 @@ class FileRollout : public Shop {
 
 }  // namespace
 
-Violation files_of_any_age_take_no_definition_back() {
+SKALD_MQTT_CASE(files_of_any_age_take_no_definition_back) {
   const char* const seeds = std::getenv("SET_UP_SEEDS");
   for (int seed = seeds == nullptr ? 6 : std::atoi(seeds); seed > 0; --seed) {
     const auto [checker, what] = FileRollout(seed).run();
@@ -163,7 +163,7 @@ Violation files_of_any_age_take_no_definition_back() {
   return {};
 }
 
-Violation a_changing_filter_neither_loses_nor_doubles() {
+SKALD_MQTT_CASE(a_changing_filter_neither_loses_nor_doubles) {
   constexpr std::size_t kChanges = 12, kEach = 30;
   constexpr const char* kFilters[] = {"a/#", "+/b", "a/+"};
   Shop shop(broker::kThree);

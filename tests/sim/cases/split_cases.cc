@@ -62,7 +62,7 @@ Violation split_in_order(std::span<const Step> order, bool has_split_in_log, Mic
 /// One store's replica of the parent range has not applied the split. Meanwhile the child range is
 /// moved off this store and back, as a new replica. The child's keys must not be readable from the
 /// stale parent, or exist twice.
-Violation lagging_parent_beside_its_moved_child() {
+SKALD_STORES_CASE(lagging_parent_beside_its_moved_child) {
   ScriptedStores stores(5, 3);
   const Machine late = follower(stores);
   stores.node(late).hold_apply(true);
@@ -92,7 +92,7 @@ Violation lagging_parent_beside_its_moved_child() {
 /// Four events happen to a lagging follower: it applies the split, gets the parent's snapshot, gets
 /// the child's snapshot, and crashes. The test runs all 24 orders. It also varies the pause between
 /// the events, and whether the follower's log contains the split.
-Violation split_and_snapshots_in_every_order() {
+SKALD_STORES_CASE(split_and_snapshots_in_every_order) {
   for (const bool in_log : {true, false}) {
     for (const Micros pause : {20 * kMillisecond, 3 * kSecond, 12 * kSecond}) {
       std::array<Step, 4> order = {Step::kApplies, Step::kParentSnapshot, Step::kChildSnapshot,
@@ -114,7 +114,7 @@ Violation split_and_snapshots_in_every_order() {
 
 /// A store votes in the child range's election before it has applied the split. Applying the split
 /// later must not erase that vote.
-Violation vote_before_the_split_is_kept() {
+SKALD_STORES_CASE(vote_before_the_split_is_kept) {
   ScriptedStores stores(3, 3);
   const Machine late = follower(stores);
   const Machine leader = stores.leads(kFirstRange);
@@ -149,7 +149,7 @@ Violation vote_before_the_split_is_kept() {
 
 /// The parent's replica is destroyed with its Raft log, while the write that created the child
 /// range is not flushed yet. Then the power fails, so the split cannot be replayed from the log.
-Violation parent_destroyed_before_the_split_is_flushed() {
+SKALD_STORES_CASE(parent_destroyed_before_the_split_is_flushed) {
   ScriptedStores stores(4, 3);
   const Machine late = follower(stores);
   const std::uint64_t leader = stores.leads(kFirstRange);
@@ -168,7 +168,7 @@ Violation parent_destroyed_before_the_split_is_flushed() {
 
 /// A crash undoes a split that was not flushed. Before the parent's log is replayed, the parent's
 /// leader offers a snapshot from after the split.
-Violation parent_snapshot_before_the_split_is_replayed() {
+SKALD_STORES_CASE(parent_snapshot_before_the_split_is_replayed) {
   ScriptedStores stores(3, 3);
   const Machine late = follower(stores);
   stores.node(late).flush();

@@ -29,8 +29,7 @@ struct Replay : Shop {
 
 }  // namespace
 
-/// Guard 860.
-Violation a_reader_gets_again_what_it_has_not_acknowledged() {
+SKALD_MQTT_CASE(a_reader_gets_again_what_it_has_not_acknowledged, 860) {
   Replay shop(true, 100);
   shop.expect_got(*shop.reader, 5);
   shop.expect_got(shop.move(), 5);
@@ -38,7 +37,7 @@ Violation a_reader_gets_again_what_it_has_not_acknowledged() {
 }
 
 /// Guard 861: it leaves before its position is due to be committed.
-Violation a_reader_that_leaves_goes_on_at_another_node() {
+SKALD_MQTT_CASE(a_reader_that_leaves_goes_on_at_another_node, 861) {
   Replay shop(false, 100);
   shop.expect_got(*shop.reader, 5);
   const MqttConnection& again = shop.move();
@@ -49,7 +48,7 @@ Violation a_reader_that_leaves_goes_on_at_another_node() {
 }
 
 /// Guard 862: the reader drops its buffer while a fetch waits at the end of the log.
-Violation a_stalled_reader_misses_nothing() {
+SKALD_MQTT_CASE(a_stalled_reader_misses_nothing, 862) {
   Replay shop(true, 2);
   shop.pass(3 * kSecond);
   shop.publish_all(shop.writer, "a/1", 1);
@@ -61,8 +60,7 @@ Violation a_stalled_reader_misses_nothing() {
   return shop.violation();
 }
 
-/// Guard 863.
-Violation a_reader_at_the_end_gets_new_messages_at_once() {
+SKALD_MQTT_CASE(a_reader_at_the_end_gets_new_messages_at_once, 863) {
   Replay shop(false, 100);
   shop.publish_all(shop.writer, "a/1", 1);
   shop.pass(50 * kMillisecond);

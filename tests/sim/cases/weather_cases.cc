@@ -71,7 +71,7 @@ MqttConnection& fill(Site& site, std::size_t messages) {
 }  // namespace
 
 /// Guard 252: a slow subscriber must apply back-pressure to a publisher on another node.
-Violation a_slow_reader_on_another_node_holds_its_publisher() {
+SKALD_MQTT_CASE(a_slow_reader_on_another_node_holds_its_publisher, 252) {
   constexpr std::size_t kMessages = 3000;
   for (const std::size_t node : {1U, 2U}) {
     for (const std::uint16_t loop : {std::uint16_t{0}, std::uint16_t{1}}) {
@@ -99,7 +99,7 @@ Violation a_slow_reader_on_another_node_holds_its_publisher() {
 
 /// Guard 253: a publisher that is blocked by a slow subscriber must resume when the subscriber's
 /// node dies.
-Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies() {
+SKALD_MQTT_CASE(a_held_publisher_goes_on_when_the_node_of_its_reader_dies, 253) {
   broker::World world(with_short_queues());
   MqttConnection& reader = world.connect_to(3, world.stage.session("r", 0));
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
@@ -116,7 +116,7 @@ Violation a_held_publisher_goes_on_when_the_node_of_its_reader_dies() {
 }
 
 /// Guard 424: a node that has lost its lease must still answer PINGREQ.
-Violation a_node_without_a_lease_answers_pings() {
+SKALD_MQTT_CASE(a_node_without_a_lease_answers_pings, 424) {
   broker::World world(kThree);
   MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
   for (const std::size_t other : {0U, 1U}) world.cluster.nodes[other]->pause(6 * kSecond);
@@ -133,7 +133,7 @@ Violation a_node_without_a_lease_answers_pings() {
 
 /// Guard 212: clients subscribe while a retained value keeps changing. They must never see a value
 /// twice, or an older value after a newer one.
-Violation retained_values_never_go_backwards() {
+SKALD_MQTT_CASE(retained_values_never_go_backwards, 212) {
   broker::World world(kThree);
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
   for (std::size_t i = 0; i < 12; ++i) {
@@ -157,7 +157,7 @@ Violation retained_values_never_go_backwards() {
 
 /// Guard 259: during a SUBSCRIBE, the subscriber's node briefly loses contact with the session's
 /// inbox. The retained message must not arrive after a newer live message.
-Violation a_fed_message_is_not_queued_behind_a_newer_one() {
+SKALD_MQTT_CASE(a_fed_message_is_not_queued_behind_a_newer_one, 259) {
   for (Micros delay = 0; delay < 24 * kMillisecond; delay += 500) {
     broker::World world(kThree);
     const auto leader = static_cast<Machine>(world.node.leader_of_retain().value);
@@ -183,7 +183,7 @@ Violation a_fed_message_is_not_queued_behind_a_newer_one() {
 /// Guard 254: two retained values are published, and the live delivery of the older one is delayed.
 /// It arrives after a new subscription has received its retained messages. The subscriber must
 /// still end up with the newer value.
-Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
+SKALD_MQTT_CASE(a_subscription_that_replaces_another_ends_with_the_newest_value, 254) {
   for (const Machine slow : {1U, 2U, 3U}) {
     broker::World world(kThree);
     const Machine home = slow % 3 + 1, third = home % 3 + 1;
@@ -207,7 +207,7 @@ Violation a_subscription_that_replaces_another_ends_with_the_newest_value() {
 
 /// Guard 255: a node's retain store has failed. A SUBSCRIBE must wait for it to recover, but an
 /// ordinary publish must go through.
-Violation only_what_needs_retained_messages_waits_for_their_lease() {
+SKALD_MQTT_CASE(only_what_needs_retained_messages_waits_for_their_lease, 255) {
   broker::World world(kThree);
   MqttConnection& client = world.connect_to(3, world.stage.session("c", 0));
   MqttConnection& writer = world.connect_to(1, world.stage.session("w", 0));
@@ -224,7 +224,7 @@ Violation only_what_needs_retained_messages_waits_for_their_lease() {
 }
 
 /// Guards 46, 47, 443: a slow disk on one node must not delay the clients of other nodes.
-Violation one_slow_disk_delays_no_client_of_another_node() {
+SKALD_MQTT_CASE(one_slow_disk_delays_no_client_of_another_node, 46, 47, 443) {
   for (const std::size_t slow : {1U, 2U, 3U}) {
     Site site(3, 0, true, 0, /*splits=*/false);  // the allowance below is for two inbox ranges
     site[slow].disk().slow_down(300 * kMillisecond);
@@ -243,7 +243,7 @@ Violation one_slow_disk_delays_no_client_of_another_node() {
 
 /// Guard 444: during a rolling replacement, it must be safe to replace the next node as soon as the
 /// previous replacement reports ready.
-Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready() {
+SKALD_MQTT_CASE(nodes_are_replaced_one_by_one_as_soon_as_they_are_ready, 444) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     Site site(nodes);
     for (int round = 0; round < 6; ++round) {
@@ -259,7 +259,7 @@ Violation nodes_are_replaced_one_by_one_as_soon_as_they_are_ready() {
 
 /// Guard 445: a restarted node is still a voter in all its ranges, but lacks the log entries
 /// written while it was down. It must not report ready until it has caught up.
-Violation a_node_is_ready_when_its_copies_have_caught_up() {
+SKALD_MQTT_CASE(a_node_is_ready_when_its_copies_have_caught_up, 445) {
   Site site(3);
   site.by.stop(site[3]);
   site.pass(timing::kHoldLogTicks * timing::kTickUs);
@@ -280,7 +280,7 @@ Violation a_node_is_ready_when_its_copies_have_caught_up() {
 
 /// Guard 136: during a slow snapshot transfer, the leader must keep the log entries that follow the
 /// snapshot. Otherwise the new replica would need one snapshot after another.
-Violation a_busy_range_is_copied_though_that_takes_long() {
+SKALD_MQTT_CASE(a_busy_range_is_copied_though_that_takes_long, 136) {
   Site site(3);
   MqttNode& fresh = site.by.replace(site[3], true);
   fresh.chunk_delay = 800 * kMillisecond;
@@ -295,7 +295,7 @@ Violation a_busy_range_is_copied_though_that_takes_long() {
 
 /// Guard 137: a new node dies while it receives a snapshot. The unfinished transfer must not delay
 /// the node that replaces it.
-Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
+SKALD_MQTT_CASE(a_node_that_dies_during_its_copy_does_not_hold_up_the_next, 137) {
   Site site(3);
   MqttNode& first = site.by.replace(site[3], false);
   first.chunk_delay = 1000 * kSecond;
@@ -306,7 +306,7 @@ Violation a_node_that_dies_during_its_copy_does_not_hold_up_the_next() {
 }
 
 /// Guard 446: a node that loses its disk returns with a new id. The cluster must forget the old id.
-Violation a_node_that_lost_its_disk_leaves_no_id_behind() {
+SKALD_MQTT_CASE(a_node_that_lost_its_disk_leaves_no_id_behind, 446) {
   Site site(3);
   site.by.await_ready(site.by.replace(site[2], true));
   site.pass(20 * kSecond);
@@ -320,7 +320,7 @@ Violation a_node_that_lost_its_disk_leaves_no_id_behind() {
 
 /// Guards 485, 486: a node must report that it is not ready if the inbox ranges or the dist range
 /// have lost their quorum.
-Violation a_node_turns_unready_when_no_client_can_connect() {
+SKALD_MQTT_CASE(a_node_turns_unready_when_no_client_can_connect, 485, 486) {
   for (const StoreKind store : {StoreKind::inbox, StoreKind::dist}) {
     Site site(3);
     MqttConnection& client = site.connect_to(1, site.stage.session("c", 0));
@@ -338,7 +338,7 @@ Violation a_node_turns_unready_when_no_client_can_connect() {
 
 /// Guard 256: wills become due while the node that leads their inbox ranges has no serve lease.
 /// That node then begins a new liveness epoch. All wills must still be published.
-Violation wills_outlast_the_epoch_of_their_leader() {
+SKALD_MQTT_CASE(wills_outlast_the_epoch_of_their_leader, 256) {
   for (const std::size_t number : {1U, 2U, 3U}) {
     broker::World site(kThree);
     MqttNode& node = *site.cluster.nodes[number - 1];
@@ -364,7 +364,7 @@ Violation wills_outlast_the_epoch_of_their_leader() {
 
 /// Guard 258: the command that adds a subscription's route is delayed until after the client has
 /// unsubscribed. It must then be refused.
-Violation a_route_that_comes_after_its_removal_is_refused() {
+SKALD_MQTT_CASE(a_route_that_comes_after_its_removal_is_refused, 258) {
   for (const Machine home : {1U, 2U, 3U}) {
     broker::World world(kThree);
     const auto leader = static_cast<Machine>(world.node.leader_of_dist().value);
@@ -394,7 +394,7 @@ Violation a_route_that_comes_after_its_removal_is_refused() {
 /// Guard 260: a client sends CONNECT with a short session expiry to a node that is cut off, and
 /// then connects elsewhere. The first node's request to attach the session arrives late, and must
 /// not affect the newer session.
-Violation a_late_attach_spares_the_newer_session() {
+SKALD_MQTT_CASE(a_late_attach_spares_the_newer_session, 260) {
   for (const Machine home : {1U, 2U, 3U}) {
     broker::World world(kThree);
     MqttSession& session = world.stage.session("c", 1);
@@ -417,7 +417,7 @@ Violation a_late_attach_spares_the_newer_session() {
 
 /// Guard 261: clients send DISCONNECT at varying moments before and after their SUBACK. The broker
 /// must honour it in each case, and publish no will.
-Violation a_disconnect_behind_a_subscribe_counts() {
+SKALD_MQTT_CASE(a_disconnect_behind_a_subscribe_counts, 261) {
   broker::World world(kThree);
   MqttConnection& watcher = world.connect_to(1, world.stage.session("watcher", 0));
   world.subscribe(watcher, "will", QoS::at_least_once);
@@ -438,7 +438,7 @@ Violation a_disconnect_behind_a_subscribe_counts() {
 /// published. In this case, back-pressure delays the client's last publishes, and therefore its
 /// Detach command. The delay exceeds the time that a new connection waits for the old one to
 /// detach.
-Violation a_client_that_is_sent_away_and_returns_has_no_will() {
+SKALD_MQTT_CASE(a_client_that_is_sent_away_and_returns_has_no_will, 850) {
   MqttNodeOptions options = kThree;
   options.config.mqtt.max_queued_messages = 400;
   options.config.mqtt.slow_receiver_timeout_ms = 4300;
@@ -471,7 +471,7 @@ Violation a_client_that_is_sent_away_and_returns_has_no_will() {
 
 /// Guard 257: a thousand clients connect while the disks stall, and give up before CONNACK. The
 /// node must skip most of these CONNECTs instead of creating their sessions.
-Violation a_storm_of_clients_that_give_up_leaves_no_work() {
+SKALD_MQTT_CASE(a_storm_of_clients_that_give_up_leaves_no_work, 257) {
   broker::World world(kThree);
   for (const auto& node : world.cluster.nodes) node->disk().stall(500 * kMillisecond);
   std::vector<MqttConnection*> clients;

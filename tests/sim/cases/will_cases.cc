@@ -80,8 +80,8 @@ struct Fleet : broker::World {
 
 }  // namespace will_cases
 
-/// Guard 852. The will is still delivered, because the topic may be shared with another device.
-Violation a_late_will_spares_the_birth_of_a_new_client_id() {
+/// The will is still delivered, because the topic may be shared with another device.
+SKALD_MQTT_CASE(a_late_will_spares_the_birth_of_a_new_client_id, 852) {
   using namespace will_cases;
   for (const Scene& scene : kScenes) {
     for (const std::string id : {"", "device"}) {
@@ -104,7 +104,7 @@ Violation a_late_will_spares_the_birth_of_a_new_client_id() {
 }
 
 /// One subscriber is on the device's loop, and one on the other.
-Violation subscribers_get_the_wills_of_a_stop() {
+SKALD_MQTT_CASE(subscribers_get_the_wills_of_a_stop) {
   using namespace will_cases;
   Fleet fleet(kScenes[0]);
   std::vector<MqttConnection*> watchers;
@@ -125,7 +125,7 @@ Violation subscribers_get_the_wills_of_a_stop() {
 
 /// A message from before the end of the connection is no sign of a return. Neither is a later one
 /// of a client that has been there all the time.
-Violation a_late_will_replaces_all_other_messages() {
+SKALD_MQTT_CASE(a_late_will_replaces_all_other_messages) {
   using namespace will_cases;
   for (const Scene& scene : kScenes) {
     Fleet fleet(scene);
@@ -148,8 +148,8 @@ Violation a_late_will_replaces_all_other_messages() {
   return {};
 }
 
-/// Guard 851. Slow disks keep the commit of the Detach apart from those of the will.
-Violation a_client_that_cannot_cancel_its_will_is_sent_away_after_it() {
+/// Slow disks keep the commit of the Detach apart from those of the will.
+SKALD_MQTT_CASE(a_client_that_cannot_cancel_its_will_is_sent_away_after_it, 851) {
   using namespace will_cases;
   for (const std::uint32_t nodes : {1U, 3U}) {
     for (const bool retain : {false, true}) {
@@ -203,7 +203,7 @@ std::size_t wills_of_a_stop(std::size_t devices, std::optional<Micros> disk_stal
 
 /// The stop has too little time for all wills, and an inbox remembers fewer publishers than there
 /// are devices. Only a disk that stalls makes the few open wills come again, as after a crash.
-Violation a_stop_that_cannot_publish_all_wills_doubles_none() {
+SKALD_MQTT_CASE(a_stop_that_cannot_publish_all_wills_doubles_none) {
   constexpr std::size_t kDevices = 800;
   const std::size_t all = will_cases::wills_of_a_stop(kDevices, std::nullopt);
   if (all != kDevices) return {"I8", std::to_string(all) + " wills came"};
