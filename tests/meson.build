@@ -1,7 +1,11 @@
 # Tests in Python import the packages tests and tools, which are at the root of the tree.
 # By its own name, not meson's idea of Python: they need nothing but the standard library.
-python = find_program('python3')
-python_env = {'PYTHONPATH': meson.project_source_root()}
+# `python3` may be a slow wrapper, such as pyenv's, so it is asked for the real interpreter.
+python = find_program(run_command(find_program('python3'), '-c',
+  'import sys; print(sys.executable)', check: true).stdout().strip())
+# The bytecode is cached in the build directory. Otherwise each test compiles its imports again.
+python_env = {'PYTHONPATH': meson.project_source_root(), 'PYTHONDONTWRITEBYTECODE': '',
+              'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'pycache'}
 
 boost = declare_dependency(dependencies: dependency('boost', modules: ['unit_test_framework']),
   compile_args: '-DBOOST_TEST_DYN_LINK')
@@ -54,6 +58,7 @@ subdir('mqtt/salvage')
 subdir('mqtt/client')
 subdir('mqtt/bridge')
 subdir('mqtt/sink')
+subdir('wire')
 subdir('chaos/linearizable')
 subdir('chaos')
 subdir('sim')
@@ -63,7 +68,6 @@ subdir('mqtt/stores')
 subdir('mqtt/setup')
 subdir('scripts')
 subdir('bench')
-subdir('wire')
 subdir('compare')
 subdir('upgrade')
 subdir('docs')

@@ -25,7 +25,7 @@ test('chaos_relay', python, env: python_env, args: files('relay_test.py'))
 
 # What three nodes promise their clients: a few times here, thousands by ./dev chaos cluster.
 test('chaos_cluster', python, env: python_env, timeout: 300, kwargs: alone,
-  args: [files('promises_test.py'), skald_program])
+  args: [files('promises_test.py'), skald_program], depends: fork_server)
 
 # The short form of ./dev chaos bridge.
 test('chaos_bridge', python, env: python_env, timeout: 120, kwargs: alone,

@@ -3,10 +3,10 @@ skald_trial = executable('skald-trial', 'trial_release.cc', '../../tools/skald/m
   include_directories: root, dependencies: [commands, actors])
 dump = executable('dump', 'dump.cc', include_directories: root, dependencies: range)
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
-  depends: [skald_trial, dump], suite: 'wire', timeout: 600)
+  depends: [skald_trial, dump, fork_server], suite: 'wire', timeout: 600)
 foreach name : ['pinned', 'rolling']
   test('wire-' + name, python, env: python_env, args: [files(name + '_test.py'), skald_program],
-    depends: dump, suite: 'wire', timeout: 600)
+    depends: [dump, fork_server], suite: 'wire', timeout: 600)
 endforeach
 test('wire-manual', python, env: python_env,
   args: [files('../tools/deb/manual_test.py'), skald_program],

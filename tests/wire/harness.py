@@ -10,7 +10,6 @@ import contextlib
 import functools
 import importlib.machinery
 import importlib.util
-import mmap
 import os
 import re
 import resource
@@ -21,18 +20,15 @@ import threading
 import time
 import traceback
 
-from tools.testbed import PATIENCE, Client, Node, Skip, WireError, check
+from tools.testbed import PATIENCE, Client, Node, Skip, WireError, check, fork_server
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, publish
 
 MB = 1 << 20
 MEMORY = 32 * MB  # that the peak of a node's memory may be above what it was before a case
 
 
-@functools.cache
 def sanitized():
-    with open(Node.program, "rb") as file, \
-            mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
-        return data.find(b"__asan_init") >= 0
+    return fork_server.has_symbol(Node.program, b"__asan_init")
 
 
 def slack(bytes_allowed):
@@ -164,7 +160,7 @@ class Runner:
     def cpu_seconds(self):
         """Of this process, of the programs that have ended, and of the shared nodes."""
         running = sum(node.cpu_seconds() for node in self.shared.values() if node.alive())
-        return running + sum(os.times()[:4])
+        return running + fork_server.cpu_seconds() + sum(os.times()[:4])
 
     def run(self, name, function, loops):
         broker = None

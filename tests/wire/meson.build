@@ -46,6 +46,8 @@ wire_tests = {
 }
 slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
   dependencies: dependency('dl'))
+fork_server = shared_module('fork_server', 'fork_server.cc', name_prefix: '',
+  dependencies: dependency('dl'))
 # These mostly wait, for a minute or more. They start first, beside the tests that compute.
 waiting = ['ctl_test', 'stalled_client_test', 'waits_test', 'cluster_test', 'capacity_test',
            'thin_links_test', 'far_nodes_test']
@@ -53,20 +55,22 @@ foreach subject, names : wire_tests
   foreach name : names
     test('wire-' + name.split('_test')[0], python, env: python_env, timeout: 600,
       priority: name in waiting ? 1 : 0,
-      args: [files(subject / name + '.py'), skald_program], depends: slow_disk, suite: 'wire')
+      args: [files(subject / name + '.py'), skald_program], depends: [slow_disk, fork_server],
+      suite: 'wire')
   endforeach
 endforeach
 test('wire-huge_message', python, env: python_env, timeout: 120, kwargs: alone,
-  args: [files('storage/huge_message_test.py'), skald_program])
+  args: [files('storage/huge_message_test.py'), skald_program], depends: fork_server)
 
 test('wire-slow_disk', python, env: python_env,
-  args: [files('storage/slow_disk_test.py'), skald_program], depends: slow_disk,
+  args: [files('storage/slow_disk_test.py'), skald_program], depends: [slow_disk, fork_server],
   suite: 'wire', timeout: 300)
 test('wire-healing', python, env: python_env, suite: 'wire', timeout: 600, priority: 1,
-  args: [files('storage/healing_test.py'), skald_program], depends: slow_disk)
+  args: [files('storage/healing_test.py'), skald_program], depends: [slow_disk, fork_server])
 spoil_log = executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
   dependencies: range)
 test('wire-halted_range', python, env: python_env, suite: 'wire', timeout: 120,
-  args: [files('storage/halted_range_test.py'), skald_program], depends: spoil_log)
+  args: [files('storage/halted_range_test.py'), skald_program], depends: [spoil_log, fork_server])
 test('wire-problems', python, env: python_env, suite: 'wire', timeout: 900, priority: 1,
-  args: [files('admin/problems_test.py'), skald_program], depends: [slow_disk, spoil_log])
+  args: [files('admin/problems_test.py'), skald_program],
+  depends: [slow_disk, spoil_log, fork_server])

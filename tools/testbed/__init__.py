@@ -3,6 +3,7 @@
     server.py    a server program in a process of its own: a node, Mosquitto, HAProxy
     node.py      a node of Skald, and its configuration file
     cluster.py   several nodes that are one broker
+    commands.py  `skald ctl` and other short commands; fork_server.py makes them cheap
     ports.py     ports that are reserved for them
     links.py     a network between the nodes that can be disturbed; relay.py is one link of it
     network.py   hosts with real TCP over links with delay, loss and a rate; forwarder.py routes
@@ -16,12 +17,14 @@
 
 It needs nothing but the standard library. docs/internals/development.md says how its users are run.
 """
-from .checks import PATIENCE, Skip, WireError, check, elapse, equal, until
+from .checks import LONG, PATIENCE, READY, Skip, WireError, check, elapse, equal, until
 from .client import Client
 from .cluster import Cluster
+from .commands import ask, ctl, manage, output, run, skald
 from .node import ROOT, Node, NodeConfig
 from .ports import free_ports
 from .server import Server
 
-__all__ = ["PATIENCE", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server", "Skip",
-           "WireError", "check", "elapse", "equal", "free_ports", "until"]
+__all__ = ["LONG", "PATIENCE", "READY", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server",
+           "Skip", "WireError", "ask", "check", "ctl", "elapse", "equal", "free_ports", "manage",
+           "output", "run", "skald", "until"]

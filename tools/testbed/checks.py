@@ -3,6 +3,8 @@ import sys
 import time
 
 PATIENCE = 20  # seconds that something expected may take on a loaded machine
+READY = 3 * PATIENCE  # for a start, an election or a move of a range
+LONG = 6 * PATIENCE  # for waits that span several timeouts
 
 
 class WireError(Exception):

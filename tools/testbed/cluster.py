@@ -1,12 +1,12 @@
 """Several nodes that are one broker, each a process of its own on loopback."""
 import json
 import os
-import subprocess
 import tempfile
 import urllib.error
 import urllib.request
 
 from .checks import PATIENCE, WireError, equal, until
+from .commands import ask, output, run
 from .node import Node, NodeConfig
 from .ports import free_ports
 
@@ -27,9 +27,8 @@ class Cluster:
         self.loops, self.spread = loops, spread
         self.certificates = os.path.join(self.folder.name, "certificates") if tls else None
         if tls:
-            subprocess.run([Node.program, "cert", "--dir", self.certificates, "--env", env,
-                            *(f"node{number + 1}" for number in range(count))],
-                           check=True, stdout=subprocess.DEVNULL)
+            output("cert", "--dir", self.certificates, "--env", env,
+                   *(f"node{number + 1}" for number in range(count)))
         addresses = [(hosts or {}).get(index, "127.0.0.1") for index in range(count)]
         self.seeds = [f"{host}:{port}" for host, port in zip(addresses, self.ports)]
         self.configs = [NodeConfig(self.folder.name, index + 1, peer_port=self.ports[index],
@@ -94,17 +93,15 @@ class Cluster:
         """Each range has so many, as far as each running node knows. Before that the node that
         founded the cluster has everything alone."""
         def knows(index):
-            ranges = json.loads(subprocess.run(
-                [self.nodes[index].program, "ctl", "--data", self.data(index), "--json", "ranges"],
-                capture_output=True, check=False).stdout or "[]")
+            ranges = json.loads(run("ctl", "--data", self.data(index), "--json", "ranges",
+                                    program=self.nodes[index].program)[1] or "[]")
             return len(ranges) >= 10 and all(
                 len(one["voters"]) == count and not one["changing"] for one in ranges)
         return all(map(knows, self.live()))
 
     def has_spread_leaders(self, program=None):
         """No node leads two more ranges of the inbox than another: the balancers are done."""
-        ranges = json.loads(subprocess.check_output(
-            [program or Node.program, "ctl", "--data", self.data(0), "--json", "ranges"]))
+        ranges = ask(self.data(0), "ranges", program=program)
         leaders = [one["leader"] for one in ranges if one["store"] == "inbox"]
         counts = [leaders.count(node) for node in {*leaders}]
         return len(counts) == len(self.nodes) and max(counts) - min(counts) <= 1
@@ -112,8 +109,7 @@ class Cluster:
     def has_placed_leaders(self, program=None):
         """The leaders of a new, idle cluster will not move. They stay on the founder, unless the
         build is too old to gather them."""
-        keys = subprocess.check_output([program or Node.program, "node", "--print-config"],
-                                       text=True)
+        keys = output("node", "--print-config", program=program)
         return (SPREAD_KEY in keys and not self.spread) or self.has_spread_leaders(program)
 
     def kill(self, index):
