@@ -21,11 +21,11 @@ import statistics
 import time
 import urllib.request
 
-from tests.wire.admin.ctl_test import READY, ask
 from tests.wire.distance import scenes
 from tests.wire.distance.lost_site_test import recover
 from tests.wire.distance.scenes import PERSISTENT, leaders, leave, store, take, three_nodes
-from tools.testbed import ROOT, Node, Skip, WireError, check, elapse, equal, fleet, until
+from tools.testbed import (READY, ROOT, Node, Skip, WireError, ask, check, elapse, equal, fleet,
+                           until)
 from tools.testbed.network import Network
 from tools.testbed.packets import PUBACK, RECEIVE_MAXIMUM, prop, puback, publish, suback, subscribe
 from tools.testbed.sites import HostedCluster

@@ -10,8 +10,8 @@ import sys
 import time
 
 from tests.bench.expired import Bystander
-from tests.wire.sessions.expired_messages_test import LONG, Site, disk_bytes
-from tools.testbed import Node, elapse, equal, fleet, until
+from tests.wire.sessions.expired_messages_test import Site, disk_bytes
+from tools.testbed import LONG, Node, elapse, equal, fleet, until
 from tools.testbed.packets import publish
 
 

@@ -15,8 +15,8 @@ import threading
 import time
 
 from tests.wire.cluster.groups_test import KEPT
-from tests.wire.sessions.expired_messages_test import LONG, Site, disk_bytes
-from tools.testbed import Node, check, elapse, equal
+from tests.wire.sessions.expired_messages_test import Site, disk_bytes
+from tools.testbed import LONG, Node, check, elapse, equal
 from tools.testbed.packets import connect, prop, puback, publish
 
 MOST_WAIT_S, MOST_SHARE, WITHIN_S = 0.25, 0.2, 180

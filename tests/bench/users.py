@@ -13,8 +13,8 @@ import sys
 import time
 
 from tests.bench.across import until_idle
-from tests.wire.auth.stored_users_test import add, call, ctl, reason
-from tools.testbed import Client, Cluster, Node, elapse, equal, until
+from tests.wire.auth.stored_users_test import add, call, reason
+from tools.testbed import Client, Cluster, Node, ctl, elapse, equal, until
 from tools.testbed.packets import connect
 
 

@@ -8,10 +8,9 @@ import resource
 import sys
 import time
 
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.cluster.rollout_test import Zoned
 from tests.wire.sessions.resumption_test import durable, leave
-from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed import Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers
 

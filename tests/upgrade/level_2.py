@@ -1,8 +1,7 @@
 """Stores what needs level 2, and finds it again: a stream with a reader's position, a command with
 its receipt, a delayed message, and a queue with the settings of retries."""
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tools.testbed import equal, until
+from tools.testbed import ask, ctl, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, puback, suback, subscribe
 
 REPLAY = "$replay/past/earliest/reading/#"

@@ -4,9 +4,8 @@ import pathlib
 import random
 
 from tests.upgrade.level_2 import YEARS, leave, session, take
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tools.testbed import equal, until
+from tools.testbed import ask, ctl, equal, until
 from tools.testbed.packets import suback, subscribe
 
 SET_UP = f"""

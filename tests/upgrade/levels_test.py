@@ -6,13 +6,11 @@ import shutil
 import sys
 
 from tests.tools.deploy.load import Load
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tests.wire.process.node_test import run
-from tools.testbed import Cluster, Node, WireError, check, equal, free_ports, until
+from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, equal, free_ports, run,
+                           until)
 from tools.testbed.packets import PUBACK, publish
 
 OWN = brokers(None)

@@ -17,12 +17,11 @@ import tarfile
 import threading
 
 from tests.upgrade import level_2, level_3, stored
-from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cluster_test import READY, with_defaults
+from tests.wire.cluster.cluster_test import with_defaults
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.cluster.members_test import wait_for_inbox_voters
-from tools.testbed import Node, WireError, equal, until
+from tools.testbed import READY, Node, WireError, ask, ctl, equal, manage, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe)
 from tools.testbed.packets import user as user_property

@@ -18,12 +18,9 @@ import time
 
 from tests.upgrade import level_2, level_3, pin, stored
 from tests.upgrade.levels_test import LEVEL, OLDEST, await_level
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.attacks.state_and_clock_attack_test import WallClock
-from tests.wire.cluster.cluster_test import READY
 from tests.wire.harness import brokers, folder, main, memory, preloaded, slow
-from tests.wire.process.node_test import run
-from tools.testbed import check, elapse, equal, until
+from tools.testbed import READY, ask, check, ctl, elapse, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, read_properties)
 

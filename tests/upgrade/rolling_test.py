@@ -16,12 +16,11 @@ from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, pinned_test, stored
 from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expect_refusal, roll,
                                        stop)
-from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cluster_test import READY
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Cluster, Node, Skip, check, equal, free_ports, until
+from tools.testbed import (READY, Cluster, Node, Skip, ask, check, ctl, equal, free_ports, manage,
+                           until)
 
 OWN = brokers(None)
 BASE = os.environ.get("SKALD_BASE")

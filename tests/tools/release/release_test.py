@@ -18,11 +18,11 @@ from tests.tools.deploy.machine import attempt, read, run, unpack_programs, writ
 from tests.tools.deploy.network import GATEWAY, Network
 from tests.upgrade import mixed_load, stored
 from tests.upgrade.rolling_test import read_replicas
-from tests.wire.admin.ctl_test import ask, ctl, manage
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tools.release.__main__ import ARCHITECTURES, DOCUMENTS, FILES, HOME, build
-from tools.testbed import ROOT, Client, Cluster, Node, check, equal, free_ports, packets, until
+from tools.testbed import (ROOT, Client, Cluster, Node, ask, check, ctl, equal, free_ports, manage,
+                           packets, until)
 from tools.testbed.debian import Debian
 
 SUITES = {"Debian 12": "bookworm", "Debian 13": "trixie"}

@@ -3,11 +3,10 @@ import collections
 import re
 import sys
 
-from tests.wire.admin.ctl_commands_test import ask, away, node
-from tests.wire.admin.ctl_test import READY
+from tests.wire.admin.ctl_commands_test import away, node
 from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.sessions.resumption_test import send
-from tools.testbed import Cluster, elapse, equal, until
+from tools.testbed import READY, Cluster, ask, elapse, equal, until
 
 OWN = brokers(None)
 Replica = collections.namedtuple("Replica", "role term applied command handled")

@@ -2,8 +2,7 @@
 import json
 
 from tests.wire.admin.api_test import Served, make_token
-from tests.wire.admin.ctl_test import ctl
-from tools.testbed import Cluster, equal, free_ports, until
+from tools.testbed import Cluster, ctl, equal, free_ports, until
 
 
 class Api:

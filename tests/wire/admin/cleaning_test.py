@@ -6,14 +6,12 @@ import subprocess
 import sys
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import leave, subscribe_all
-from tools.testbed import PATIENCE, Node, check, elapse, equal, free_ports, until
+from tools.testbed import LONG, Node, check, ctl, elapse, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, puback, publish
 
 OWN = brokers(None)
-LONG = 6 * PATIENCE
 
 
 def user(site, name):

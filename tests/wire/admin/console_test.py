@@ -11,11 +11,9 @@ import sys
 
 from tests.wire import harness
 from tests.wire.admin.ctl_commands_test import OWN, node
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
 from tests.wire.harness import Bystander, folder, main, slow
-from tests.wire.process.node_test import run
-from tools.testbed import PATIENCE, Node, check, equal, until
+from tools.testbed import PATIENCE, Node, check, ctl, equal, run, until
 
 
 def console(data, *arguments, fails=False):

@@ -1,16 +1,15 @@
 """What operators can ask a node, and what they can tell it to do: each command of `skald ctl`."""
 import contextlib
-import json
 import os
 import re
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
+from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Cluster, Node, check, equal, free_ports, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -23,10 +22,6 @@ def node(env=None):
         data = os.path.join(place, "data")
         with Node(env=env, arguments=("--port", "0", "--data", data)) as broker:
             yield broker, data
-
-
-def ask(data, *arguments):
-    return json.loads(ctl(data, "--json", *arguments))
 
 
 def ids(answer):

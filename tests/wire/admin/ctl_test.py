@@ -1,5 +1,4 @@
 """`skald ctl` on real nodes: what it shows of a cluster, and what it does to one."""
-import json
 import os
 import socket
 import stat
@@ -7,35 +6,12 @@ import sys
 from concurrent import futures
 
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tests.wire.process.node_test import run
-from tools.testbed import PATIENCE, Cluster, Node, check, elapse, equal, until
+from tools.testbed import (PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, manage,
+                           run, until)
 from tools.testbed.packets import prop, puback, publish, subscribe
 
 OWN = brokers(None)
-READY = 3 * PATIENCE
 EXPIRY = prop(0x11, 600)
-
-
-def ctl(data, *arguments, fails=False):
-    """What it prints; with `fails`, its complaint."""
-    code, out, error = run("ctl", "--data", data, *arguments)
-    equal(code, 1 if fails else 0, f"exit code of {arguments}: {out}{error}")
-    return error if fails else out
-
-
-def manage(data, *arguments):
-    """Like ctl(), for split and transfer. Tries again while a balancer changes the range."""
-    def answer():
-        code, out, error = run("ctl", "--data", data, *arguments)
-        if "leads the range already" in error:
-            return error
-        check(code == 0 or "try again" in error, f"{arguments}: {out}{error}")
-        return code == 0 and out
-    return until(answer, "the range accepts the command", READY)
-
-
-def ask(data, *what):
-    return json.loads(ctl(data, "--json", *what))
 
 
 @OWN

@@ -3,8 +3,7 @@ import os
 
 from tests.wire.admin.api_site import Site
 from tests.wire.harness import brokers, folder, main
-from tests.wire.process.node_test import run
-from tools.testbed import check, equal, until
+from tools.testbed import check, equal, run, until
 
 OWN = brokers(None)
 

@@ -6,13 +6,12 @@ import subprocess
 
 from tests.docs.page import blocks
 from tests.wire.admin.api_test import Served
-from tests.wire.admin.ctl_commands_test import ask, away, node
-from tests.wire.admin.ctl_test import READY, ctl
+from tests.wire.admin.ctl_commands_test import away, node
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import Skip, brokers, have, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe, unsubscribe
 from tools.testbed.server import Server
 

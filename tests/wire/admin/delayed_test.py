@@ -1,14 +1,13 @@
 """Publishes to $delayed/SECONDS/TOPIC (docs/guides/queues.md)."""
 import time
 
-from tests.wire.admin.ctl_commands_test import ask, away
-from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.ctl_commands_test import away
 from tests.wire.admin.declared_queues_test import (BAD_FILTER, NOT_AUTHORIZED, OWN, seen, table,
                                                    work)
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, publish_many, subscribe_all
-from tools.testbed import check, equal, until
+from tools.testbed import ask, check, ctl, equal, until
 from tools.testbed.packets import prop, publish
 
 BAD_TOPIC = 0x90

@@ -4,10 +4,9 @@ import os
 import re
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ask
 from tests.wire.harness import brokers, main, slow
 from tests.wire.tenants.helpers import leave, publish_many
-from tools.testbed import ROOT, check, equal, until
+from tools.testbed import ROOT, ask, equal, until
 from tools.testbed.packets import prop, puback, publish
 
 OWN = brokers(None)

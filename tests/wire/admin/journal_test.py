@@ -6,11 +6,10 @@ import ssl
 import sys
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.problem_scenes import metric
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import check, equal, until
+from tools.testbed import check, ctl, equal, until
 
 OWN = brokers(None)
 

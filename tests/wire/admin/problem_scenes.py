@@ -15,11 +15,11 @@ import subprocess
 import threading
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ctl, manage, run
 from tests.wire.certificates import Authority
 from tests.wire.cluster.clock_test import wrong_clock
 from tests.wire.harness import folder
-from tools.testbed import Client, Cluster, Node, WireError, check, elapse, equal, free_ports, until
+from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
+                           manage, run, until)
 from tools.testbed.damage import flip, largest, zero_end
 from tools.testbed.links import Links
 from tools.testbed.packets import connect, disconnect, prop, puback, publish, subscribe

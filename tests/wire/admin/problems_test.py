@@ -9,10 +9,9 @@ import traceback
 
 from tests.wire.admin import problem_scenes
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import run
 from tests.wire.admin.problem_scenes import Witness, metric, send
 from tests.wire.harness import Skip, brokers, main, memory, on_one_and_three, slow
-from tools.testbed import ROOT, check, equal, until
+from tools.testbed import ROOT, check, equal, run, until
 from tools.testbed.packets import puback
 
 OWN = brokers(None)

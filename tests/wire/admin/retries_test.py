@@ -2,12 +2,12 @@
 (docs/guides/queues.md). Also the commands for single messages."""
 import time
 
-from tests.wire.admin.ctl_commands_test import ask, node
-from tests.wire.admin.ctl_test import EXPIRY, ctl
+from tests.wire.admin.ctl_commands_test import node
+from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.admin.declared_queues_test import BAD_FILTER, OWN, names, seen, table, work
 from tests.wire.harness import main, slow
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
-from tools.testbed import check, equal, free_ports, until
+from tools.testbed import ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import disconnect, prop, puback, publish, user
 
 FAILED = 0x80

@@ -7,13 +7,13 @@ import subprocess
 import sys
 import threading
 
-from tests.wire.admin.ctl_commands_test import ask, away
-from tests.wire.admin.ctl_test import EXPIRY, READY, ctl
+from tests.wire.admin.ctl_commands_test import away
+from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_test import RULES, subscribes, user
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tests.wire.process.node_test import run
 from tests.wire.tenants.helpers import Lasting, leave
-from tools.testbed import PATIENCE, Cluster, Node, WireError, check, elapse, equal, until
+from tools.testbed import (PATIENCE, READY, Cluster, Node, WireError, ask, check, ctl, elapse,
+                           equal, run, until)
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, connect, prop, puback, publish,
                                    suback, subscribe)
 

@@ -5,10 +5,9 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ask
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
-from tools.testbed import check, equal, until
+from tools.testbed import ask, check, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, publish, suback, subscribe
 
 BUDGET = 4 << 20

@@ -1,17 +1,16 @@
 """One user cannot make another lose messages: not by its client id, and not by joining its group
 with fewer rights. Each case runs on one node and on three."""
 import json
+import re
 import signal
 import sys
-import re
 import urllib.request
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.auth_test import NOT_AUTHORIZED, quiet, user
 from tests.wire.cluster.groups_test import KEPT, numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.tenants.helpers import leave, subscribe_all
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import Cluster, check, ctl, equal, until
 from tools.testbed.packets import connect, publish
 
 ACL = "pattern readwrite devices/%u/#\nuser worker\ntopic readwrite devices/#\n"

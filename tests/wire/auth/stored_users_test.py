@@ -6,10 +6,9 @@ import signal
 import subprocess
 
 from tests.wire.admin.api_test import Served, Stream
-from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Cluster, Node, check, equal, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 OWN = brokers(None)
@@ -18,10 +17,6 @@ WRONG, NOT_AUTHORIZED, BANNED, BY_OPERATOR = 0x86, 0x87, 0x8A, 0x98
 
 def data_of(broker):
     return os.path.join(broker.place.name, "data")
-
-
-def ask(data, *words):
-    return json.loads(ctl(data, "--json", *words))
 
 
 def add(data, *words, noun="user"):

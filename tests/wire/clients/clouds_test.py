@@ -3,14 +3,13 @@ import json
 import os
 import subprocess
 
-from tests.wire.admin.ctl_test import ask, ctl
 from tests.wire.auth.device_logins_test import (COMMON_NAME, import_users, node_with, pem_of,
                                                 tls_listener)
 from tests.wire.auth.stored_users_test import add
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import Skip, brokers, folder, main, slow
-from tools.testbed import check, equal
+from tools.testbed import ask, check, ctl, equal
 
 OWN = brokers(None)
 AWS = ("AWSIoTPythonSDK", "awsiotsdk3", "awsiotsdk5")

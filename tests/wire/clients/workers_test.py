@@ -15,14 +15,13 @@ from tests.wire.admin.declared_queues_test import example, names, seen, table
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import Skip, brokers, have, main, slow
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import PATIENCE, ROOT, Server, check, equal, until
+from tools.testbed import LONG, ROOT, Server, check, equal, until
 from tools.testbed.packets import puback, publish
 
 OWN = brokers(None)
 SOURCES = os.path.join(ROOT, "tests", "wire", "clients", "workers")
 RETRIES = "ack_timeout_s = 2\nmax_deliveries = 3\n"
 FAILED = "\ndead_letters = 'failed'\n[[queue]]\nname = 'failed'\n"
-LONG = 6 * PATIENCE  # for waits that span several ack timeouts, pauses and starts of a worker
 
 
 # -- the workers. Each function takes a port and a keep-alive, and returns command and environment.

@@ -6,12 +6,12 @@ import subprocess
 import threading
 import time
 
-from tests.wire.admin.ctl_test import READY, ask, ctl
+from tests.wire.admin.problem_scenes import Witness
 from tests.wire.cluster.commands_under_faults_test import recover
 from tests.wire.cluster.rollout_test import check_no_wills
-from tests.wire.admin.problem_scenes import Witness
 from tests.wire.harness import brokers, main, memory, slow
-from tools.testbed import Cluster, Node, WireError, check, elapse, equal, fleet, until
+from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, elapse, equal, fleet,
+                           until)
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
 from tools.testbed.ports import free_ports
 from tools.testbed.roamers import Roamers

@@ -3,10 +3,9 @@ nothing late."""
 import subprocess
 import sys
 
-from tests.wire.admin.ctl_test import READY
 from tests.wire.harness import brokers, have, main, preloaded, slow
 from tests.wire.sessions.resumption_test import durable
-from tools.testbed import Cluster, elapse, equal, until
+from tools.testbed import READY, Cluster, elapse, equal, until
 from tools.testbed.links import Links
 
 OWN = brokers(None)

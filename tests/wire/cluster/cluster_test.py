@@ -7,12 +7,11 @@ import subprocess
 import sys
 
 from tests.wire.harness import brokers, main, slow
-from tools.testbed import Cluster, Node, elapse, equal, free_ports, until
+from tools.testbed import READY, Cluster, Node, elapse, equal, free_ports, until
 from tools.testbed.packets import prop
 
 OWN = brokers(None)
 KEEPS = prop(0x11, 600)  # a session that outlives its connection
-READY = 60  # seconds; a loaded machine
 
 
 def with_defaults(count=3, spread=False):

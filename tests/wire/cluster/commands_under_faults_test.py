@@ -7,11 +7,10 @@ import sys
 import urllib.request
 from concurrent import futures
 
-from tests.wire.admin.ctl_test import READY, ask, ctl, goes_on
+from tests.wire.admin.ctl_test import goes_on
 from tests.wire.cluster.members_test import id_of, inbox_ranges, wait_for_inbox_voters
 from tests.wire.harness import Skip, brokers, main, memory, slow
-from tests.wire.process.node_test import run
-from tools.testbed import Cluster, check, elapse, equal, free_ports, until
+from tools.testbed import READY, Cluster, ask, check, ctl, elapse, free_ports, run, until
 
 OWN = brokers(None)
 

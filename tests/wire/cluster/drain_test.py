@@ -3,10 +3,9 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.sessions.resumption_test import durable, send
-from tools.testbed import Cluster, Node, check, elapse, equal, until
+from tools.testbed import READY, Cluster, Node, check, ctl, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)
 

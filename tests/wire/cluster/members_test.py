@@ -5,10 +5,9 @@ import os
 import shutil
 import sys
 
-from tests.wire.admin.ctl_test import READY, ask, ctl, manage
 from tests.wire.harness import MB, brokers, folder, main, memory, slow
 from tests.wire.storage.disk_test import SmallDisk
-from tools.testbed import Cluster, Node, check, elapse, equal, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, manage, until
 from tools.testbed.packets import disconnect, puback, publish
 
 OWN = brokers(None)

@@ -5,10 +5,10 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY, READY, ask, ctl
+from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import brokers, main, memory, slow
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import subscribe
 from tools.testbed.ports import free_ports
 from tools.testbed.roamers import Roamers

@@ -2,10 +2,9 @@
 import os
 import sys
 
-from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.cluster.cluster_test import cluster_id
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import Cluster, Node, check, equal
+from tools.testbed import READY, Cluster, Node, check, ctl, equal
 
 OWN = brokers(None)
 

@@ -4,10 +4,9 @@ import shutil
 import sys
 import urllib.request
 
-from tests.wire.admin.ctl_test import READY, ask, ctl
 from tests.wire.cluster import scenes
 from tests.wire.harness import brokers, main, memory, slow
-from tools.testbed import Client, Cluster, check, equal, until
+from tools.testbed import READY, Client, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
 
 OWN = brokers(None)

@@ -1,10 +1,8 @@
 """`skald ctl recover` after nodes are lost for good, while copies that do not vote survive."""
-from tests.wire.admin.ctl_test import READY, ask
 from tests.wire.cluster.capacity_test import EDGE, Growing
 from tests.wire.distance.scenes import leaders, take, three_nodes
 from tests.wire.harness import brokers, main, memory, slow
-from tests.wire.process.node_test import run
-from tools.testbed import WireError, equal, fleet, until
+from tools.testbed import READY, WireError, ask, equal, fleet, run, until
 from tools.testbed.packets import puback, publish
 
 OWN = brokers(None)

@@ -5,8 +5,7 @@ import subprocess
 import threading
 import time
 
-from tests.wire.admin.ctl_test import READY, ask
-from tools.testbed import PATIENCE, Node, WireError, check, elapse, equal, until
+from tools.testbed import PATIENCE, READY, Node, WireError, ask, check, elapse, equal, until
 from tools.testbed.network import Network
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBLISH, SESSION_EXPIRY, disconnect, prop,
                                    puback, publish)

@@ -4,13 +4,11 @@ import re
 import time
 import urllib.request
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.claims_test import configured
-from tests.wire.auth.stored_users_test import ask
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
-from tools.testbed import WireError, check, equal, free_ports, until
+from tools.testbed import WireError, ask, check, ctl, equal, free_ports, until
 
 OWN = brokers(None)
 DAY = 86400

@@ -4,12 +4,11 @@ import json
 import pathlib
 import subprocess
 
-from tests.wire.admin.ctl_test import ctl, run
 from tests.wire.auth.auth_test import BAD_PASSWORD, NOT_AUTHORIZED, sends
 from tests.wire.auth.claims_test import configured
-from tests.wire.auth.stored_users_test import ask, reason
+from tests.wire.auth.stored_users_test import reason
 from tests.wire.harness import Skip, brokers, folder, main, memory, slow
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, ask, check, ctl, equal, run
 
 OWN = brokers(None)
 CONFIG = "[auth]\nmax_failures_address = 0\nmax_failures_user = 0\n"

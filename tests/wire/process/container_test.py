@@ -7,11 +7,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.monitor_test import hashed
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed import Node, check, ctl, elapse, equal, until
 from tools.testbed.packets import connect
 
 OWN = brokers(None)

@@ -3,8 +3,7 @@ import pathlib
 import subprocess
 
 from tests.wire.harness import brokers, folder, have, main
-from tests.wire.process.node_test import run
-from tools.testbed import check, equal
+from tools.testbed import check, equal, run
 
 OWN = brokers(None)
 

@@ -3,24 +3,15 @@ import json
 import os
 import signal
 import socket
-import subprocess
 import sys
 import time
 
 from tests.wire.harness import MB, Bystander, brokers, folder, main, slack, slow
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unhex)
 
 OWN = brokers(None)
-
-
-def run(*arguments, env=None):
-    """(exit code, stdout, stderr) of a command that is expected to end by itself."""
-    settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
-    done = subprocess.run([Node.program, *arguments], env={**settings, **(env or {})}, timeout=60,
-                          capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 def run_config(text, *arguments):

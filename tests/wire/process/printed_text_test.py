@@ -3,10 +3,9 @@ import json
 import os
 import signal
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import brokers, folder, main, slow
-from tests.wire.process.node_test import run, run_config
-from tools.testbed import Node, check, equal, until
+from tests.wire.process.node_test import run_config
+from tools.testbed import Node, check, ctl, equal, run, until
 from tools.testbed.packets import publish, subscribe
 
 OWN = brokers(None)

@@ -1,7 +1,6 @@
 """Sources take turns at a client's window. tests/mqtt/broker/turns_test.cc has all pairs."""
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import brokers, folder, main
-from tools.testbed import Node, check
+from tools.testbed import Node, check, ctl
 from tools.testbed.packets import PUBLISH, prop, puback, publish, subscribe
 
 OWN = brokers(None)

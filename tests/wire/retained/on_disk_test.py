@@ -3,10 +3,9 @@ import json
 import random
 import sys
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import MB, brokers, folder, main, memory, slack, slow
 from tests.wire.retained.helpers import retain, silent
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
 
 OWN = brokers(None)

@@ -3,14 +3,11 @@ import json
 import os
 import sys
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
-from tools.testbed import PATIENCE, Cluster, check, elapse, equal, until
+from tools.testbed import LONG, Cluster, check, ctl, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish
-
-LONG = 6 * PATIENCE
 
 
 class Site(Cluster):

@@ -3,9 +3,8 @@ import os
 import sys
 
 from tests.bench.inboxes import used_mb
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Client, Node, check, equal, fleet
+from tools.testbed import Client, Node, check, ctl, equal, fleet
 from tools.testbed.packets import connect, disconnect, puback, publish
 
 OWN = brokers(None)

@@ -1,14 +1,13 @@
 """An acknowledged message leaves its queue only with an outcome (docs/internals/design.md)."""
 import concurrent.futures
 
-from tests.wire.admin.ctl_commands_test import ask, node
-from tests.wire.admin.ctl_test import ctl
+from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import seen, work
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import brokers, main, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet, numbers, store
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
-from tools.testbed import Node, elapse, equal, until
+from tools.testbed import Node, ask, ctl, elapse, equal, until
 from tools.testbed.packets import prop, publish, pubrec, unsubscribe
 
 OWN = brokers(None)

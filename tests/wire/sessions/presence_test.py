@@ -4,10 +4,10 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY, ctl
+from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.admin.monitor_test import hashed
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import Cluster, Node, NodeConfig, check, equal, until
+from tools.testbed import Cluster, Node, NodeConfig, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
 OWN = brokers(None)

@@ -5,9 +5,8 @@ import tomllib
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.wire.harness import brokers, main, slow
-from tests.wire.process.node_test import run
 from tests.wire.setup.site import SetUpSite, table
-from tools.testbed import check, equal, until
+from tools.testbed import check, equal, run, until
 
 OWN = brokers(None)
 SECRET = "hush-hush"

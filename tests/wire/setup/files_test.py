@@ -4,14 +4,12 @@ import shutil
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.api_test import make_token
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.bridges.bridge_test import take
 from tests.wire.harness import brokers, main, slow
-from tests.wire.process.node_test import run
 from tests.wire.setup.site import SetUpSite, table
-from tools.testbed import Node, check, elapse, equal, free_ports, until
+from tools.testbed import Node, check, ctl, elapse, equal, free_ports, run, until
 from tools.testbed.packets import connect, publish, unsubscribe
 
 OWN = brokers(None)

@@ -4,8 +4,8 @@ import pathlib
 import tomllib
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.bridges.bridge_test import deliver
+from tools.testbed import ctl
 
 
 def table(section, **keys):

@@ -19,11 +19,10 @@ from tests.mqtt.sink.real import cases
 from tests.mqtt.sink.real.cases import Sinking, arrived, numbers, send
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.mqtt.sink.real.trials import campaign
-from tests.wire.admin.ctl_commands_test import ask
 from tests.wire.auth.auth_test import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed import Node, ask, check, elapse, equal, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
 from tools.testbed.relay import Relay
 

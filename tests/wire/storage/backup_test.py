@@ -5,12 +5,10 @@ import stat
 import sys
 import threading
 
-from tests.wire.admin.ctl_test import ctl
-from tests.wire.cluster.cluster_test import READY, cluster_id, with_defaults
+from tests.wire.cluster.cluster_test import cluster_id, with_defaults
 from tests.wire.cluster.cross_node_delivery_test import acked, finish
 from tests.wire.harness import brokers, folder, main, memory, slow
-from tests.wire.process.node_test import run
-from tools.testbed import Node, WireError, check, equal, until
+from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, pubrec, subscribe
 

@@ -6,10 +6,9 @@ import signal
 import subprocess
 import sys
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import brokers, folder, main, slow
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, check, ctl, equal
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import disconnect, publish, suback, subscribe
 

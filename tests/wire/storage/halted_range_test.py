@@ -4,10 +4,9 @@ import re
 import subprocess
 import sys
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import brokers, folder, main
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, ctl, equal, until
 
 OWN = brokers(None)
 

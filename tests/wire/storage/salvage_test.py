@@ -10,11 +10,10 @@ import shutil
 import statistics
 import sys
 
-from tests.wire.admin.ctl_test import ctl, run
 from tests.wire.admin.problem_scenes import attempt
 from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.storage.backup_test import EXPIRY, session
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, check, ctl, equal, run
 from tools.testbed.damage import damage_any, files_of, flip, hashes_of, largest
 from tools.testbed.packets import PUBLISH, connect, puback, publish, subscribe
 

@@ -7,11 +7,10 @@ import shutil
 import subprocess
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.harness import brokers, folder, main, slow
 from tests.wire.storage.disk_test import SmallDisk
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 OWN = brokers(None)

@@ -5,9 +5,8 @@ import subprocess
 import threading
 import time
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.storage.disk_test import MB, SmallDisk
-from tools.testbed import Cluster, Node, WireError, check, until
+from tools.testbed import Cluster, Node, WireError, check, ctl, until
 from tools.testbed.packets import puback, publish
 
 RESERVE = 48 * MB

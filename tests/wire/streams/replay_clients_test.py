@@ -5,14 +5,12 @@ import json
 import os
 
 from tests.docs.page import blocks
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.clients.stock_test import BUILT
-from tests.wire.clients.workers_test import (LONG, SOURCES, installed, modules_of_apt,
-                                             modules_of_npm)
+from tests.wire.clients.workers_test import SOURCES, installed, modules_of_apt, modules_of_npm
 from tests.wire.harness import brokers, have, main, slow
 from tests.wire.streams.streams_test import numbers, store
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import Server, check, equal, until
+from tools.testbed import LONG, Server, check, ctl, equal, until
 
 OWN = brokers(None)
 FILTER = "$replay/readings/24h/sensors/kitchen/#"

@@ -4,14 +4,13 @@ import re
 import time
 
 from tests.wire.admin.api_test import Served
-from tests.wire.admin.ctl_commands_test import ask, node
-from tests.wire.admin.ctl_test import READY, ctl
+from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import BAD_FILTER, NOBODY, NOT_AUTHORIZED, until_metrics
 from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import brokers, folder, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
-from tools.testbed import Cluster, Node, check, elapse, equal, packets, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish, subscribe, unsubscribe
 
 OWN = brokers(None)

@@ -4,12 +4,11 @@ import json
 import os
 import sys
 
-from tests.wire.admin.ctl_test import READY, ctl
 from tests.wire.auth.auth_test import OWN, user
 from tests.wire.harness import main, memory, slow
 from tests.wire.tenants.helpers import Lasting
 from tests.wire.tenants.tenant_totals_test import comes_in
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import READY, Cluster, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
 
 MAXIMUM_QOS = 0x24  # property of CONNACK; absent: 2

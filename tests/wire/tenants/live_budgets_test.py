@@ -2,12 +2,11 @@
 turn at the HTTP services."""
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import quiet, user
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.tenants.helpers import subscribe_all
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import Cluster, check, ctl, equal, until
 from tools.testbed.packets import connect, prop, puback, publish
 
 SMALL = {"node.queue_memory_bytes": 8 << 20, "mqtt.slow_receiver_timeout_ms": 1000}

@@ -1,18 +1,17 @@
 """Tenants share the memory and disk of stored state, and a publish is refused first or not at all.
 The tenant `red` is greedy, and `blue` is modest."""
 import json
-import signal
 import os
+import signal
 import sys
 
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import main, memory, on_one_and_three, slow
-from tests.wire.sessions.expired_messages_test import LONG, Site, disk_bytes, gets
+from tests.wire.sessions.expired_messages_test import Site, disk_bytes, gets
 from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
-from tools.testbed import check, elapse, equal, until
+from tools.testbed import LONG, check, ctl, elapse, equal, until
 from tools.testbed.packets import connect, prop, puback, publish, subscribe
 
 TEN = [b"%d" % number for number in range(10)]

@@ -5,13 +5,12 @@ import time
 import urllib.request
 
 from tests.wire.harness import brokers, main, memory, slow
-from tools.testbed import PATIENCE, Cluster, WireError, check, equal, free_ports, until
+from tools.testbed import PATIENCE, READY, Cluster, WireError, check, equal, free_ports, until
 from tools.testbed.packets import connect, prop, publish, subscribe
 
 OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 QUOTA = 0x97
-READY = 60  # seconds; a loaded machine
 
 
 class Limited(Cluster):

@@ -5,9 +5,8 @@ import signal
 import tempfile
 
 from tests.mqtt.sink.real.targets import PASSWORD, output
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.harness import MB, Bystander, slack
-from tools.testbed import Node, NodeConfig, check, elapse, equal, until
+from tools.testbed import Node, NodeConfig, check, ctl, elapse, equal, until
 from tools.testbed.packets import publish
 
 SOON = 60

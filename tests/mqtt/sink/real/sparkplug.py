@@ -13,8 +13,7 @@ import time
 from tests.mqtt.sink.real.cases import seen, sink_table
 from tests.mqtt.sink.real.stores import INSTALLED
 from tests.mqtt.sink.real.targets import HERE, output
-from tests.wire.admin.ctl_test import ctl
-from tools.testbed import Cluster, check, equal, until
+from tools.testbed import Cluster, check, ctl, equal, until
 from tools.testbed.packets import publish
 
 LONG, KILLS, STEPS, STEPS_OF_BIRTH = 180, 6, 300, 17

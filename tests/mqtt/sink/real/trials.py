@@ -25,10 +25,9 @@ import time
 from tests.mqtt.sink.real import cases, sparkplug, stores
 from tests.mqtt.sink.real.cases import Sinking, numbers, seen, send, sink_table
 from tests.mqtt.sink.real.targets import HERE, PASSWORD, Http, Kafka, Postgresql, output
-from tests.wire.admin.ctl_test import ctl
 from tests.wire.certificates import Authority
 from tests.wire.harness import Skip
-from tools.testbed import Cluster, Node, Server, WireError, check, elapse, equal, until
+from tools.testbed import Cluster, Node, Server, WireError, check, ctl, elapse, equal, until
 from tools.testbed.packets import puback, publish, user
 from tools.testbed.relay import Relay
 
