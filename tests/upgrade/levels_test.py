@@ -8,12 +8,11 @@ import sys
 from tests.tools.deploy.load import Load
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.weather_test import metrics
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, equal, free_ports, run,
                            until)
 from tools.testbed.packets import PUBACK, publish
 
-OWN = brokers(None)
 OLDEST = 3  # kOldestLevel
 LEVEL = 4  # kLevelNow
 NEXT = LEVEL + 1

@@ -19,12 +19,11 @@ import time
 from tests.upgrade import level_2, level_3, pin, stored
 from tests.upgrade.levels_test import LEVEL, OLDEST, await_level
 from tests.wire.attacks.state_and_clock_attack_test import WallClock
-from tests.wire.harness import brokers, folder, main, memory, preloaded, slow
+from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tools.testbed import READY, ask, check, ctl, elapse, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, read_properties)
 
-OWN = brokers(None)
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "data")
 RAISED = "raised-from-level-1"
 ADVICE = "Run Skald 1.2.0, raise the level with `skald ctl level 3`, and stop that release in order"

@@ -18,11 +18,10 @@ from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expe
                                        stop)
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import (READY, Cluster, Node, Skip, ask, check, ctl, equal, free_ports, manage,
                            until)
 
-OWN = brokers(None)
 BASE = os.environ.get("SKALD_BASE")
 BASE_LEVEL = 3
 AT_BASE_LEVEL = {"node.founding_level": BASE_LEVEL}

@@ -51,6 +51,9 @@ def brokers(*configurations):
     return mark
 
 
+OWN = brokers(None)  # the case starts its own nodes
+
+
 def on_one_and_three(case):
     """The case starts its own nodes, and runs with the argument 1 and with 3."""
     case.node_counts = (1, 3)

@@ -4,11 +4,10 @@ import re
 import sys
 
 from tests.wire.admin.ctl_commands_test import away, node
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.sessions.resumption_test import send
 from tools.testbed import READY, Cluster, ask, elapse, equal, until
 
-OWN = brokers(None)
 Replica = collections.namedtuple("Replica", "role term applied command handled")
 
 

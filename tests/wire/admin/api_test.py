@@ -11,11 +11,10 @@ import subprocess
 import urllib.parse
 
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
-from tests.wire.harness import MB, Bystander, brokers, folder, main, memory, slow
+from tests.wire.harness import MB, OWN, Bystander, folder, main, memory, slow
 from tools.testbed import Node, check, equal, free_ports, until
 from tools.testbed.packets import puback, publish
 
-OWN = brokers(None)
 EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
 
 

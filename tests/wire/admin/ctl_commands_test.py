@@ -8,11 +8,9 @@ import time
 from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
-
-OWN = brokers(None)
 
 
 @contextlib.contextmanager

@@ -5,12 +5,11 @@ import stat
 import sys
 from concurrent import futures
 
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import (PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, manage,
                            run, until)
 from tools.testbed.packets import prop, puback, publish, subscribe
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 
 

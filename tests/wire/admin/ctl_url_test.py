@@ -2,10 +2,8 @@
 import os
 
 from tests.wire.admin.api_site import Site
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tools.testbed import check, equal, run, until
-
-OWN = brokers(None)
 
 
 def remote(site, token, *words, fails=False):

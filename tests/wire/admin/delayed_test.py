@@ -2,10 +2,9 @@
 import time
 
 from tests.wire.admin.ctl_commands_test import away
-from tests.wire.admin.declared_queues_test import (BAD_FILTER, NOT_AUTHORIZED, OWN, seen, table,
-                                                   work)
+from tests.wire.admin.declared_queues_test import BAD_FILTER, NOT_AUTHORIZED, seen, table, work
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, publish_many, subscribe_all
 from tools.testbed import ask, check, ctl, equal, until
 from tools.testbed.packets import prop, publish

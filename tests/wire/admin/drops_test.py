@@ -4,12 +4,11 @@ import os
 import re
 
 from tests.wire.admin.api_site import Site
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import leave, publish_many
 from tools.testbed import ROOT, ask, equal, until
 from tools.testbed.packets import prop, puback, publish
 
-OWN = brokers(None)
 MESSAGE_EXPIRY, UNSPECIFIED_ERROR = 0x02, 0x80
 JOBS = "[[queue]]\nname = 'jobs'\nfilter = 'jobs'\nmax_age_s = 1\n"
 SMALL = "[[queue]]\nname = 'small'\nfilter = 'small/#'\nmax_bytes = 2000\n"

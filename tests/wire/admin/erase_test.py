@@ -9,13 +9,12 @@ import pathlib
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.device_logins_test import node_with
 from tests.wire.auth.stored_users_test import add
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tests.wire.tenants.helpers import leave
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
 from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
 
-OWN = brokers(None)
 SET_UP = """
 [[stream]]
 name = "all"

@@ -12,11 +12,10 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_test import keep, submit
 from tests.wire.admin.support_page_test import shows
 from tests.wire.admin.topics_page_test import drawn, enter
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, equal, free_ports, until
 from tools.testbed.server import Server
 
-OWN = brokers(None)
 HEAT = ("SELECT 'alarms/' || topic_level(topic, 2) AS topic, payload_json->>'$.celsius' AS celsius"
         "\nFROM messages WHERE celsius > 30")
 

@@ -9,11 +9,9 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
 from tests.wire.admin.page_test import log_in, stays_at_home
 from tests.wire.certificates import Authority
-from tests.wire.harness import Bystander, Skip, brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, Bystander, Skip, folder, main, memory, slow
 from tools.testbed import WireError, check, elapse, equal, until
 from tools.testbed.packets import publish
-
-OWN = brokers(None)
 
 
 def far_address():

@@ -8,10 +8,8 @@ import sys
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.problem_scenes import metric
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, ctl, equal, until
-
-OWN = brokers(None)
 
 
 def await_entries(data, *patterns):

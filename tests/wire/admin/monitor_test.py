@@ -9,12 +9,11 @@ import sys
 import time
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import Bystander, brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, Bystander, folder, main, memory, slow
 from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unsuback, unsubscribe)
 
-OWN = brokers(None)
 FORBIDDEN = 0x87
 
 

@@ -10,12 +10,11 @@ import sys
 from tests.wire.admin.api_test import make_token
 from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.clients.stock_test import BUILT
-from tests.wire.harness import Skip, brokers, import_from, main, memory
+from tests.wire.harness import OWN, Skip, import_from, main, memory
 from tools.testbed import READY, Cluster, check, equal, free_ports, until
 from tools.testbed.packets import puback, publish, subscribe
 
 TOOLS = os.path.join(BUILT, "openapi")
-OWN = brokers(None)
 
 
 def generate(document, place):

@@ -7,12 +7,11 @@ from tests.wire.admin.receipts_test import device, go_away
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.stored_users_test import add, data_of
 from tests.wire.auth.token_test import SECRET, RsaKey, token
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.process.node_test import run_config
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
 
-OWN = brokers(None)
 ISSUER = 'login_issuer = "company"\nlogin_audience = "skald"\n'
 
 

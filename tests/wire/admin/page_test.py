@@ -9,12 +9,11 @@ from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers
 
-OWN = brokers(None)
 HOSTILE = "<img src=x onerror=document.title='owned'>"
 
 

@@ -10,11 +10,9 @@ import traceback
 from tests.wire.admin import problem_scenes
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.problem_scenes import Witness, metric, send
-from tests.wire.harness import Skip, brokers, main, memory, on_one_and_three, slow
+from tests.wire.harness import OWN, Skip, main, memory, on_one_and_three, slow
 from tools.testbed import ROOT, check, equal, run, until
 from tools.testbed.packets import puback
-
-OWN = brokers(None)
 
 
 @slow

@@ -6,13 +6,11 @@ import os
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tests.wire.tenants.helpers import Lasting, leave, subscribe_all
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, pubrec
-
-OWN = brokers(None)
 
 
 def device(broker, name="door", kept=True, qos=1, properties=b"", **options):

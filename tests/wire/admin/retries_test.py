@@ -4,8 +4,8 @@ import time
 
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.ctl_test import EXPIRY
-from tests.wire.admin.declared_queues_test import BAD_FILTER, OWN, names, seen, table, work
-from tests.wire.harness import main, slow
+from tests.wire.admin.declared_queues_test import BAD_FILTER, names, seen, table, work
+from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tools.testbed import ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import disconnect, prop, puback, publish, user

@@ -2,11 +2,9 @@
 import signal
 
 from tests.wire.admin.api_test import Served, Stream, make_token, operations
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
-
-OWN = brokers(None)
 
 
 def followers(broker):

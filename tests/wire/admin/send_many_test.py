@@ -9,12 +9,10 @@ import time
 
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.receipts_test import device, go_away
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.streams.streams_test import KEPT, is_quiet
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, disconnect, puback, subscribe
-
-OWN = brokers(None)
 
 
 def states(data, name, *more):

@@ -7,12 +7,10 @@ import time
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Served
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.client import Client
 from tools.testbed.packets import connect, disconnect, prop, publish
-
-OWN = brokers(None)
 
 
 def refuse(node, name, user_name):

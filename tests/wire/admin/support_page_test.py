@@ -6,11 +6,9 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_test import HOSTILE, keep, log_in
 from tests.wire.admin.story_test import refuse, with_client_certificates
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tools.testbed import equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
-
-OWN = brokers(None)
 
 
 def click(page, selector, text=""):

@@ -5,11 +5,10 @@ import subprocess
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.api_test import Stream, make_token, operations
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 
-OWN = brokers(None)
 PRIVATE = "private"  # marks the names and payloads of the other tenants
 # The operations that a tenant's token may use, with parameters that succeed in this order. All
 # others must be forbidden.

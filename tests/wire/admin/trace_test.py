@@ -10,14 +10,13 @@ import threading
 from tests.wire.admin.ctl_commands_test import away
 from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_test import RULES, subscribes, user
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.tenants.helpers import Lasting, leave
 from tools.testbed import (PATIENCE, READY, Cluster, Node, WireError, ask, check, ctl, elapse,
                            equal, run, until)
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, connect, prop, puback, publish,
                                    suback, subscribe)
 
-OWN = brokers(None)
 NO_LOCAL = 4
 NO_SUBSCRIBER = 0x10
 

@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import (MB, Bystander, brokers, main, memory, sanitized, slack, slow,
+from tests.wire.harness import (MB, OWN, Bystander, brokers, main, memory, sanitized, slack, slow,
                                 time_factor)
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (KINDS, PINGREQ, PINGRESP, block, connect, disconnect, frame,
@@ -16,7 +16,6 @@ from tools.testbed.packets import (KINDS, PINGREQ, PINGRESP, block, connect, dis
                                    subscribe, u16, unhex, unsubscribe, user, varint)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 MALFORMED, PROTOCOL_ERROR = 0x81, 0x82
 

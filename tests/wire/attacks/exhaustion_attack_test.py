@@ -6,14 +6,13 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import MB, Bystander, brokers, main, memory, slack, slow, time_factor
+from tests.wire.harness import MB, OWN, Bystander, brokers, main, memory, slack, slow, time_factor
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
                                    puback, publish, pubrec, suback, subscribe, unhex, unsubscribe,
                                    user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 
 
 # -- before authentication

@@ -5,13 +5,12 @@ import sys
 
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, quiet, sends,
                                        subscribes, user)
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tests.wire.retained.helpers import silent
 from tools.testbed import WireError, check, equal, until
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe)
 
-OWN = brokers(None)
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'
 NARROW = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'
 

@@ -9,14 +9,13 @@ import time
 
 from tests.wire.admin.monitor_test import Seen
 from tests.wire.auth.auth_test import Guarded
-from tests.wire.harness import (Bystander, brokers, folder, have, main, memory, preloaded,
-                                sanitized, slack, slow, time_factor)
+from tests.wire.harness import (OWN, Bystander, folder, have, main, memory, preloaded, sanitized,
+                                slack, slow, time_factor)
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish,
                                    suback, subscribe, unhex)
 
-OWN = brokers(None)
 NEVER = 0xFFFFFFFF
 
 

@@ -6,13 +6,12 @@ import sys
 import time
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, have, main, memory, slow
+from tests.wire.harness import OWN, folder, have, main, memory, slow
 from tests.wire.listeners.listener_test import (TLS, WS, Listening, TlsClient, WebClient, frame,
                                                 serves, tls_listener)
 from tools.testbed import WireError, check, equal, until
 from tools.testbed.packets import connect
 
-OWN = brokers(None)
 CROWD = 500
 IMPATIENT = "[mqtt]\nconnect_timeout_ms = 2000\n"
 

@@ -6,12 +6,10 @@ import time
 
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, gets, quiet, sends,
                                        subscribes, user)
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe)
-
-OWN = brokers(None)
 
 
 class Service:

@@ -7,12 +7,11 @@ import socket
 import subprocess
 import time
 
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unsuback, unsubscribe)
 
-OWN = brokers(None)
 BAD_PASSWORD, NOT_AUTHORIZED, QUOTA = 0x86, 0x87, 0x97
 # mosquitto_passwd 2.0.11, for "sesame".
 SEVEN = ("$7$101$HsBAvOGMPSTEsNsY$KpsDxtx9iwYTQJoJoMJ7P1W2CeqAt4YWsqkHTigBwsKQTDCvkBOdYncgB4IfdA7"

@@ -8,11 +8,10 @@ from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import Guarded, quiet
 from tests.wire.auth.stored_users_test import NOT_AUTHORIZED, WRONG, add, reason
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, WireError, ask, check, ctl, equal, until
 from tools.testbed.packets import connect
 
-OWN = brokers(None)
 COMMON_NAME = "AWS IoT Certificate"
 LOGIN_EXPIRED = 0xA0
 

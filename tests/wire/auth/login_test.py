@@ -2,9 +2,9 @@
 import socket
 import time
 
-from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, OWN, SEVEN, Guarded, passwd,
-                                       quiet, user)
-from tests.wire.harness import main, memory, slow, time_factor
+from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, passwd, quiet,
+                                       user)
+from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tools.testbed import check, equal, until
 from tools.testbed.packets import connect, publish
 

@@ -5,8 +5,8 @@ import signal
 import subprocess
 import termios
 
-from tests.wire.auth.auth_test import BAD_PASSWORD, OWN, SEVEN, Guarded, passwd, quiet
-from tests.wire.harness import folder, main, slow
+from tests.wire.auth.auth_test import BAD_PASSWORD, SEVEN, Guarded, passwd, quiet
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, equal, until
 
 FAST = ("--memory", "64", "--passes", "1")

@@ -4,9 +4,9 @@ import select
 import sys
 import time
 
-from tests.wire.auth.auth_test import BAD_PASSWORD, OWN, QUOTA, Guarded, passwd, user
+from tests.wire.auth.auth_test import BAD_PASSWORD, QUOTA, Guarded, passwd, user
 from tests.wire.clients.stock_test import Subscriber
-from tests.wire.harness import main, slow
+from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import connect, prop
 from tools.testbed.packets import user as user_property

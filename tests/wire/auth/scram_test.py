@@ -6,11 +6,10 @@ import os
 
 from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, passwd, quiet, sends,
                                        user)
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tools.testbed import check, equal
 from tools.testbed.packets import connect, disconnect, frame, prop, publish
 
-OWN = brokers(None)
 METHOD = "SCRAM-SHA-256"
 BAD_METHOD, PROTOCOL_ERROR = 0x8C, 0x82
 CONTINUE, AGAIN = 0x18, 0x19

@@ -2,8 +2,8 @@
 gone still does for what is queued, retained, taken or left as a will; also after kill -9."""
 import sys
 
-from tests.wire.auth.auth_test import NOT_AUTHORIZED, OWN, gets, quiet, sends, subscribes, user
-from tests.wire.harness import main, slow
+from tests.wire.auth.auth_test import NOT_AUTHORIZED, gets, quiet, sends, subscribes, user
+from tests.wire.harness import OWN, main, slow
 from tests.wire.retained.helpers import silent
 from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
 from tools.testbed import check, elapse, equal

@@ -7,11 +7,10 @@ import subprocess
 
 from tests.wire.admin.api_test import Served, Stream
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
-OWN = brokers(None)
 WRONG, NOT_AUTHORIZED, BANNED, BY_OPERATOR = 0x86, 0x87, 0x8A, 0x98
 
 

@@ -10,12 +10,11 @@ import threading
 
 from tests.wire.bridges.bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import PATIENCE, Client, Node, WireError, check, equal, free_ports, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, frame, puback, publish,
                                    read_varint)
 
-OWN = brokers(None)
 CLOSE = object()
 
 

@@ -6,14 +6,13 @@ import subprocess
 import urllib.request
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, have, main, memory, slow
+from tests.wire.harness import OWN, folder, have, main, memory, slow
 from tools.testbed import (PATIENCE, Client, Cluster, Node, Server, WireError, check, elapse, equal,
                            free_ports, until)
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe)
 from tools.testbed.relay import Relay
 
-OWN = brokers(None)
 STATE = "$SYS/broker/connection/far/state"
 TOPICS = ["sensors/# out 2", "commands/# in 2 here/ there/", "both/# both 1"]
 

@@ -12,13 +12,12 @@ import threading
 from tests.wire.bridges.bridge_test import Mosquitto
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.clients.workers_test import installed
-from tests.wire.harness import brokers, folder, have, main, memory, on_one_and_three, slow
+from tests.wire.harness import OWN, folder, have, main, memory, on_one_and_three, slow
 from tests.wire.retained.helpers import expect_whole_feed
 from tools.testbed import (LONG, PATIENCE, Client, Cluster, Server, WireError, equal, free_ports,
                            until)
 from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
 
-OWN = brokers(None)
 SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "applications")
 
 

@@ -9,11 +9,10 @@ import threading
 
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import BUILT, stream_is_whole
-from tests.wire.harness import Skip, brokers, folder, have, main
+from tests.wire.harness import OWN, Skip, folder, have, main
 from tests.wire.listeners.listener_test import WS, WSS, Listening
 from tools.testbed import WireError, equal
 
-OWN = brokers(None)
 PAGE = """<!doctype html><script src="mqtt.js"></script><script>
 const query = new URLSearchParams(location.search), version = Number(query.get('version'));
 const tell = (what) => fetch('/told', {method: 'POST', body: JSON.stringify(what)});

@@ -5,7 +5,7 @@ import struct
 import sys
 import time
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
@@ -13,7 +13,6 @@ from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop,
                                    unsubscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 
 
 def forget(broker, topic_filter):

@@ -8,10 +8,9 @@ from tests.wire.auth.device_logins_test import (COMMON_NAME, import_users, node_
 from tests.wire.auth.stored_users_test import add
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import BUILT
-from tests.wire.harness import Skip, brokers, folder, main, slow
+from tests.wire.harness import OWN, Skip, folder, main, slow
 from tools.testbed import ask, check, ctl, equal
 
-OWN = brokers(None)
 AWS = ("AWSIoTPythonSDK", "awsiotsdk3", "awsiotsdk5")
 RSA = ("-newkey", "rsa:2048", "-nodes")
 

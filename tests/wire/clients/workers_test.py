@@ -13,12 +13,11 @@ import sys
 
 from tests.wire.admin.declared_queues_test import example, names, seen, table
 from tests.wire.clients.stock_test import BUILT
-from tests.wire.harness import Skip, brokers, have, main, slow
+from tests.wire.harness import OWN, Skip, have, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import LONG, ROOT, Server, check, equal, until
 from tools.testbed.packets import puback, publish
 
-OWN = brokers(None)
 SOURCES = os.path.join(ROOT, "tests", "wire", "clients", "workers")
 RETRIES = "ack_timeout_s = 2\nmax_deliveries = 3\n"
 FAILED = "\ndead_letters = 'failed'\n[[queue]]\nname = 'failed'\n"

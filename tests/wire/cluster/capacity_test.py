@@ -9,14 +9,13 @@ import time
 from tests.wire.admin.problem_scenes import Witness
 from tests.wire.cluster.commands_under_faults_test import recover
 from tests.wire.cluster.rollout_test import check_no_wills
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, elapse, equal, fleet,
                            until)
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
 from tools.testbed.ports import free_ports
 from tools.testbed.roamers import Roamers
 
-OWN = brokers(None)
 EVEN_S = 180
 SESSIONS = 64
 EDGE = {"node.role": "edge"}

@@ -3,12 +3,11 @@ nothing late."""
 import subprocess
 import sys
 
-from tests.wire.harness import brokers, have, main, preloaded, slow
+from tests.wire.harness import OWN, have, main, preloaded, slow
 from tests.wire.sessions.resumption_test import durable
 from tools.testbed import READY, Cluster, elapse, equal, until
 from tools.testbed.links import Links
 
-OWN = brokers(None)
 SESSIONS = 24  # in all eight ranges
 
 

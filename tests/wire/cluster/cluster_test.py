@@ -6,11 +6,10 @@ import shutil
 import subprocess
 import sys
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tools.testbed import READY, Cluster, Node, elapse, equal, free_ports, until
 from tools.testbed.packets import prop
 
-OWN = brokers(None)
 KEEPS = prop(0x11, 600)  # a session that outlives its connection
 
 

@@ -9,10 +9,8 @@ from concurrent import futures
 
 from tests.wire.admin.ctl_test import goes_on
 from tests.wire.cluster.members_test import id_of, inbox_ranges, wait_for_inbox_voters
-from tests.wire.harness import Skip, brokers, main, memory, slow
+from tests.wire.harness import OWN, Skip, main, memory, slow
 from tools.testbed import READY, Cluster, ask, check, ctl, elapse, free_ports, run, until
-
-OWN = brokers(None)
 
 
 @slow

@@ -3,12 +3,11 @@ import os
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, slow, time_factor
+from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, subscribe)
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 PAIRS = [(a, b) for a in range(3) for b in range(3) if a != b]
 

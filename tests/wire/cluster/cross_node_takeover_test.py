@@ -4,12 +4,11 @@ import random
 import signal
 import sys
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import Cluster, WireError, check, equal, until
 from tools.testbed.packets import (PINGREQ, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
                                    subscribe)
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 PUBLISH, PUBREC, PUBREL, PUBCOMP, PINGRESP = 3, 5, 6, 7, 13
 ROUNDS = 17

@@ -3,13 +3,12 @@ import json
 import sys
 import time
 
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.sessions.resumption_test import durable, send
 from tools.testbed import READY, Cluster, Node, check, ctl, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)
 
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 ELSEWHERE = 0x9C  # use another server
 

@@ -4,12 +4,11 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, slow, time_factor
+from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
 from tools.testbed.links import Links
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 
 

@@ -5,12 +5,10 @@ import os
 import shutil
 import sys
 
-from tests.wire.harness import MB, brokers, folder, main, memory, slow
+from tests.wire.harness import MB, OWN, folder, main, memory, slow
 from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, manage, until
 from tools.testbed.packets import disconnect, puback, publish
-
-OWN = brokers(None)
 
 
 def leave_session(node):

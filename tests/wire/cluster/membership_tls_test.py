@@ -12,11 +12,10 @@ import subprocess
 import time
 
 from tests.docs.page import blocks
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import Cluster, Node, check, equal, free_ports, until
 from tools.testbed.packets import publish
 
-OWN = brokers(None)
 DAY = 86400
 SETTLED = 60  # seconds that a cluster may take for a change
 

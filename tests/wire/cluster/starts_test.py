@@ -3,10 +3,8 @@ import os
 import sys
 
 from tests.wire.cluster.cluster_test import cluster_id
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import READY, Cluster, Node, check, ctl, equal
-
-OWN = brokers(None)
 
 
 def expect_one_cluster(cluster):

@@ -6,11 +6,10 @@ import sys
 import threading
 
 from tests.wire.cluster.links_test import Nodes
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import PATIENCE, WireError, check, equal, until
 from tools.testbed.packets import PUBACK, PUBLISH, SUBACK, puback, publish, subscribe
 
-OWN = brokers(None)
 ROUNDS = 4
 FILTERS = 60  # of a round, each published to by the two other nodes
 

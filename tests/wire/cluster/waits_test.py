@@ -3,12 +3,11 @@ version."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, slow, time_factor
+from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tools.testbed import PATIENCE, Cluster, check, equal
 from tools.testbed.packets import (DISCONNECT, PUBACK, PUBREC, Packet, connect, prop, publish,
                                    pubrec, pubrel, subscribe, unsubscribe)
 
-OWN = brokers(None)
 LONGEST = 20 + PATIENCE / 2  # seconds: the longest deadline, on a machine with other work
 
 

@@ -5,11 +5,9 @@ import sys
 import urllib.request
 
 from tests.wire.cluster import scenes
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, Client, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
-
-OWN = brokers(None)
 
 
 def ready_cluster(count=3):

@@ -6,11 +6,9 @@ from concurrent import futures
 from tests.wire.cluster.capacity_test import EDGE
 from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
                                         leader_zone, leaders, numbered, take, three_nodes, viewing)
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, check, elapse, equal, run, until
 from tools.testbed.packets import PUBACK, publish, suback, subscribe
-
-OWN = brokers(None)
 
 
 def interrupt(links, seconds):

@@ -1,11 +1,10 @@
 """`skald ctl recover` after nodes are lost for good, while copies that do not vote survive."""
 from tests.wire.cluster.capacity_test import EDGE, Growing
 from tests.wire.distance.scenes import leaders, take, three_nodes
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, WireError, ask, equal, fleet, run, until
 from tools.testbed.packets import puback, publish
 
-OWN = brokers(None)
 SESSIONS = range(24)
 
 

@@ -3,11 +3,9 @@ import socket
 import time
 from concurrent import futures
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tools.testbed import PATIENCE, check, equal, until
 from tools.testbed.network import Network
-
-OWN = brokers(None)
 
 
 def transfer_s(network, size):

@@ -5,14 +5,12 @@ from concurrent import futures
 from tests.wire.clients.workers_test import installed
 from tests.wire.distance.scenes import (PERSISTENT, beside_a_slow_viewer, bridge_backlog_per_s,
                                         bridged, numbered, store, take)
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, Server, check, elapse, equal, until
 from tools.testbed.network import Network
 from tools.testbed.packets import puback, publish, suback, subscribe
 from tools.testbed.sites import LoneNode
-
-OWN = brokers(None)
 
 # Time runs 12 times as fast as for a reader with 75 messages a second and a keep-alive of 60 s.
 # Either gives up if 4,500 messages lie ahead of a PINGRESP.

@@ -5,13 +5,12 @@ import socket
 import struct
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.listener_test import (TLS, WS, Listening, TlsClient, WebClient,
                                                 tls_listener)
 from tools.testbed import Client, check, equal, until
 from tools.testbed.packets import connect
 
-OWN = brokers(None)
 WEB = 'protocol = "ws"\n'
 PROXY_LOCAL = b"\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"
 REFUSED = 0x87  # without users, only clients on loopback get in

@@ -11,11 +11,10 @@ import sys
 
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import Subscriber
-from tests.wire.harness import Skip, brokers, folder, have, main, slow
+from tests.wire.harness import OWN, Skip, folder, have, main, slow
 from tools.testbed import Client, Node, WireError, check, equal, until
 from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
 
-OWN = brokers(None)
 TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
 
 

@@ -4,12 +4,11 @@ import os
 import re
 import socket
 
-from tests.wire.harness import brokers, folder, have, main
+from tests.wire.harness import OWN, folder, have, main
 from tests.wire.listeners.listener_test import Listening, WebClient, serves
 from tools.testbed import ROOT, Client, Server, check, equal, free_ports
 from tools.testbed.packets import connect
 
-OWN = brokers(None)
 OPEN_TO_ALL = "[mqtt]\nallow_anonymous = true\n"
 PAGE = os.path.join(ROOT, "docs/guides/proxies.md")
 

@@ -5,13 +5,12 @@ import socket
 import struct
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tools.testbed import PATIENCE, Skip, check, equal
 from tools.testbed.network import Network
 from tools.testbed.packets import publish, suback
 from tools.testbed.sites import LoneNode
 
-OWN = brokers(None)
 COUNT = 200
 
 

@@ -4,11 +4,10 @@ import glob
 import os
 import subprocess
 
-from tests.wire.harness import Skip, brokers, folder, have, main, memory
+from tests.wire.harness import OWN, Skip, folder, have, main, memory
 from tools.testbed import Client, Node, Server, check, equal, free_ports
 from tools.testbed.packets import connect, publish, subscribe, unsubscribe
 
-OWN = brokers(None)
 USERS = ("ann", "bob", "eve", "joe", "off", "bound", "writer")
 SETUP = """createRole all
 addRoleACL all publishClientSend # allow

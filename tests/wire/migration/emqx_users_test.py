@@ -7,10 +7,9 @@ import subprocess
 from tests.wire.auth.auth_test import BAD_PASSWORD, NOT_AUTHORIZED, sends
 from tests.wire.auth.claims_test import configured
 from tests.wire.auth.stored_users_test import reason
-from tests.wire.harness import Skip, brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, Skip, folder, main, memory, slow
 from tools.testbed import Node, ask, check, ctl, equal, run
 
-OWN = brokers(None)
 CONFIG = "[auth]\nmax_failures_address = 0\nmax_failures_user = 0\n"
 HEADER = "user_id,password_hash,salt,is_superuser\n"
 SALT, PASSWORD = "de1024f462fb83910fd13151bd4bd235", "sésame"

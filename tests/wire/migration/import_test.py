@@ -7,12 +7,11 @@ import subprocess
 import time
 
 from tests.wire.certificates import Authority
-from tests.wire.harness import Skip, brokers, folder, have, main, memory
+from tests.wire.harness import OWN, Skip, folder, have, main, memory
 from tests.wire.listeners.listener_test import WebClient
 from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
-OWN = brokers(None)
 CONFIGURATIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "mosquitto")
 USERS = {"alice": "sesame", "sensor7": "geheim"}
 ACL = """# the dashboard sees all, devices write below their name

@@ -3,8 +3,7 @@ import os
 import ssl
 import subprocess
 
-from tests.wire.auth.auth_test import OWN
-from tests.wire.harness import folder, have, main
+from tests.wire.harness import OWN, folder, have, main
 from tools.testbed import Node, check, equal
 
 

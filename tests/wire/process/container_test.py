@@ -9,11 +9,9 @@ from pathlib import Path
 
 from tests.wire.admin.monitor_test import hashed
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, ctl, elapse, equal, until
 from tools.testbed.packets import connect
-
-OWN = brokers(None)
 
 
 def project(place, files):

@@ -3,11 +3,9 @@ those that are not for them."""
 import os
 import subprocess
 
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.listener_test import Listening
 from tools.testbed import PATIENCE, Node, check, equal
-
-OWN = brokers(None)
 
 
 def skald(place, words, before="true", text=None):

@@ -2,10 +2,8 @@
 import pathlib
 import subprocess
 
-from tests.wire.harness import brokers, folder, have, main
+from tests.wire.harness import OWN, folder, have, main
 from tools.testbed import check, equal, run
-
-OWN = brokers(None)
 
 
 def succeed(*words):

@@ -6,12 +6,10 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import MB, Bystander, brokers, folder, main, slack, slow
+from tests.wire.harness import MB, OWN, Bystander, folder, main, slack, slow
 from tools.testbed import Node, check, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unhex)
-
-OWN = brokers(None)
 
 
 def run_config(text, *arguments):

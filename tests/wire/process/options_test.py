@@ -6,10 +6,9 @@ import subprocess
 
 from tests.wire.admin.ctl_commands_test import ids, node
 from tests.wire.auth.auth_test import Guarded, user
-from tests.wire.harness import brokers, folder, main, slow, split_help
+from tests.wire.harness import OWN, folder, main, slow, split_help
 from tools.testbed import PATIENCE, Node, ask, check, equal, free_ports
 
-OWN = brokers(None)
 DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")
 
 # A command line, and words of the complaint about an option that cannot take effect there.

@@ -3,12 +3,11 @@ import json
 import os
 import signal
 
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.process.node_test import run_config
 from tools.testbed import Node, check, ctl, equal, run, until
 from tools.testbed.packets import publish, subscribe
 
-OWN = brokers(None)
 # Next line (C1), delete, and a mark for the direction of text.
 CONTROLS = "\u0085\u007f\u200f"
 SECRETS = """

@@ -9,12 +9,10 @@ import sys
 import time
 
 from tests.wire.admin.monitor_test import Seen, hashed, of, two_tenants, user, values_of
-from tests.wire.harness import Skip, brokers, folder, main, slow
+from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.process.node_test import run_config
 from tools.testbed import Node, check, equal, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
-
-OWN = brokers(None)
 
 
 class Configured(Node):

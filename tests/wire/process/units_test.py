@@ -1,9 +1,7 @@
 """Durations and sizes with units, and commands that people type from habit."""
 from tests.wire.admin.api_site import Site
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tools.testbed import check, equal, run
-
-OWN = brokers(None)
 
 
 @OWN

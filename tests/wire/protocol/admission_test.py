@@ -6,12 +6,11 @@ import pathlib
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.stored_users_test import add
-from tests.wire.harness import brokers, folder, main, memory, preloaded, slow
+from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tests.wire.tenants.helpers import QUOTA, publish_many
 from tools.testbed import Node, ask, check, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, PINGRESP, publish, user
 
-OWN = brokers(None)
 REASON_STRING = 0x1F
 ONE_RETAINED = "[tenant.default]\nTotalRetainTopics = 1\n"
 SMALL_QUEUE = '[[queue]]\nname = "small"\nfilter = "small/#"\nmax_bytes = 2000\n'

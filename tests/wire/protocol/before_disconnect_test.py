@@ -4,7 +4,7 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.retained.helpers import retain, retained_now
 from tests.wire.sessions.resumption_test import clear, durable, keeps, leave, send
 from tests.wire.tenants.helpers import Lasting
@@ -13,7 +13,6 @@ from tools.testbed.packets import (PINGREQ, connect, disconnect, puback, pubcomp
                                    suback, subscribe, unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 # How a connection ends whose last words are `packets`, all in one write.

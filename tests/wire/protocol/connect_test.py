@@ -5,14 +5,13 @@ import time
 
 from tests.wire.auth.auth_test import Guarded
 from tests.wire.auth.auth_test import user as user_entry
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, brokers, main
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, disconnect, frame, prop,
                                    puback, publish, string, suback, subscribe, u16, unhex, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 

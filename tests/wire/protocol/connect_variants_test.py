@@ -1,14 +1,13 @@
 """What the CONNECT packets of clients in the field look like, and what they may ask for in them."""
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, brokers, main
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
                                    puback, publish, string, suback, subscribe, u16, unsubscribe,
                                    user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 NEVER = 0xFFFFFFFF
 ALL_WILL_PROPERTIES = (prop(0x18, 0) + prop(0x01, 1) + prop(0x02, 60) + prop(0x03, "text") +

@@ -1,12 +1,11 @@
 """What a client sends without waiting for answers takes effect in its order."""
 import sys
 
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, brokers, folder, main
 from tools.testbed import Node, equal
 from tools.testbed.packets import (connect, disconnect, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe)
 
-OWN = brokers(None)
 BOTH = brokers(1, 2)
 FILTERS = ("{}", "$share/g/{}")
 

@@ -2,14 +2,13 @@
 and 2, expiry meanwhile, and the errors of either side."""
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, brokers, main
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
                                    unsubscribe)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 

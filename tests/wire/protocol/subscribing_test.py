@@ -4,14 +4,13 @@ import random
 import sys
 import time
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.retained.helpers import retain, silent
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 

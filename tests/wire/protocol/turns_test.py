@@ -1,9 +1,8 @@
 """Sources take turns at a client's window. tests/mqtt/broker/turns_test.cc has all pairs."""
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tools.testbed import Node, check, ctl
 from tools.testbed.packets import PUBLISH, prop, puback, publish, subscribe
 
-OWN = brokers(None)
 WINDOW, BACKLOG, NEWER = 10, 200, 1500
 
 

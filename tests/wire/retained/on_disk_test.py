@@ -3,12 +3,10 @@ import json
 import random
 import sys
 
-from tests.wire.harness import MB, brokers, folder, main, memory, slack, slow
+from tests.wire.harness import MB, OWN, folder, main, memory, slack, slow
 from tests.wire.retained.helpers import retain, silent
 from tools.testbed import Node, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
-
-OWN = brokers(None)
 
 
 def payload_of(topic, size):

@@ -4,7 +4,7 @@ import os
 import sys
 import time
 
-from tests.wire.harness import brokers, main, memory, sanitized, slow
+from tests.wire.harness import OWN, brokers, main, memory, sanitized, slow
 from tests.wire.retained.helpers import retain, retain_many, retained_now, silent
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal, until
@@ -12,7 +12,6 @@ from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, suba
                                    unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 MANY = 10_000
 

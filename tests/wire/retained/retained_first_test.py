@@ -4,12 +4,11 @@ import sys
 import threading
 from functools import partial
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.retained.helpers import expect_whole_feed, retain_many
 from tools.testbed import Cluster, Node, elapse, equal
 from tools.testbed.packets import prop, puback, publish, subscribe, unsubscribe
 
-OWN = brokers(None)
 PUBLISH, UNSUBACK = 3, 11
 
 

@@ -3,14 +3,13 @@ subscription has to say about them."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, brokers, main
 from tests.wire.retained.helpers import retain, retained_now, silent
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 SEND, IF_NEW, NEVER = 0x00, 0x10, 0x20  # Retain Handling
 AS_PUBLISHED, NO_LOCAL = 0x08, 0x04

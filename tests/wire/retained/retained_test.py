@@ -1,13 +1,12 @@
 """Retained messages: what new subscribers get, in all versions, on one loop and on several."""
 import sys
 
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, brokers, main
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 

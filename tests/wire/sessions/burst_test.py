@@ -5,12 +5,11 @@ import threading
 import time
 
 from tests.wire.admin.monitor_test import Seen
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,
                                    subscribe)
 
-OWN = brokers(None)
 LIMIT = {"mqtt.max_queued_messages": 200}
 COUNT = 3000
 

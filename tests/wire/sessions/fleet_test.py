@@ -3,11 +3,10 @@ import os
 import sys
 
 from tests.bench.inboxes import used_mb
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import Client, Node, check, ctl, equal, fleet
 from tools.testbed.packets import connect, disconnect, puback, publish
 
-OWN = brokers(None)
 SESSIONS = 10_100  # above dispatch::FleetOptions::above
 SOME = range(0, SESSIONS, 101)
 

@@ -4,11 +4,10 @@ import sys
 import time
 
 from tests.wire.admin.ctl_test import EXPIRY
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import PATIENCE, Cluster, Node, Skip, equal
 from tools.testbed.packets import puback, publish, suback, subscribe
 
-OWN = brokers(None)
 TOPICS = [f"state/{kind}/{version}" for kind in ("empty", "new") for version in (4, 5)]
 GRACE = 30  # seconds for which a stop delays a will
 MARGIN = 10  # seconds within which the epoch of a dead node must end

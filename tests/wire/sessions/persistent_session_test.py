@@ -3,7 +3,7 @@ their subscriptions say, what waits for them in which order, and their wills."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retain, silent
 from tests.wire.sessions.resumption_test import clear, durable, leave, quiet, send
@@ -13,7 +13,6 @@ from tools.testbed.packets import (disconnect, prop, puback, pubcomp, publish, p
                                    suback, subscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 SEND, IF_NEW, NEVER = 0x00, 0x10, 0x20  # Retain Handling
 

@@ -6,11 +6,10 @@ import time
 
 from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.admin.monitor_test import hashed
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Cluster, Node, NodeConfig, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
-OWN = brokers(None)
 EVENTS, STATES = "$SYS/brokers/+/clients/#", "$SYS/brokers/cluster/state/"
 ON = '[tenant.default]\npresence = "state"\n'
 

@@ -3,7 +3,7 @@ import select
 import sys
 import time
 
-from tests.wire.harness import brokers, folder, main, slow
+from tests.wire.harness import OWN, brokers, folder, main, slow
 from tests.wire.protocol.before_disconnect_test import waiting
 from tests.wire.retained.helpers import retained_now
 from tests.wire.sessions.resumption_test import clear, durable, leave, send
@@ -12,7 +12,6 @@ from tools.testbed import Client, Node, check, equal, until
 from tools.testbed.packets import connect, puback, publish, pubrel, suback, subscribe
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 DUEL_SECONDS = 1.5
 

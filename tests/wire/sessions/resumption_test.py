@@ -3,14 +3,13 @@ becomes of their wills."""
 import sys
 import time
 
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, brokers, main, slow
 from tools.testbed import Node, WireError, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
                                    unsubscribe)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 NEVER = 0xFFFFFFFF
 

@@ -2,8 +2,7 @@
 import sys
 
 from tests.wire.admin.monitor_test import Seen
-from tests.wire.auth.auth_test import OWN
-from tests.wire.harness import main, slow
+from tests.wire.harness import OWN, main, slow
 from tests.wire.sessions.offline_queue_test import leaves, stays
 from tools.testbed import equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe

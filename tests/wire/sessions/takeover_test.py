@@ -2,8 +2,8 @@
 client id; and limits that a reload changes for connected clients."""
 import sys
 
-from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main, slow
+from tests.wire.auth.auth_test import user
+from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, subscribe_all
 from tools.testbed import equal
 from tools.testbed.packets import disconnect, puback, publish, subscribe

@@ -2,14 +2,13 @@
 import sys
 import time
 
-from tests.wire.harness import MB, brokers, main, slack, slow
+from tests.wire.harness import MB, OWN, brokers, main, slack, slow
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
                                    unsubscribe, user)
 
 BOTH = brokers(1, 4)
-OWN = brokers(None)
 VERSIONS = (3, 4, 5)
 
 

@@ -4,11 +4,10 @@ import socket
 import tomllib
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import check, equal, run, until
 
-OWN = brokers(None)
 SECRET = "hush-hush"
 PATH = f"/{SECRET}"
 TLS = {"ca_file": PATH, "certificate_file": PATH, "key_file": PATH}

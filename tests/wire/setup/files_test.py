@@ -7,12 +7,11 @@ from tests.wire.admin.api_test import make_token
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.bridges.bridge_test import take
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import Node, check, ctl, elapse, equal, free_ports, run, until
 from tools.testbed.packets import connect, publish, unsubscribe
 
-OWN = brokers(None)
 RULE = {"name": "copy", "type": "mqtt", "select": "SELECT 'out' AS topic, payload FROM messages"}
 
 

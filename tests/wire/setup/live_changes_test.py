@@ -5,12 +5,10 @@ import threading
 from tests.mqtt.sink.real.targets import PASSWORD, Postgresql
 from tests.wire.admin.ctl_url_test import remote
 from tests.wire.bridges.bridge_test import Mosquitto, client, deliver, subscriber, take
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite
 from tools.testbed import check, equal, until
 from tools.testbed.packets import publish
-
-OWN = brokers(None)
 
 
 def load(device, acked, done):

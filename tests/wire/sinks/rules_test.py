@@ -8,12 +8,11 @@ from tests.mqtt.sink.real.cases import SOON, Sinking, arrived, numbers, send, si
 from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.auth_test import user as user_table
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.sinks.sinks_test import SERVERS, fresh
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import prop, puback, publish, user
 
-OWN = brokers(None)
 RULE = {"type": "mqtt", "url": None, "user": None, "password": None}
 EACH = "FROM messages, json_each(payload_json)"
 

@@ -21,12 +21,11 @@ from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.mqtt.sink.real.trials import campaign
 from tests.wire.auth.auth_test import user as user_table
 from tests.wire.certificates import Authority
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import Node, ask, check, elapse, equal, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
 from tools.testbed.relay import Relay
 
-OWN = brokers(None)
 SERVERS = contextlib.ExitStack()
 
 

@@ -4,13 +4,12 @@ import sys
 
 from tests.mqtt.sink.real.cases import Sinking
 from tests.mqtt.sink.real.targets import Http
-from tests.wire.harness import brokers, main, slow
+from tests.wire.harness import OWN, main, slow
 from tests.wire.sinks.rules_test import dead_letters
 from tests.wire.sinks.sinks_test import SERVERS, fresh
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import publish
 
-OWN = brokers(None)
 KEYS = {"filter": "spBv1.0/#", "sparkplug": "metrics", "embed_json": True}
 AWARE = "[tenant.default]\nsparkplug = true\n"
 

@@ -7,12 +7,11 @@ import threading
 
 from tests.wire.cluster.cluster_test import cluster_id, with_defaults
 from tests.wire.cluster.cross_node_delivery_test import acked, finish
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, pubrec, subscribe
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 3600)
 
 

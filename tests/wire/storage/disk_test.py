@@ -12,13 +12,11 @@ import sys
 import tempfile
 import time
 
-from tests.wire.harness import Skip, brokers, main, memory, slow
+from tests.wire.harness import MB, OWN, Skip, main, memory, slow
 from tools.testbed import Node, WireError, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, puback, publish, suback,
                                    subscribe)
 
-OWN = brokers(None)
-MB = 1 << 20
 PAYLOAD = 16 << 10
 
 

@@ -5,10 +5,8 @@ import subprocess
 import sys
 
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tools.testbed import Node, check, ctl, equal, until
-
-OWN = brokers(None)
 
 
 @OWN

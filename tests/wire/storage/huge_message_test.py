@@ -2,8 +2,8 @@
 import os
 import sys
 
-from tests.wire.harness import MB, Skip, main, memory, sanitized
-from tests.wire.storage.large_commands_test import EXPIRY, OWN, away
+from tests.wire.harness import MB, OWN, Skip, main, memory, sanitized
+from tests.wire.storage.large_commands_test import EXPIRY, away
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish
 

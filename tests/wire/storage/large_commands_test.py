@@ -4,11 +4,10 @@ import itertools
 import sys
 import threading
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import Node, equal
 from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 
 

@@ -3,12 +3,10 @@
 import re
 
 from tests.wire.admin.api_test import Served
-from tests.wire.harness import brokers, folder, main
+from tests.wire.harness import OWN, folder, main
 from tests.wire.tenants.helpers import Lasting, publish_many
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import publish
-
-OWN = brokers(None)
 
 
 def change_states(broker, count):

@@ -11,13 +11,12 @@ import statistics
 import sys
 
 from tests.wire.admin.problem_scenes import attempt
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.storage.backup_test import EXPIRY, session
 from tools.testbed import Node, check, ctl, equal, run
 from tools.testbed.damage import damage_any, files_of, flip, hashes_of, largest
 from tools.testbed.packets import PUBLISH, connect, puback, publish, subscribe
 
-OWN = brokers(None)
 ROUNDS, MEGABYTES, SEED = (int(os.environ.get(name, value))
                            for name, value in (("ROUNDS", 6), ("MEGABYTES", 4), ("SEED", 1)))
 PLACES = ("own", "both", "jobs", "past", "kept")

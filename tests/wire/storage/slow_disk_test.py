@@ -5,11 +5,10 @@ import statistics
 import sys
 import time
 
-from tests.wire.harness import brokers, folder, main, preloaded, slow, time_factor
+from tests.wire.harness import OWN, folder, main, preloaded, slow, time_factor
 from tools.testbed import Node, check, until
 from tools.testbed.packets import connect, disconnect, subscribe
 
-OWN = brokers(None)
 SYNC_S = 0.015
 FAST_S = 0.002
 

@@ -7,12 +7,10 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, SmallNodes, consume, send
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import disconnect, publish
-
-OWN = brokers(None)
 
 
 @slow

@@ -5,7 +5,8 @@ import subprocess
 import threading
 import time
 
-from tests.wire.storage.disk_test import MB, SmallDisk
+from tests.wire.harness import MB
+from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import Cluster, Node, WireError, check, ctl, until
 from tools.testbed.packets import puback, publish
 

@@ -4,12 +4,10 @@ Needs the right to mount a tmpfs; it is skipped otherwise.
 """
 import sys
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, RESERVE, SmallNodes, consume, send
 from tools.testbed import check, until
 from tools.testbed.packets import disconnect
-
-OWN = brokers(None)
 
 
 def paced(megabytes):

@@ -8,12 +8,11 @@ from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import BAD_FILTER, NOBODY, NOT_AUTHORIZED, until_metrics
 from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.auth.auth_test import user
-from tests.wire.harness import brokers, folder, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish, subscribe, unsubscribe
 
-OWN = brokers(None)
 ALL = "$replay/past/earliest/s/#"
 KEPT = prop(0x11, 3600)
 

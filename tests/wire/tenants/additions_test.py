@@ -3,12 +3,11 @@ import sys
 import time
 
 from tests.wire.admin.monitor_test import hashed
-from tests.wire.harness import brokers, main
+from tests.wire.harness import OWN, main
 from tests.wire.sessions.presence_test import node
 from tools.testbed import check, equal
 from tools.testbed.packets import prop, puback, publish, user
 
-OWN = brokers(None)
 COPIES = "$sparkplug/certificates/"
 
 

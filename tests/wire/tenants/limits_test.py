@@ -4,8 +4,8 @@ import json
 import os
 import sys
 
-from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main, memory, slow
+from tests.wire.auth.auth_test import user
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.tenants.helpers import Lasting
 from tests.wire.tenants.tenant_totals_test import comes_in
 from tools.testbed import READY, Cluster, check, ctl, equal, until

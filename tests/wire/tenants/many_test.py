@@ -5,14 +5,12 @@ import sys
 
 from tests.wire.admin.problem_scenes import attempt
 from tests.wire.cluster.cross_node_delivery_test import acked
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.tenants import large_requests
 from tests.wire.tenants.estate import Estate, tenant_name
 from tests.wire.tenants.large_requests import TENANT, long_name
 from tools.testbed import check, equal, until
 from tools.testbed.packets import connect
-
-OWN = brokers(None)
 
 
 @slow

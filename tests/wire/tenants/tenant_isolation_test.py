@@ -8,8 +8,8 @@ import sys
 import time
 import urllib.request
 
-from tests.wire.auth.auth_test import OWN, user
-from tests.wire.harness import main, slow
+from tests.wire.auth.auth_test import user
+from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, WireError, check, elapse, equal, free_ports
 from tools.testbed.packets import (PINGREQ, Packet, connect, prop, puback, pubcomp, publish, pubrec,

@@ -4,11 +4,10 @@ import sys
 import time
 import urllib.request
 
-from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import PATIENCE, READY, Cluster, WireError, check, equal, free_ports, until
 from tools.testbed.packets import connect, prop, publish, subscribe
 
-OWN = brokers(None)
 EXPIRY = prop(0x11, 600)
 QUOTA = 0x97
 

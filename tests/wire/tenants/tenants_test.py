@@ -3,8 +3,8 @@ retained messages. Counted where they are stored, so also after kill -9."""
 import sys
 import time
 
-from tests.wire.auth.auth_test import OWN, gets, quiet, sends, user
-from tests.wire.harness import main, slow
+from tests.wire.auth.auth_test import gets, quiet, sends, user
+from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import (QUOTA, Lasting, gone_for_good, leave, publish_many,
                                         subscribe_all)
 from tools.testbed import WireError, check, elapse, equal, until
