@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 
-from tests.wire.cluster.groups_test import KEPT
+from tests.wire.messages import KEPT
 from tests.wire.sessions.expired_messages_test import Site, disk_bytes
 from tools.testbed import LONG, Node, check, elapse, equal
 from tools.testbed.packets import connect, prop, puback, publish

@@ -7,7 +7,7 @@ import sys
 
 from tests.wire.admin.api_site import Site
 from tests.wire.harness import OWN, main, memory, on_one_and_three, slow
-from tests.wire.tenants.helpers import leave, subscribe_all
+from tests.wire.messages import leave, subscribe_all
 from tools.testbed import LONG, Node, check, ctl, elapse, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, puback, publish
 

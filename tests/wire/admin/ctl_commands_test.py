@@ -5,10 +5,10 @@ import re
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
 
@@ -28,7 +28,7 @@ def ids(answer):
 
 def away(broker, name, topic):
     """A persistent session with a subscription, whose client is not connected."""
-    client = broker.client(name, clean=False, properties=EXPIRY)
+    client = broker.client(name, clean=False, properties=KEPT)
     client.send(subscribe(1, (topic, 1)))
     client.next()
     client.close()
@@ -60,7 +60,7 @@ def test_sessions_of_any_node_are_subscribed_and_unsubscribed():
     with Cluster(spread=True) as cluster:
         data, other = cluster.data(0), cluster.nodes[1]
         until(lambda: cluster.has_voters(3) and cluster.has_spread_leaders(), "balance", 60)
-        clients = [other.client("transient"), other.client("persistent", properties=EXPIRY)]
+        clients = [other.client("transient"), other.client("persistent", properties=KEPT)]
         away(other, "away", "old")
         until(lambda: ids(ask(data, "clients", "--state", "away")) == ["away"], "it is away")
         writer = cluster.nodes[2].client()
@@ -73,7 +73,7 @@ def test_sessions_of_any_node_are_subscribed_and_unsubscribed():
         check("no such session" in ctl(data, "subscribe", "nobody", "a", fails=True), "the error")
         for topic in ("old", "new"):
             writer.ask(publish(topic, "x", 1, 1))
-        for client in (*clients, other.client("away", clean=False, properties=EXPIRY)):
+        for client in (*clients, other.client("away", clean=False, properties=KEPT)):
             equal(client.next().topic, "new")
 
 
@@ -171,16 +171,16 @@ def test_an_operator_publishes():
 @OWN
 def test_a_client_is_disconnected_and_its_session_ended():
     with node() as (broker, data):
-        client = broker.client("guest", clean=False, properties=EXPIRY)
+        client = broker.client("guest", clean=False, properties=KEPT)
         ctl(data, "disconnect", "guest")
         client.expect_end(0x98)
         check("no such client" in ctl(data, "disconnect", "guest", fails=True), "it is gone")
-        client = broker.client("guest", clean=False, properties=EXPIRY)
+        client = broker.client("guest", clean=False, properties=KEPT)
         equal(client.connack.present, 1, "its session stays")
         ctl(data, "end", "guest")
         client.expect_end(0x8E)
         until(lambda: not ask(data, "clients", "guest")["clients"], "no session is left")
-        equal(broker.client("guest", clean=False, properties=EXPIRY).connack.present, 0, "new")
+        equal(broker.client("guest", clean=False, properties=KEPT).connack.present, 0, "new")
 
 
 @OWN
@@ -285,7 +285,7 @@ def set_size(broker, data, size):
 def test_a_changed_queue_limit_holds_for_a_connected_session():
     with node({"mqtt.slow_receiver_timeout_ms": 100}) as (broker, data):
         set_size(broker, data, 2)
-        reader = broker.client("reader", clean=False, properties=EXPIRY)
+        reader = broker.client("reader", clean=False, properties=KEPT)
         set_size(broker, data, 5)
         reader.send(subscribe(1, ("a", 1)))
         reader.next()
@@ -299,7 +299,7 @@ def test_a_changed_limit_holds_for_a_client_that_was_connecting():
     with node({"mqtt.slow_receiver_timeout_ms": 3000}) as (broker, data):
         ctl(data, "limit", "default", "MaxTopicFiltersPerInbox", "1")
         set_size(broker, data, 400)
-        reader, first = (broker.client(name, properties=EXPIRY) for name in ("reader", "device"))
+        reader, first = (broker.client(name, properties=KEPT) for name in ("reader", "device"))
         reader.exchange(subscribe(1, ("a", 1)), suback(1, 1))
         # The reader acknowledges nothing, so these publishes delay the takeover.
         for other in [broker.client() for _ in range(120)]:
@@ -307,7 +307,7 @@ def test_a_changed_limit_holds_for_a_client_that_was_connecting():
         until(lambda: ask(data, "client", "reader")["client"][0]["queued"] > 200, "half full")
         first.send(publish("a", "x", 1, 1))
         second = broker.socket()
-        second.send(connect("device", properties=EXPIRY))
+        second.send(connect("device", properties=KEPT))
         ctl(data, "limit", "default", "MaxTopicFiltersPerInbox", "2")
         set_size(broker, data, 401)
         second.next()

@@ -6,11 +6,10 @@ import sys
 from concurrent import futures
 
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import (PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, manage,
                            run, until)
-from tools.testbed.packets import prop, puback, publish, subscribe
-
-EXPIRY = prop(0x11, 600)
+from tools.testbed.packets import puback, publish, subscribe
 
 
 @OWN
@@ -142,7 +141,7 @@ def members(cluster, index):
 def goes_on(nodes):
     """Subscriptions, sessions and retained messages, over all nodes."""
     try:
-        subscriber = nodes[-1].client("keeps", clean=False, properties=EXPIRY)
+        subscriber = nodes[-1].client("keeps", clean=False, properties=KEPT)
         subscriber.send(subscribe(1, ("alive", 1)))
         publisher = nodes[0].client()
         publisher.send(publish("alive", "yes", 1, 1, retain=True))
@@ -189,11 +188,11 @@ def test_a_dead_node_is_removed():
 def test_a_living_node_is_removed():
     with Cluster() as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
-        client = cluster.nodes[0].client("moves", clean=False, properties=EXPIRY)
+        client = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
         ctl(cluster.data(1), "remove", "node1")
         client.expect_end(0x9C)
         until(lambda: len(ask(cluster.data(1), "nodes")) == 2, "the others forget it", READY)
-        again = cluster.nodes[1].client("moves", clean=False, properties=EXPIRY)
+        again = cluster.nodes[1].client("moves", clean=False, properties=KEPT)
         equal(again.connack.present, 1, "its session is at the others")
         until(lambda: goes_on(cluster.nodes[1:]), "service goes on", READY)
         until(lambda: "removed this node" in ctl(cluster.data(0), "status"), "it says so", READY)
@@ -243,7 +242,7 @@ def test_ranges_are_split_under_load():
         flows = []
         for number in range(sessions):
             node = cluster.nodes[number % 3]
-            receiver = node.client(f"r{number}", clean=False, properties=EXPIRY)
+            receiver = node.client(f"r{number}", clean=False, properties=KEPT)
             receiver.send(subscribe(1, (f"to/{number}", 1)))
             equal(receiver.next().type, 9, "SUBACK")
             flows.append((cluster.nodes[(number + 1) % 3].client(f"p{number}"), receiver))
@@ -277,7 +276,7 @@ def fill_with_sessions(cluster):
     until(lambda: cluster.has_voters(3), "three voters", READY)
     for number in range(100):
         client = cluster.nodes[number % 3].client(f"away{number}", clean=False,
-                                                  properties=EXPIRY)
+                                                  properties=KEPT)
         client.send(subscribe(1, ("to/all", 1)))
         equal(client.next().type, 9, "SUBACK")
         client.close()

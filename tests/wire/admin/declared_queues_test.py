@@ -10,12 +10,13 @@ from tests.wire.admin.ctl_commands_test import away, node
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, Skip, have, main, memory, slow
-from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
+from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
-from tools.testbed.packets import prop, puback, publish, subscribe, unsubscribe
+from tools.testbed.packets import (BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, puback, publish,
+                                   subscribe, unsubscribe)
 from tools.testbed.server import Server
 
-NOBODY, NOT_AUTHORIZED, BAD_FILTER = 0x10, 0x87, 0x8F
 JOBS = [b"%03d" % number + bytes(500) for number in range(20)]
 
 

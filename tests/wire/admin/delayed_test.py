@@ -2,12 +2,13 @@
 import time
 
 from tests.wire.admin.ctl_commands_test import away
-from tests.wire.admin.declared_queues_test import BAD_FILTER, NOT_AUTHORIZED, seen, table, work
+from tests.wire.admin.declared_queues_test import seen, table, work
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.tenants.helpers import QUOTA, Lasting, publish_many, subscribe_all
+from tests.wire.messages import publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, equal, until
-from tools.testbed.packets import prop, publish
+from tools.testbed.packets import BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publish
 
 BAD_TOPIC = 0x90
 

@@ -5,7 +5,7 @@ import re
 
 from tests.wire.admin.api_site import Site
 from tests.wire.harness import OWN, main, slow
-from tests.wire.tenants.helpers import leave, publish_many
+from tests.wire.messages import leave, publish_many
 from tools.testbed import ROOT, ask, equal, until
 from tools.testbed.packets import prop, puback, publish
 

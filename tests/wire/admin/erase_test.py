@@ -10,8 +10,8 @@ from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.device_logins_test import node_with
 from tests.wire.auth.stored_users_test import add
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import leave
 from tests.wire.streams.streams_test import KEPT, is_quiet
-from tests.wire.tenants.helpers import leave
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
 from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
 

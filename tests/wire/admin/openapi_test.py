@@ -8,9 +8,9 @@ import subprocess
 import sys
 
 from tests.wire.admin.api_test import make_token
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import OWN, Skip, import_from, main, memory
+from tests.wire.messages import KEPT
 from tools.testbed import READY, Cluster, check, equal, free_ports, until
 from tools.testbed.packets import puback, publish, subscribe
 
@@ -90,7 +90,7 @@ class Api:
 def ask(api, node):
     """Each question, about a client that is connected and one that is away."""
     subscriber = node.subscriber(("home/#", 1), name="reader")
-    away = node.client("pager", clean=False, properties=EXPIRY)
+    away = node.client("pager", clean=False, properties=KEPT)
     away.send(subscribe(1, ("home/#", 1)))
     away.next()
     away.close()

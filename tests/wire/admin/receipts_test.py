@@ -7,8 +7,9 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import leave, subscribe_all
 from tests.wire.streams.streams_test import KEPT, is_quiet
-from tests.wire.tenants.helpers import Lasting, leave, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, pubrec
 

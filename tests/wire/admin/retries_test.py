@@ -3,12 +3,12 @@
 import time
 
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.ctl_test import EXPIRY
-from tests.wire.admin.declared_queues_test import BAD_FILTER, names, seen, table, work
+from tests.wire.admin.declared_queues_test import names, seen, table, work
 from tests.wire.harness import OWN, main, slow
-from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
+from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, equal, free_ports, until
-from tools.testbed.packets import disconnect, prop, puback, publish, user
+from tools.testbed.packets import BAD_FILTER, disconnect, prop, puback, publish, user
 
 FAILED = 0x80
 JOBS = [b"%d" % number for number in range(20)]
@@ -155,7 +155,7 @@ def test_an_ack_from_an_earlier_connection_settles_nothing():
 @OWN
 def test_an_unanswered_qos_2_message_does_not_block_a_second_group():
     with Lasting("") as broker:
-        member = broker.client("member", properties=EXPIRY)
+        member = broker.client("member", properties=KEPT)
         for topic in ("one", "two"):
             subscribe_all(member, (f"$share/{topic}/{topic}", 2), codes=[2])
             publish_many(broker.client(), topic, [b"x"], qos=2)

@@ -6,7 +6,7 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_test import HOSTILE, keep, log_in
 from tests.wire.admin.support_page_test import click, shows
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.tenants.helpers import publish_many
+from tests.wire.messages import publish_many
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, publish
 

@@ -8,10 +8,10 @@ import sys
 import threading
 
 from tests.wire.admin.ctl_commands_test import away
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.auth.auth_test import RULES, subscribes, user
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.tenants.helpers import Lasting, leave
+from tests.wire.messages import KEPT, leave
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import (PATIENCE, READY, Cluster, Node, WireError, ask, check, ctl, elapse,
                            equal, run, until)
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, connect, prop, puback, publish,
@@ -142,7 +142,7 @@ def test_expired():
             sends(writer, "alarm", properties=prop(0x02, 1))
             trace.tells("queued", topic="alarm")
             trace.tells("dropped", "queued messages have expired", client="pager")
-            pager = broker.client("pager", clean=False, properties=EXPIRY + prop(0x21, 1))
+            pager = broker.client("pager", clean=False, properties=KEPT + prop(0x21, 1))
             trace.tells("received", packet="CONNECT")
             sends(writer, "alarm")  # fills the window
             sends(writer, "alarm", properties=prop(0x02, 1))
@@ -168,7 +168,7 @@ def test_wrong_filter():
 def test_no_local():
     with node() as (broker, data):
         passing = broker.subscriber(("echo", 1 | NO_LOCAL), name="passing")
-        kept = broker.client("kept", clean=False, properties=EXPIRY)
+        kept = broker.client("kept", clean=False, properties=KEPT)
         kept.exchange(subscribe(1, ("echo", 1 | NO_LOCAL)), suback(1, 1))
         with traced(data, "topic", "echo") as trace:
             for client, name in ((passing, "passing"), (kept, "kept")):

@@ -3,13 +3,12 @@ and ways around a password."""
 import re
 import sys
 
-from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, quiet, sends,
-                                       subscribes, user)
+from tests.wire.auth.auth_test import SEVEN, Guarded, quiet, sends, subscribes, user
 from tests.wire.harness import OWN, main
 from tests.wire.retained.helpers import silent
 from tools.testbed import WireError, check, equal, until
-from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
-                                   pubrel, suback, subscribe)
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, disconnect, prop, puback,
+                                   pubcomp, publish, pubrec, pubrel, suback, subscribe)
 
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'
 NARROW = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'

@@ -9,10 +9,9 @@ import time
 
 from tests.wire.harness import OWN, folder, main
 from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
-                                   subscribe, unsuback, unsubscribe)
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, PINGREQ, PINGRESP, QUOTA, connect,
+                                   prop, puback, publish, suback, subscribe, unsuback, unsubscribe)
 
-BAD_PASSWORD, NOT_AUTHORIZED, QUOTA = 0x86, 0x87, 0x97
 # mosquitto_passwd 2.0.11, for "sesame".
 SEVEN = ("$7$101$HsBAvOGMPSTEsNsY$KpsDxtx9iwYTQJoJoMJ7P1W2CeqAt4YWsqkHTigBwsKQTDCvkBOdYncgB4IfdA7"
          "enG0xvynhbXcQ9rjMncsnow==")

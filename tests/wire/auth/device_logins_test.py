@@ -6,11 +6,11 @@ import subprocess
 
 from tests.wire.auth.auth_service_test import Service
 from tests.wire.auth.auth_test import Guarded, quiet
-from tests.wire.auth.stored_users_test import NOT_AUTHORIZED, WRONG, add, reason
+from tests.wire.auth.stored_users_test import add, reason
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, WireError, ask, check, ctl, equal, until
-from tools.testbed.packets import connect
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
 
 COMMON_NAME = "AWS IoT Certificate"
 LOGIN_EXPIRED = 0xA0
@@ -147,13 +147,13 @@ def test_names_of_aws_and_tokens_of_thingsboard():
             equal([reason(node, *one) for one in (
                 ("bob?SDK=Python&Version=1", secret), ("?SDK=Python",), (made,), (given, ""),
                 ("bob?x", "wrong"), ("pump", made), ("bob",), (secret,))],
-                [0] * 4 + [WRONG] * 2 + [NOT_AUTHORIZED] * 2)
+                [0] * 4 + [BAD_PASSWORD] * 2 + [NOT_AUTHORIZED] * 2)
             ctl(node.data, "user", "disable", "valve")
             equal(reason(node, given, client="v"), NOT_AUTHORIZED)
             check(given not in ctl(node.data, "client", "v"), "its story")
         check(not node.logged(f"{given}|{made}|{secret}"), "no token is logged")
         with node_with(place, "") as node:
-            equal([reason(node, "bob?SDK=Python", secret), reason(node, made)], [WRONG] * 2)
+            equal([reason(node, "bob?SDK=Python", secret), reason(node, made)], [BAD_PASSWORD] * 2)
 
 
 @OWN
@@ -195,14 +195,14 @@ def test_an_old_secret_ends_with_its_time_or_with_a_plain_change():
         bob = node.client(user_name="bob", password=old)
         lost, new = (renew(node.data, "bob", "--keep-old", "1h") for _ in range(2))
         quiet(bob)
-        equal([reason(node, "bob", one) for one in (lost, old)], [WRONG, 0], "after a repeat")
+        equal([reason(node, "bob", one) for one in (lost, old)], [BAD_PASSWORD, 0], "after a repeat")
         check("old one until" in ctl(node.data, "users"), "the list")
         new = renew(node.data, "bob", "--keep-old", "1s")
         bob.expect_end(LOGIN_EXPIRED)
-        equal([reason(node, "bob", one) for one in (old, new)], [WRONG, 0])
+        equal([reason(node, "bob", one) for one in (old, new)], [BAD_PASSWORD, 0])
         renew(node.data, "bob", "--keep-old", "1h")
         renew(node.data, "bob", "--generate")
-        equal(reason(node, "bob", new), WRONG)
+        equal(reason(node, "bob", new), BAD_PASSWORD)
 
 
 @slow

@@ -2,11 +2,10 @@
 import socket
 import time
 
-from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, SEVEN, Guarded, passwd, quiet,
-                                       user)
+from tests.wire.auth.auth_test import SEVEN, Guarded, passwd, quiet, user
 from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tools.testbed import check, equal, until
-from tools.testbed.packets import connect, publish
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, publish
 
 HOME = "127.7.7.7"
 KEPT_OUT = None  # no CONNACK: the connection is closed after a while

@@ -6,12 +6,12 @@ import signal
 import sys
 import urllib.request
 
-from tests.wire.auth.auth_test import NOT_AUTHORIZED, quiet, user
-from tests.wire.cluster.groups_test import KEPT, numbers, work
+from tests.wire.auth.auth_test import quiet, user
+from tests.wire.cluster.groups_test import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
-from tests.wire.tenants.helpers import leave, subscribe_all
+from tests.wire.messages import KEPT, leave, subscribe_all
 from tools.testbed import Cluster, check, ctl, equal, until
-from tools.testbed.packets import connect, publish
+from tools.testbed.packets import NOT_AUTHORIZED, connect, publish
 
 ACL = "pattern readwrite devices/%u/#\nuser worker\ntopic readwrite devices/#\n"
 GROUPS = ("$share/g/devices/#", "$oshare/g/devices/#")

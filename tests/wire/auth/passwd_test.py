@@ -5,9 +5,10 @@ import signal
 import subprocess
 import termios
 
-from tests.wire.auth.auth_test import BAD_PASSWORD, SEVEN, Guarded, passwd, quiet
+from tests.wire.auth.auth_test import SEVEN, Guarded, passwd, quiet
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import BAD_PASSWORD
 
 FAST = ("--memory", "64", "--passes", "1")
 

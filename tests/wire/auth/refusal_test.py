@@ -4,11 +4,11 @@ import select
 import sys
 import time
 
-from tests.wire.auth.auth_test import BAD_PASSWORD, QUOTA, Guarded, passwd, user
+from tests.wire.auth.auth_test import Guarded, passwd, user
 from tests.wire.clients.stock_test import Subscriber
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal
-from tools.testbed.packets import connect, prop
+from tools.testbed.packets import BAD_PASSWORD, QUOTA, connect, prop
 from tools.testbed.packets import user as user_property
 
 KEPT_OUT_S = 5  # how long a client waits for its CONNACK

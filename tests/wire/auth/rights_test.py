@@ -11,14 +11,15 @@ import concurrent.futures
 import itertools
 
 from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import NOT_AUTHORIZED, Guarded, user
+from tests.wire.auth.auth_test import Guarded, user
 from tests.wire.auth.scram_test import CONTINUE, METHOD, Exchange, auth, entry
 from tests.wire.auth.token_test import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
 from tools.testbed import check, equal, until
-from tools.testbed.packets import PINGREQ, connect, disconnect, prop, puback, publish, subscribe
+from tools.testbed.packets import (NOT_AUTHORIZED, PINGREQ, connect, disconnect, prop, puback,
+                                   publish, subscribe)
 
 SOURCES = ("password", "scram", "certificate", "token", "service")
 # Where the rights come from: bob's [[user]] table, the ACL file, the `acl` of his login, the rights

@@ -4,11 +4,11 @@ import hashlib
 import hmac
 import os
 
-from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, passwd, quiet, sends,
-                                       user)
+from tests.wire.auth.auth_test import Guarded, passwd, quiet, sends, user
 from tests.wire.harness import OWN, main
 from tools.testbed import check, equal
-from tools.testbed.packets import connect, disconnect, frame, prop, publish
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, disconnect, frame, prop,
+                                   publish)
 
 METHOD = "SCRAM-SHA-256"
 BAD_METHOD, PROTOCOL_ERROR = 0x8C, 0x82

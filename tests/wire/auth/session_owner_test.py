@@ -2,12 +2,13 @@
 gone still does for what is queued, retained, taken or left as a will; also after kill -9."""
 import sys
 
-from tests.wire.auth.auth_test import NOT_AUTHORIZED, gets, quiet, sends, subscribes, user
+from tests.wire.auth.auth_test import gets, quiet, sends, subscribes, user
 from tests.wire.harness import OWN, main, slow
+from tests.wire.messages import leave, publish_many, subscribe_all
 from tests.wire.retained.helpers import silent
-from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import check, elapse, equal
-from tools.testbed.packets import prop, puback, pubcomp, publish, pubrec, pubrel
+from tools.testbed.packets import NOT_AUTHORIZED, prop, puback, pubcomp, publish, pubrec, pubrel
 
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'
 NARROW = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'

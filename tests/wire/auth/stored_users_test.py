@@ -9,9 +9,10 @@ from tests.wire.admin.api_test import Served, Stream
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
-from tools.testbed.packets import connect, puback, publish, suback, subscribe
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, puback, publish, suback,
+                                   subscribe)
 
-WRONG, NOT_AUTHORIZED, BANNED, BY_OPERATOR = 0x86, 0x87, 0x8A, 0x98
+BANNED, BY_OPERATOR = 0x8A, 0x98
 
 
 def data_of(broker):
@@ -49,24 +50,24 @@ def test_a_user_from_its_creation_to_its_deletion():
         secret = add(data, "bob")
         anonymous.expect_end(NOT_AUTHORIZED)
         check("exists already" in ctl(data, "user", "add", "bob", fails=True), "twice")
-        equal([reason(node, "bob", "wrong"), reason(node, "eve", secret)], [WRONG, WRONG])
+        equal([reason(node, "bob", "wrong"), reason(node, "eve", secret)], [BAD_PASSWORD, BAD_PASSWORD])
         bob = node.client(user_name="bob", password=secret)
         ctl(data, "user", "disable", "bob")
         bob.expect_end(NOT_AUTHORIZED)
         equal(reason(node, "bob", secret), NOT_AUTHORIZED)
         ctl(data, "user", "enable", "bob")
         bob = node.client(user_name="default/bob", password=secret)
-        equal(reason(node, "bob", "sesame"), WRONG, "which the node remembers")
+        equal(reason(node, "bob", "sesame"), BAD_PASSWORD, "which the node remembers")
         subprocess.run([Node.program, "ctl", "--data", data, "user", "change", "bob",
                         "--ask-password", "--client-id", "one"], input=b"sesame\n", check=True,
                        capture_output=True)
         bob.expect_end(NOT_AUTHORIZED)
         equal([reason(node, "bob", secret, "one"), reason(node, "bob", "sesame", "two")],
-              [WRONG, NOT_AUTHORIZED])
+              [BAD_PASSWORD, NOT_AUTHORIZED])
         bob = node.client("one", user_name="bob", password="sesame")
         ctl(data, "user", "delete", "bob")
         bob.expect_end(NOT_AUTHORIZED)
-        equal([reason(node, "bob", "sesame", "one"), reason(node)], [WRONG, NOT_AUTHORIZED])
+        equal([reason(node, "bob", "sesame", "one"), reason(node)], [BAD_PASSWORD, NOT_AUTHORIZED])
 
 
 @OWN
@@ -190,7 +191,7 @@ def test_an_import_in_pieces():
         subprocess.run([Node.program, "passwd", "d0000", "--pbkdf2", "--file", path],
                        input=b"sesame\n", check=True, capture_output=True)
         ctl(data, "user", "import", path)
-        equal([reason(broker, "d0000", "sesame"), reason(broker, *lines[0].split(":"))], [0, WRONG])
+        equal([reason(broker, "d0000", "sesame"), reason(broker, *lines[0].split(":"))], [0, BAD_PASSWORD])
         answer = broker.command("user-import", lines='{"name":"a"}\n\n{"name":"b","role":"x"}')[1]
         check(answer["error"]["message"].startswith("line 3: "), answer)
         equal(broker.ask("users", prefix="a")["users"], [])
@@ -230,7 +231,7 @@ def test_a_cluster_its_stop_and_its_backup():
         def is_whole(node):
             equal(node.client(user_name="u59", password=secret).connack.properties[0x24], 1, "QoS")
             equal([reason(node, "u59", secret, "bad"), reason(node, *login.values()), reason(node)],
-                  [BANNED, WRONG, NOT_AUTHORIZED])
+                  [BANNED, BAD_PASSWORD, NOT_AUTHORIZED])
         for index in range(3):
             cluster.kill(index)
         cluster.start_all()

@@ -8,10 +8,10 @@ import subprocess
 import time
 
 from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import (BAD_PASSWORD, NOT_AUTHORIZED, Guarded, quiet, sends,
-                                       subscribes, user)
+from tests.wire.auth.auth_test import Guarded, quiet, sends, subscribes, user
 from tests.wire.harness import OWN, folder, have, main, slow
 from tools.testbed import check, equal, until
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 
 SECRET = "a secret that has more than 32 bytes"
 MAXIMUM_CONNECT_TIME = 0xA0

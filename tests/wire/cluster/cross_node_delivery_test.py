@@ -4,11 +4,11 @@ import sys
 import time
 
 from tests.wire.harness import OWN, main, memory, slow, time_factor
+from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
-                                   pubrec, pubrel, subscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, puback, pubcomp, publish, pubrec,
+                                   pubrel, subscribe)
 
-EXPIRY = prop(0x11, 600)
 PAIRS = [(a, b) for a in range(3) for b in range(3) if a != b]
 
 
@@ -153,7 +153,7 @@ def test_what_a_dead_node_had_for_a_group_goes_to_other_members():
 @memory(400)
 def test_a_session_goes_on_at_another_node():
     with Cluster() as cluster:
-        first = cluster.nodes[0].client("moves", clean=False, properties=EXPIRY)
+        first = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
         first.send(subscribe(1, ("queue/#", 2)))
         equal(first.next().type, 9, "SUBACK")
         publisher = cluster.nodes[2].client()
@@ -162,7 +162,7 @@ def test_a_session_goes_on_at_another_node():
         first.exchange(pubrec(got.packet_id), pubrel(got.packet_id))  # in the middle of QoS 2
         first.close()
         acked(publisher, "queue/2", "two", 2)
-        second = cluster.nodes[1].client("moves", clean=False, properties=EXPIRY)
+        second = cluster.nodes[1].client("moves", clean=False, properties=KEPT)
         equal(second.connack.present, 1, "session present")
         seen = []
         while len(seen) < 2:
@@ -182,8 +182,8 @@ def test_a_takeover_by_another_node():
     with Cluster() as cluster:
         for number, (old, new) in enumerate(PAIRS * 3):
             clean = number % 2 == 0
-            first = cluster.nodes[old].client(f"one{number}", clean=clean, properties=EXPIRY)
-            second = cluster.nodes[new].client(f"one{number}", clean=clean, properties=EXPIRY)
+            first = cluster.nodes[old].client(f"one{number}", clean=clean, properties=KEPT)
+            second = cluster.nodes[new].client(f"one{number}", clean=clean, properties=KEPT)
             first.expect_end(0x8E)
             second.exchange(PINGREQ, PINGRESP)
 
@@ -218,13 +218,13 @@ def sessions_of_dead_nodes_come_back(starts_at_once):
     with Cluster() as cluster:
         for victim in range(3):
             name, other = f"orphan{victim}", cluster.nodes[(victim + 1) % 3]
-            cluster.nodes[victim].client(name, clean=False, properties=EXPIRY)
+            cluster.nodes[victim].client(name, clean=False, properties=KEPT)
             cluster.kill(victim)
             if starts_at_once:
                 cluster.start(victim)
             began = time.monotonic()
             client = other.socket()
-            client.send(connect(name, clean=False, properties=EXPIRY))
+            client.send(connect(name, clean=False, properties=KEPT))
             connack = client.next()
             took = time.monotonic() - began
             equal((connack.reason, connack.present), (0, 1), "CONNACK")

@@ -5,11 +5,11 @@ import signal
 import sys
 
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import Cluster, WireError, check, equal, until
-from tools.testbed.packets import (PINGREQ, connect, prop, puback, pubcomp, publish, pubrec, pubrel,
+from tools.testbed.packets import (PINGREQ, connect, puback, pubcomp, publish, pubrec, pubrel,
                                    subscribe)
 
-EXPIRY = prop(0x11, 600)
 PUBLISH, PUBREC, PUBREL, PUBCOMP, PINGRESP = 3, 5, 6, 7, 13
 ROUNDS = 17
 MOVES = 20
@@ -30,14 +30,14 @@ def is_over(client):
 def test_one_of_three_that_connect_at_once_stays():
     """Its session is the old one, and it alone gets what comes."""
     with Cluster() as cluster:
-        first = cluster.nodes[0].client("one", clean=False, properties=EXPIRY)
+        first = cluster.nodes[0].client("one", clean=False, properties=KEPT)
         first.send(subscribe(1, ("queue", 1)))
         equal(first.next().type, 9, "SUBACK")
         publisher = cluster.nodes[0].client()
         for number in range(ROUNDS):
             at_once = [node.socket() for node in cluster.nodes]
             for client in at_once:
-                client.send(connect("one", clean=False, properties=EXPIRY))
+                client.send(connect("one", clean=False, properties=KEPT))
             until(lambda: sum(not is_over(client) for client in at_once) == 1, "one stays")
             stays = next(client for client in at_once if not is_over(client))
             publisher.send(publish("queue", str(number), 1, 1))
@@ -104,7 +104,7 @@ def test_qos_2_goes_on_at_another_node():
         reader = cluster.nodes[2].subscriber(("out", 2))
         publisher = cluster.nodes[1].client()
         mover = Mover(chance)
-        client = cluster.nodes[0].client("moves", clean=False, properties=EXPIRY)
+        client = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
         client.send(subscribe(1, ("queue", 2)))
         equal(client.next().type, 9, "SUBACK")
         for number in range(1, MOVES + 1):
@@ -114,7 +114,7 @@ def test_qos_2_goes_on_at_another_node():
             publisher.exchange(pubrel(number), pubcomp(number))
             mover.serve(client, chance.randint(1, 3))
             client.close()
-            client = cluster.nodes[number % 3].client("moves", clean=False, properties=EXPIRY)
+            client = cluster.nodes[number % 3].client("moves", clean=False, properties=KEPT)
             equal(client.connack.present, 1, "session present")
             mover.begin(client)
         while len(mover.got) < MOVES or mover.open or mover.unreleased:

@@ -6,11 +6,11 @@ import sys
 from tests.wire.auth.auth_test import subscribes
 from tests.wire.auth.token_test import Issued, token
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, subscribe)
 
-KEPT = prop(0x11, 600)
 ONE_AT_A_TIME = prop(0x21, 1)
 
 

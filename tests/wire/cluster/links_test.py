@@ -5,11 +5,10 @@ import sys
 import time
 
 from tests.wire.harness import OWN, main, memory, slow, time_factor
+from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
 from tools.testbed.links import Links
-from tools.testbed.packets import PINGREQ, PINGRESP, connect, prop, puback, publish, subscribe
-
-EXPIRY = prop(0x11, 600)
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish, subscribe
 
 
 class Nodes:
@@ -80,7 +79,7 @@ def test_a_broken_link_between_two_nodes():
 def test_a_node_without_the_others_sends_its_clients_away():
     with Nodes() as nodes:
         alone, other = nodes.cluster.nodes[1:]
-        client = alone.client("moves", clean=False, properties=EXPIRY)
+        client = alone.client("moves", clean=False, properties=KEPT)
         subscriber = other.subscriber(("news", 1))
         cut = [link for link in nodes.links.between if 1 in link]
         nodes.hold(cut, True)
@@ -104,7 +103,7 @@ def test_a_node_without_the_others_sends_its_clients_away():
             check(got[0] >> 4 != 4, f"a PUBACK for a message that never left the node: {got!r}")
         took = time.monotonic() - began
         check(took < 10 * time_factor(), f"the client was closed after {took:.2f} s")
-        equal(other.client("moves", clean=False, properties=EXPIRY).connack.present, 1, "present")
+        equal(other.client("moves", clean=False, properties=KEPT).connack.present, 1, "present")
         check(not subscriber.readable(0), "nobody has got the message")
         nodes.hold(cut, False)
 
@@ -124,7 +123,7 @@ def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
     wills of those wait for their return."""
     with Nodes() as nodes:
         first, second = nodes.cluster.nodes[:2]
-        watcher = first.client("watcher", clean=False, properties=EXPIRY)
+        watcher = first.client("watcher", clean=False, properties=KEPT)
         watcher.send(subscribe(1, ("gone", 1)))
         equal(watcher.next().type, 9, "SUBACK")
         stays = second.client("stays")
@@ -138,7 +137,7 @@ def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
 
         def back(node, name):
             try:
-                return node.client(name, clean=False, properties=EXPIRY)
+                return node.client(name, clean=False, properties=KEPT)
             except (WireError, OSError):
                 return None
         until(lambda: back(second, "leaves"), "it is back", 3 * PATIENCE)

@@ -5,9 +5,9 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import brokers, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import subscribe
 from tools.testbed.ports import free_ports
@@ -103,7 +103,7 @@ def test_a_stop_finishes_the_subscribes_that_meet_the_hand_over():
         leader = next(one["leader"] for one in status["ranges"] if one["store"] == "dist")
         index = next((i for i, one in enumerate(status["nodes"]) if one["id"] == leader), 0)
         node, other = cluster.nodes[index], cluster.nodes[index - 1]
-        device = node.client("device", properties=EXPIRY, will=("will", b"x", 1, True, b""))
+        device = node.client("device", properties=KEPT, will=("will", b"x", 1, True, b""))
         node.process.terminate()
         with contextlib.suppress(OSError):
             for number in itertools.count():

@@ -7,9 +7,9 @@ from tests.wire.admin.api_site import Site
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.stored_users_test import add
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
-from tests.wire.tenants.helpers import QUOTA, publish_many
+from tests.wire.messages import publish_many
 from tools.testbed import Node, ask, check, equal, free_ports, until
-from tools.testbed.packets import PINGREQ, PINGRESP, publish, user
+from tools.testbed.packets import PINGREQ, PINGRESP, QUOTA, publish, user
 
 REASON_STRING = 0x1F
 ONE_RETAINED = "[tenant.default]\nTotalRetainTopics = 1\n"

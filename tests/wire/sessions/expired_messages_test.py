@@ -3,11 +3,10 @@ import json
 import os
 import sys
 
-from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
-from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
+from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
 from tools.testbed import LONG, Cluster, check, ctl, elapse, equal, until
-from tools.testbed.packets import prop, puback, publish
+from tools.testbed.packets import QUOTA, prop, puback, publish
 
 
 class Site(Cluster):

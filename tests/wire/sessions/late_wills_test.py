@@ -3,8 +3,8 @@ are published."""
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, Node, Skip, equal
 from tools.testbed.packets import puback, publish, suback, subscribe
 
@@ -22,7 +22,7 @@ def come_online(node, life):
 
 
 def watch(node):
-    watcher = node.client("watcher", clean=False, properties=EXPIRY)
+    watcher = node.client("watcher", clean=False, properties=KEPT)
     if not watcher.connack.present:
         watcher.exchange(subscribe(1, ("state/#", 1)), suback(1, 1))
     return watcher

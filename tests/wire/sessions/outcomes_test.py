@@ -5,8 +5,9 @@ from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import seen, work
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, main, slow
+from tests.wire.messages import leave, publish_many, subscribe_all
 from tests.wire.streams.streams_test import KEPT, is_quiet, numbers, store
-from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, ask, ctl, elapse, equal, until
 from tools.testbed.packets import prop, publish, pubrec, unsubscribe
 

@@ -4,9 +4,9 @@ import json
 import sys
 import time
 
-from tests.wire.admin.ctl_test import EXPIRY
 from tests.wire.admin.monitor_test import hashed
 from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.messages import KEPT
 from tools.testbed import Cluster, Node, NodeConfig, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
@@ -44,7 +44,7 @@ def test_events_have_the_fields_of_emqx():
     with node(ON + f'[[queue]]\nname = "q"\nfilter = "{EVENTS}"\n') as broker:
         watchers = [broker.subscriber((one, 1))
                     for one in (EVENTS, "$share/g/" + EVENTS, "$queue/q")]
-        device = broker.client("d", keep_alive=30, properties=EXPIRY + user("a", '"\n\\'))
+        device = broker.client("d", keep_alive=30, properties=KEPT + user("a", '"\n\\'))
         device.send(disconnect(5, 0, user("b", "c")))
         for watcher in watchers:
             came, went = event(watcher), event(watcher)
@@ -52,7 +52,7 @@ def test_events_have_the_fields_of_emqx():
                     "sockport": broker.port, "protocol": "mqtt", "proto_name": "MQTT",
                     "proto_ver": 5, "client_attrs": {}, "node": "node1", "connected_at": came["ts"],
                     "connection": came["connection"]}
-            expiry = int.from_bytes(EXPIRY[1:], "big")
+            expiry = int.from_bytes(KEPT[1:], "big")
             equal(came, {**both, "topic": "$SYS/brokers/node1/clients/d/connected",
                          "connected": True, "ts": came["ts"], "keepalive": 30, "clean_start": True,
                          "expiry_interval": expiry, "receive_maximum": 256,

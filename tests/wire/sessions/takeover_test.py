@@ -4,9 +4,10 @@ import sys
 
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, main, slow
-from tests.wire.tenants.helpers import QUOTA, Lasting, leave, subscribe_all
+from tests.wire.messages import leave, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import equal
-from tools.testbed.packets import disconnect, puback, publish, subscribe
+from tools.testbed.packets import QUOTA, disconnect, puback, publish, subscribe
 
 WORKER = 'subscribe = ["#"]\npublish = ["#"]\n'
 GUEST = 'subscribe = ["jobs/#", "!jobs/secret"]\n'

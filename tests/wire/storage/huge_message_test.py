@@ -3,7 +3,8 @@ import os
 import sys
 
 from tests.wire.harness import MB, OWN, Skip, main, memory, sanitized
-from tests.wire.storage.large_commands_test import EXPIRY, away
+from tests.wire.messages import KEPT
+from tests.wire.storage.large_commands_test import away
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish
 
@@ -21,7 +22,7 @@ def test_one_message_of_any_size_that_is_configured():
             equal(publisher.next(30).reason, 0)
         publisher.send(publish("large", "small", 1, 2, 5))
         equal(publisher.next(20).reason, 0)
-        client = broker.client("away", 5, clean=False, properties=EXPIRY)
+        client = broker.client("away", 5, clean=False, properties=KEPT)
         check(client.next(30).payload == payload, "the first message is another")
         check(client.next(30).payload == payload, "the second message is another")
         equal(client.next(20).payload, b"small")

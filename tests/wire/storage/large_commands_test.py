@@ -5,10 +5,9 @@ import sys
 import threading
 
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import Node, equal
-from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
-
-EXPIRY = prop(0x11, 600)
+from tools.testbed.packets import disconnect, publish, suback, subscribe
 
 
 def publish_at_once(broker, count, size, retain):
@@ -26,7 +25,7 @@ def publish_at_once(broker, count, size, retain):
 
 
 def away(broker, name="away"):
-    client = broker.client(name, 5, clean=False, properties=EXPIRY)
+    client = broker.client(name, 5, clean=False, properties=KEPT)
     client.exchange(subscribe(1, ("large", 1)), suback(1, 1))
     client.send(disconnect())
     client.expect_end()
@@ -38,7 +37,7 @@ def test_many_large_messages_at_once_to_a_queue():
     with Node(env={"mqtt.max_queued_bytes": 1 << 30}) as broker:
         away(broker)
         equal(publish_at_once(broker, 30, 900_000, False), {0})
-        client = broker.client("away", 5, clean=False, properties=EXPIRY)
+        client = broker.client("away", 5, clean=False, properties=KEPT)
         for _ in range(30):
             equal(len(client.next(20).payload), 900_000)
 

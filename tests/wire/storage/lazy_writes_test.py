@@ -4,7 +4,8 @@ import re
 
 from tests.wire.admin.api_test import Served
 from tests.wire.harness import OWN, folder, main
-from tests.wire.tenants.helpers import Lasting, publish_many
+from tests.wire.messages import publish_many
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import publish
 

@@ -6,7 +6,8 @@ import sys
 from unittest import mock
 
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.tenants.helpers import Lasting, leave, publish_many, subscribe_all
+from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tests.wire.tenants.tenants_test import users
 from tools.testbed import WireError, check, equal, until
 

@@ -5,13 +5,15 @@ import time
 
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import BAD_FILTER, NOBODY, NOT_AUTHORIZED, until_metrics
+from tests.wire.admin.declared_queues_test import until_metrics
 from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.tenants.helpers import QUOTA, Lasting, leave, publish_many, subscribe_all
+from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
-from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish, subscribe, unsubscribe
+from tools.testbed.packets import (BAD_FILTER, NOBODY, NOT_AUTHORIZED, PINGREQ, PINGRESP, QUOTA,
+                                   prop, publish, subscribe, unsubscribe)
 
 ALL = "$replay/past/earliest/s/#"
 KEPT = prop(0x11, 3600)

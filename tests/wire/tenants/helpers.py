@@ -3,10 +3,9 @@ sessions that outlive their connection."""
 import os
 
 from tests.wire.auth.auth_test import Guarded
+from tests.wire.messages import leave
 from tools.testbed import Node, equal
-from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
-
-QUOTA = 0x97
+from tools.testbed.packets import prop
 
 
 class Lasting(Guarded):
@@ -44,28 +43,5 @@ class Lasting(Guarded):
         return one
 
 
-def leave(client, expiry=None):
-    """A clean end; `expiry` 0 ends the session too."""
-    if expiry is None:
-        client.send(disconnect(client.version))
-    else:
-        client.send(b"\xe0\x07\x00\x05" + prop(0x11, expiry))
-    client.expect_end()
-
-
 def gone_for_good(broker, name, client, version=5):
     leave(broker.user(name, client, version))
-
-
-def subscribe_all(client, *filters, codes):
-    client.exchange(subscribe(9, *filters, version=client.version),
-                    suback(9, *codes, version=client.version))
-
-
-def publish_many(client, topic, payloads, qos=1, **options):
-    """The reasons of the acks."""
-    reasons = []
-    for packet_id, payload in enumerate(payloads, 1):
-        client.send(publish(topic, payload, qos, packet_id, client.version, **options))
-        reasons.append(client.next().reason)
-    return reasons

@@ -7,12 +7,11 @@ import sys
 
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.groups_test import KEPT
 from tests.wire.harness import main, memory, on_one_and_three, slow
+from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
 from tests.wire.sessions.expired_messages_test import Site, disk_bytes, gets
-from tests.wire.tenants.helpers import QUOTA, leave, publish_many, subscribe_all
 from tools.testbed import LONG, check, ctl, elapse, equal, until
-from tools.testbed.packets import connect, prop, puback, publish, subscribe
+from tools.testbed.packets import QUOTA, connect, prop, puback, publish, subscribe
 
 TEN = [b"%d" % number for number in range(10)]
 

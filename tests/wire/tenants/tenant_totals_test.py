@@ -5,11 +5,9 @@ import time
 import urllib.request
 
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, READY, Cluster, WireError, check, equal, free_ports, until
-from tools.testbed.packets import connect, prop, publish, subscribe
-
-EXPIRY = prop(0x11, 600)
-QUOTA = 0x97
+from tools.testbed.packets import QUOTA, connect, publish, subscribe
 
 
 class Limited(Cluster):
@@ -144,11 +142,11 @@ def test_a_rate_and_persistent_sessions():
         until(lambda: flood.accepted(1, 1) > 0.7 * rate, "one node gets what others leave", READY)
 
         for number, node in enumerate(cluster.nodes):
-            node.client(f"stays{number}", clean=False, properties=EXPIRY).close()
+            node.client(f"stays{number}", clean=False, properties=KEPT).close()
         cluster.all_know("TotalPersistentSessions", 3)
         for node in cluster.nodes:
             one = node.socket()
-            one.send(connect("fourth", clean=False, properties=EXPIRY))
+            one.send(connect("fourth", clean=False, properties=KEPT))
             equal(one.next().reason, QUOTA, "CONNACK of one too many")
 
 

@@ -5,11 +5,11 @@ import time
 
 from tests.wire.auth.auth_test import gets, quiet, sends, user
 from tests.wire.harness import OWN, main, slow
-from tests.wire.tenants.helpers import (QUOTA, Lasting, gone_for_good, leave, publish_many,
-                                        subscribe_all)
+from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.tenants.helpers import Lasting, gone_for_good
 from tools.testbed import WireError, check, elapse, equal, until
-from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, publish, subscribe,
-                                   unsuback, unsubscribe)
+from tools.testbed.packets import (PINGREQ, QUOTA, connect, disconnect, prop, puback, publish,
+                                   subscribe, unsuback, unsubscribe)
 
 # Client ids in topics: without what a topic name cannot hold.
 PLAIN = str.maketrans("+#", "pn")
