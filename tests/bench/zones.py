@@ -9,7 +9,8 @@ import sys
 import time
 
 from tests.wire.cluster.rollout_test import Zoned
-from tests.wire.sessions.resumption_test import durable, leave
+from tests.wire.messages import leave
+from tests.wire.sessions.resumption_test import durable
 from tools.testbed import Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers

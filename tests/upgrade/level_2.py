@@ -1,8 +1,8 @@
 """Stores what needs level 2, and finds it again: a stream with a reader's position, a command with
 its receipt, a delayed message, and a queue with the settings of retries."""
-from tests.wire.cluster.cross_node_delivery_test import acked
+from tests.wire.messages import acked, take_one
 from tools.testbed import ask, ctl, equal, until
-from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, puback, suback, subscribe
+from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, suback, subscribe
 
 REPLAY = "$replay/past/earliest/reading/#"
 YEARS = 4_000_000_000  # seconds
@@ -11,12 +11,6 @@ YEARS = 4_000_000_000  # seconds
 def session(node, user, name):
     return node.client(name, clean=False, user_name=user, password="sesame",
                        properties=prop(0x11, 0xFFFFFFFF))
-
-
-def take(client):
-    message = client.next()
-    client.send(puback(message.packet_id))
-    return message.payload
 
 
 def leave(client):
@@ -32,7 +26,7 @@ def store(data, node, user):
     writer, reader, lamp = (session(node, user, name) for name in ("meter-2", "chart", "lamp"))
     acked(writer, "reading/a", "read")
     reader.exchange(subscribe(1, (REPLAY, 1)), suback(1, 1))
-    equal(take(reader), b"read", "the replay")
+    equal(take_one(reader), b"read", "the replay")
     lamp.exchange(subscribe(1, ("lamp", 1)), suback(1, 1))
     for client in (reader, lamp):
         leave(client)
@@ -46,8 +40,8 @@ def store(data, node, user):
 def find(data, node, user):
     equal([one["payload"] for one in ask(data, "history", "reading/#")["messages"]],
           ["read", "unread"], "the stream")
-    equal(take(session(node, user, "chart")), b"unread", "the message at the reader's position")
-    equal(take(session(node, user, "lamp")), b"on", "the command")
+    equal(take_one(session(node, user, "chart")), b"unread", "the message at the reader's position")
+    equal(take_one(session(node, user, "lamp")), b"on", "the command")
     until(lambda: "acknowledged" in ctl(data, "receipt", "lamp", "job"), "its receipt")
     queues = {one["name"]: one for one in ask(data, "queues")["queues"]}
     equal((queues["later"]["retry_delay_s"], queues["later"]["prefetch"]), (7, 3), "the queue")

@@ -3,8 +3,8 @@ Sparkplug birth, an erasure, a command to many, and a message in a blob file."""
 import pathlib
 import random
 
-from tests.upgrade.level_2 import YEARS, leave, session, take
-from tests.wire.cluster.cross_node_delivery_test import acked
+from tests.upgrade.level_2 import YEARS, leave, session
+from tests.wire.messages import acked, take_one
 from tools.testbed import ask, ctl, equal, until
 from tools.testbed.packets import suback, subscribe
 
@@ -79,5 +79,5 @@ def find(data, node, user, secrets, is_restored):
     job = node.subscriber(("$queue/pictures", 1), user_name=user, password="sesame").next()
     equal((job.topic, job.payload), ("picture/kept", PICTURE), "the first job")
     equal(row_of(node, user, "NDATA", DATA), "sparkplug/works/hall/-/cold", "the name of the alias")
-    equal(take(session(node, user, "valve-1")), b"shut", "the command")
+    equal(take_one(session(node, user, "valve-1")), b"shut", "the command")
     until(lambda: ask(data, "receipts", "all", "--state", "acknowledged")["clients"], "its receipt")

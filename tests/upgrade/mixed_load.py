@@ -9,7 +9,7 @@ import threading
 
 from tests.mqtt.sink.real.cases import sink_table
 from tests.wire.auth.auth_test import user
-from tests.wire.cluster.cross_node_delivery_test import acked
+from tests.wire.messages import acked
 from tools.testbed import READY, Client, WireError, ask, ctl, elapse, equal, until
 from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, puback, suback,
                                    subscribe, unsuback, unsubscribe)

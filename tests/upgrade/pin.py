@@ -19,8 +19,8 @@ import threading
 from tests.upgrade import level_2, level_3, stored
 from tests.wire.auth.auth_test import user
 from tests.wire.cluster.cluster_test import with_defaults
-from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.cluster.members_test import wait_for_inbox_voters
+from tests.wire.messages import acked, leave
 from tools.testbed import READY, Node, WireError, ask, ctl, equal, manage, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe)
@@ -103,11 +103,6 @@ class Account:
         for message, packet in zip(self.sessions[session]["messages"], packets, strict=True):
             equal(packet.payload.decode(), message["text"] * message["times"], "payload")
             message["packet_id"] = packet.packet_id
-
-
-def leave(client):
-    client.send(disconnect(client.version))
-    client.expect_end()
 
 
 def first_half(account):

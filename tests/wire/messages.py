@@ -1,5 +1,9 @@
 """Steps that the clients of many cases take: publish, receive and acknowledge, leave."""
-from tools.testbed.packets import disconnect, prop, publish, suback, subscribe
+import time
+
+from tools.testbed import PATIENCE, check, elapse, equal
+from tools.testbed.packets import (PINGREQ, PINGRESP, PUBLISH, disconnect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe)
 
 KEPT = prop(0x11, 600)
 
@@ -25,3 +29,110 @@ def publish_many(client, topic, payloads, qos=1, **options):
         client.send(publish(topic, payload, qos, packet_id, client.version, **options))
         reasons.append(client.next().reason)
     return reasons
+
+
+def acked(client, topic, payload, qos=1, packet_id=1, **options):
+    """Published and acknowledged when it returns."""
+    client.send(publish(topic, payload, qos, packet_id, client.version, **options))
+    got = client.next()
+    check(got.type == (4 if qos == 1 else 5) and got.reason < 0x80, f"the ack: {got.data.hex()}")
+    if qos == 2:
+        client.exchange(pubrel(packet_id), pubcomp(packet_id))
+
+
+def finish(client, got):
+    if got.qos == 1:
+        client.send(puback(got.packet_id))
+    elif got.qos == 2:
+        client.exchange(pubrec(got.packet_id), pubrel(got.packet_id))
+        client.send(pubcomp(got.packet_id))
+
+
+def store(client, topic, payloads):
+    """Keeps 100 publishes in flight."""
+    for first in range(0, len(payloads), 100):
+        some = payloads[first:first + 100]
+        client.send(*(publish(topic, one, 1, at, client.version) for at, one in enumerate(some, 1)))
+        equal([client.next().reason for _ in some], [0] * len(some), "the acks")
+
+
+def numbers(count, first=0):
+    return [b"%d" % number for number in range(first, first + count)]
+
+
+def quiet(client):
+    client.exchange(PINGREQ, PINGRESP)
+
+
+def silent(client):
+    """Nothing is on the way: a feed would have come in the rounds of several pings."""
+    for _ in range(3):
+        client.exchange(PINGREQ, PINGRESP)
+        elapse(0.02)
+    client.exchange(PINGREQ, PINGRESP)
+
+
+def work(worker, count, reason=None):
+    """The payloads of the next messages, each of which gets its ack."""
+    payloads = []
+    for _ in range(count):
+        message = worker.next()
+        worker.send(puback(message.packet_id, reason))
+        payloads.append(message.payload)
+    return payloads
+
+
+def waiting(client, least=0):
+    """What comes to a client that takes it, until each PUBREC has its PUBREL and two pings in a
+    row are answered alone. `least`: so many are awaited; those of groups come after a commit."""
+    payloads, alone, unreleased = [], 0, set()
+    deadline = time.monotonic() + PATIENCE
+    while alone < 2 or unreleased or len(payloads) < least:
+        check(time.monotonic() < deadline or alone < 2,
+              f"{len(payloads)} of {least} have come; no PUBREL for {unreleased}")
+        got, alone = client.ask(PINGREQ), alone + 1
+        while got.type != 13:
+            if got.type == 3:
+                payloads.append(got.payload.decode())
+                if got.qos:
+                    client.send((puback if got.qos == 1 else pubrec)(got.packet_id))
+                if got.qos == 2:
+                    unreleased.add(got.packet_id)
+            elif got.type == 6:
+                unreleased.discard(got.packet_id)
+                client.send(pubcomp(got.packet_id))
+            got, alone = client.next(), 0
+        elapse(0.02)
+    return payloads
+
+
+def take(client, count):
+    """The payloads of so many messages, each acknowledged to its end."""
+    got, unreleased = [], set()
+    while len(got) < count or unreleased:
+        packet = client.next()
+        if packet.type != PUBLISH:
+            unreleased.remove(packet.packet_id)
+            client.send(pubcomp(packet.packet_id))
+            continue
+        got.append(packet.payload.decode())
+        client.send((puback if packet.qos == 1 else pubrec)(packet.packet_id))
+        if packet.qos == 2:
+            unreleased.add(packet.packet_id)
+    return got
+
+
+def gets(client, *payloads):
+    for payload in payloads:
+        got = client.next()
+        equal(got.payload, payload)
+        client.send(puback(got.packet_id))
+
+
+def take_one(client, patience=PATIENCE):
+    """The payload of the next message, which is acknowledged."""
+    packet = client.next(patience)
+    equal(packet.type, PUBLISH, f"the type of {packet.data[:60]}")
+    if packet.qos:
+        client.send(puback(packet.packet_id))
+    return packet.payload

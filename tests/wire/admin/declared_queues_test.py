@@ -10,11 +10,11 @@ from tests.wire.admin.ctl_commands_test import away, node
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, Skip, have, main, memory, slow
-from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.messages import leave, publish_many, subscribe_all, work
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
-from tools.testbed.packets import (BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, puback, publish,
-                                   subscribe, unsubscribe)
+from tools.testbed.packets import (BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publish, subscribe,
+                                   unsubscribe)
 from tools.testbed.server import Server
 
 JOBS = [b"%03d" % number + bytes(500) for number in range(20)]
@@ -30,16 +30,6 @@ def seen(data, name="jobs", *more):
 
 def names(data):
     return [one["name"] for one in ask(data, "queues")["queues"]]
-
-
-def work(worker, count, reason=None):
-    """The payloads of the next messages, each of which gets its ack."""
-    payloads = []
-    for _ in range(count):
-        message = worker.next()
-        worker.send(puback(message.packet_id, reason))
-        payloads.append(message.payload)
-    return payloads
 
 
 def until_metrics(broker, *lines):

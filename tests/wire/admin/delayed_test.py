@@ -2,10 +2,10 @@
 import time
 
 from tests.wire.admin.ctl_commands_test import away
-from tests.wire.admin.declared_queues_test import seen, table, work
+from tests.wire.admin.declared_queues_test import seen, table
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.messages import publish_many, subscribe_all
+from tests.wire.messages import publish_many, subscribe_all, work
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publish

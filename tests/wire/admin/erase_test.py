@@ -10,8 +10,8 @@ from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.device_logins_test import node_with
 from tests.wire.auth.stored_users_test import add
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import leave
-from tests.wire.streams.streams_test import KEPT, is_quiet
+from tests.wire.messages import leave, quiet, work
+from tests.wire.streams.streams_test import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
 from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
 
@@ -73,14 +73,6 @@ def put(client, topic, payload, **options):
     return payload
 
 
-def take(client, count):
-    got = []
-    for _ in range(count):
-        got.append((message := client.next()).payload)
-        client.send(puback(message.packet_id))
-    return got
-
-
 def use_everything(broker, data, name, secret, marks):
     """Returns the payloads of the device's topic `data`."""
     device = broker.subscriber((f"cmd/{name}", 1), name=name, user_name=name, password=secret,
@@ -128,7 +120,7 @@ def test_markers_go_from_three_nodes_of_which_one_is_away():
         gone, stays = Markers(), Markers()
         use_everything(cluster.nodes[2], data, "gone", add(data, "gone"), gone)
         leave_after = broker.client("chart", **app)
-        take(leave_after, 8)
+        work(leave_after, 8)
         leave(leave_after)
         sent = use_everything(broker, data, "stays", add(data, "stays"), stays)
         worker = broker.subscriber(("$queue/jobs", 1), **{**app, "version": 5})
@@ -159,8 +151,8 @@ def test_markers_go_from_three_nodes_of_which_one_is_away():
         equal(ask(data, "history", "dev/+/#")["messages"], past)
         for client in [broker.client(name, **app) for name in readers] + [
                 broker.subscriber(("$queue/work", 1), name="worker", **app)]:
-            check(take(client, len(sent)) == sent, f"the neighbour's messages for {client.name}")
-            is_quiet(client)
+            check(work(client, len(sent)) == sent, f"the neighbour's messages for {client.name}")
+            quiet(client)
         check("differ" not in ctl(data, "scrub"), "the replicas are equal")
         print(f"{len(gone.all)} markers are gone; the neighbour's {len(stays.all)} are as before")
 
@@ -213,8 +205,8 @@ def test_it_reaches_what_is_only_in_memory():
         for client in (neighbour, device, neighbour, device):
             put(client, "t", client.name)
         ctl(data, "erase", "--client", "d", "--yes", "--no-wait")
-        equal((take(reader, 2), device.next().reason), ([b"n", b"n"], 0x98))
-        is_quiet(reader)
+        equal((work(reader, 2), device.next().reason), ([b"n", b"n"], 0x98))
+        quiet(reader)
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
         put(neighbour, "other", "last")
         ctl(data, "tenant", "purge", "default", "--yes")
@@ -251,7 +243,7 @@ def test_a_neighbour_finishes_its_flow_of_qos_2():
         ctl(data, "erase", "--client", "d", "--yes")
         reader = broker.client("reader", 4, clean=False)
         reader.expect(pubrel(held))
-        is_quiet(reader)
+        quiet(reader)
 
 
 @slow

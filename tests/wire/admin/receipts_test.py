@@ -7,8 +7,8 @@ from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import leave, subscribe_all
-from tests.wire.streams.streams_test import KEPT, is_quiet
+from tests.wire.messages import leave, quiet, subscribe_all
+from tests.wire.streams.streams_test import KEPT
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, pubrec
@@ -43,7 +43,7 @@ def test_it_waits_for_an_offline_client_and_an_id_sends_once():
         go_away(data, device(broker))
         equal([send(data, name) for name in ("a", "b", "a")], ["queued"] * 3)
         send(data, "c", "--expiry-s", "1")
-        is_quiet(other)
+        quiet(other)
         ctl(data, "cancel", "door", "b")
         equal(state(data, "c", "--wait", "10"), "expired")
         broker.kill()
@@ -56,7 +56,7 @@ def test_it_waits_for_an_offline_client_and_an_id_sends_once():
         door.send(puback(message.packet_id))
         equal(state(data, "a", "--wait", "10"), "acknowledged")
         check("nothing was sent now" in ctl(data, "send", "door", "cmd/a", "x", "--id", "a"), "id")
-        is_quiet(door)
+        quiet(door)
         equal({one["id"]: one["state"] for one in ask(data, "receipt", "door")["receipts"]},
               {"a": "acknowledged", "b": "cancelled", "c": "expired"})
 

@@ -10,7 +10,8 @@ import time
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.receipts_test import device, go_away
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.streams.streams_test import KEPT, is_quiet
+from tests.wire.messages import quiet
+from tests.wire.streams.streams_test import KEPT
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, disconnect, puback, subscribe
 
@@ -61,7 +62,7 @@ def test_a_repeat_reaches_only_those_without_a_receipt():
         ctl(data, "erase", "--filter", "+", "--yes", "--no-wait")
         check("cancelled" in ctl(data, *command, fails=True), "also after an erasure")
         for client in (*online, other):
-            is_quiet(client)
+            quiet(client)
 
 
 def fleet(nodes, names):

@@ -3,12 +3,12 @@ and ways around a password."""
 import re
 import sys
 
-from tests.wire.auth.auth_test import SEVEN, Guarded, quiet, sends, subscribes, user
+from tests.wire.auth.auth_test import SEVEN, Guarded, sends, subscribes, user
 from tests.wire.harness import OWN, main
-from tests.wire.retained.helpers import silent
+from tests.wire.messages import leave, quiet, silent
 from tools.testbed import WireError, check, equal, until
-from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, disconnect, prop, puback,
-                                   pubcomp, publish, pubrec, pubrel, suback, subscribe)
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, prop, puback, pubcomp,
+                                   publish, pubrec, pubrel, suback, subscribe)
 
 WIDE = 'publish = ["home/#"]\nsubscribe = ["home/#", "news/#"]\n'
 NARROW = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'
@@ -98,11 +98,6 @@ def test_23_sessions_that_are_away_when_the_right_goes():
 def stays(broker, name, client, version=5, clean=False, **options):
     return broker.user(name, client, version, clean=clean,
                        properties=prop(0x11, 600) if version == 5 else b"", **options)
-
-
-def leave(client):
-    client.send(disconnect(client.version))
-    client.expect_end()
 
 
 @OWN

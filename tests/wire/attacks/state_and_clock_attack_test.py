@@ -11,6 +11,7 @@ from tests.wire.admin.monitor_test import Seen
 from tests.wire.auth.auth_test import Guarded
 from tests.wire.harness import (OWN, Bystander, folder, have, main, memory, preloaded, sanitized,
                                 slack, slow, time_factor)
+from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish,
@@ -21,11 +22,6 @@ NEVER = 0xFFFFFFFF
 
 def stays(broker, name, expiry=NEVER, **options):
     return broker.client(name, 5, clean=False, properties=prop(0x11, expiry), **options)
-
-
-def leave(client):
-    client.send(disconnect(client.version))
-    client.expect_end()
 
 
 # -- sessions

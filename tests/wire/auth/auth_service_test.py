@@ -4,8 +4,9 @@ import json
 import threading
 import time
 
-from tests.wire.auth.auth_test import Guarded, gets, quiet, sends, subscribes, user
+from tests.wire.auth.auth_test import Guarded, gets, sends, subscribes, user
 from tests.wire.harness import OWN, main, slow
+from tests.wire.messages import quiet
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, PINGREQ, PINGRESP, connect, prop,
                                    puback, publish, suback, subscribe)

@@ -8,9 +8,10 @@ import subprocess
 import time
 
 from tests.wire.harness import OWN, folder, main
+from tests.wire.messages import quiet
 from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, PINGREQ, PINGRESP, QUOTA, connect,
-                                   prop, puback, publish, suback, subscribe, unsuback, unsubscribe)
+from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, QUOTA, connect, prop, puback,
+                                   publish, suback, subscribe, unsuback, unsubscribe)
 
 # mosquitto_passwd 2.0.11, for "sesame".
 SEVEN = ("$7$101$HsBAvOGMPSTEsNsY$KpsDxtx9iwYTQJoJoMJ7P1W2CeqAt4YWsqkHTigBwsKQTDCvkBOdYncgB4IfdA7"
@@ -132,10 +133,6 @@ def gets(client, *topics):
         got.append(packet.topic)
     equal(sorted(got), sorted(topics))
     quiet(client)
-
-
-def quiet(client):
-    client.exchange(PINGREQ, PINGRESP)
 
 
 # -- who is let in

@@ -5,10 +5,11 @@ import ssl
 import subprocess
 
 from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import Guarded, quiet
+from tests.wire.auth.auth_test import Guarded
 from tests.wire.auth.stored_users_test import add, reason
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import quiet
 from tools.testbed import READY, Cluster, Node, WireError, ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
 

@@ -2,8 +2,9 @@
 import socket
 import time
 
-from tests.wire.auth.auth_test import SEVEN, Guarded, passwd, quiet, user
+from tests.wire.auth.auth_test import SEVEN, Guarded, passwd, user
 from tests.wire.harness import OWN, main, memory, slow, time_factor
+from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, publish
 

@@ -6,10 +6,10 @@ import signal
 import sys
 import urllib.request
 
-from tests.wire.auth.auth_test import quiet, user
+from tests.wire.auth.auth_test import user
 from tests.wire.cluster.groups_test import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
-from tests.wire.messages import KEPT, leave, subscribe_all
+from tests.wire.messages import KEPT, leave, quiet, subscribe_all
 from tools.testbed import Cluster, check, ctl, equal, until
 from tools.testbed.packets import NOT_AUTHORIZED, connect, publish
 

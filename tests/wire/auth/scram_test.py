@@ -4,8 +4,9 @@ import hashlib
 import hmac
 import os
 
-from tests.wire.auth.auth_test import Guarded, passwd, quiet, sends, user
+from tests.wire.auth.auth_test import Guarded, passwd, sends, user
 from tests.wire.harness import OWN, main
+from tests.wire.messages import quiet
 from tools.testbed import check, equal
 from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, disconnect, frame, prop,
                                    publish)

@@ -8,8 +8,9 @@ import subprocess
 import time
 
 from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import Guarded, quiet, sends, subscribes, user
+from tests.wire.auth.auth_test import Guarded, sends, subscribes, user
 from tests.wire.harness import OWN, folder, have, main, slow
+from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 

@@ -4,29 +4,12 @@ import sys
 import time
 
 from tests.wire.harness import OWN, main, memory, slow, time_factor
-from tests.wire.messages import KEPT
+from tests.wire.messages import KEPT, acked, finish
 from tools.testbed import PATIENCE, Cluster, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, puback, pubcomp, publish, pubrec,
-                                   pubrel, subscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, pubcomp, publish, pubrec, pubrel,
+                                   subscribe)
 
 PAIRS = [(a, b) for a in range(3) for b in range(3) if a != b]
-
-
-def acked(client, topic, payload, qos=1, packet_id=1, **options):
-    """Published and acknowledged when it returns."""
-    client.send(publish(topic, payload, qos, packet_id, client.version, **options))
-    got = client.next()
-    check(got.type == (4 if qos == 1 else 5) and got.reason < 0x80, f"the ack: {got.data.hex()}")
-    if qos == 2:
-        client.exchange(pubrel(packet_id), pubcomp(packet_id))
-
-
-def finish(client, got):
-    if got.qos == 1:
-        client.send(puback(got.packet_id))
-    elif got.qos == 2:
-        client.exchange(pubrec(got.packet_id), pubrel(got.packet_id))
-        client.send(pubcomp(got.packet_id))
 
 
 @slow

@@ -5,8 +5,9 @@ from concurrent import futures
 
 from tests.wire.cluster.capacity_test import EDGE
 from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
-                                        leader_zone, leaders, numbered, take, three_nodes, viewing)
+                                        leader_zone, leaders, numbered, three_nodes, viewing)
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import take_one
 from tools.testbed import READY, check, elapse, equal, run, until
 from tools.testbed.packets import PUBACK, publish, suback, subscribe
 
@@ -86,7 +87,7 @@ def test_an_outage_of_two_seconds_publishes_no_will():
             interrupt(cluster.network.around(2), 2)
             elapse(5)
         watcher.send(publish("wills", "end"))
-        equal(list(iter(lambda: take(watcher), b"end")), [], "wills")
+        equal(list(iter(lambda: take_one(watcher), b"end")), [], "wills")
         check(all(map(is_served, devices)), "the node has closed its clients")
 
 
@@ -99,7 +100,7 @@ def test_an_outage_does_not_count_as_a_crowded_link():
         for payload in numbered(20, 20_000):
             writer.send(publish("readings", payload))
             elapse(0.1)
-        equal([int(take(reader)[-9:]) for _ in range(20)], list(range(20)), "the messages")
+        equal([int(take_one(reader)[-9:]) for _ in range(20)], list(range(20)), "the messages")
 
 
 @slow
@@ -121,7 +122,7 @@ def test_acks_wait_for_a_crowded_link():
         for writer in writers.values():
             ack = writer.next(2 * READY)
             equal((ack.type, ack.reason), (PUBACK, 0), "the answer")
-        check(all(take(reader) == payload for reader in readers), "the payloads")
+        check(all(take_one(reader) == payload for reader in readers), "the payloads")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 """`skald ctl recover` after nodes are lost for good, while copies that do not vote survive."""
 from tests.wire.cluster.capacity_test import EDGE, Growing
-from tests.wire.distance.scenes import leaders, take, three_nodes
+from tests.wire.distance.scenes import leaders, three_nodes
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import take_one
 from tools.testbed import READY, WireError, ask, equal, fleet, run, until
 from tools.testbed.packets import puback, publish
 
@@ -51,7 +52,7 @@ def recover(cluster, lost, asked):
 def check_intact(cluster):
     nodes = [cluster.nodes[index] for index in cluster.live()]
     for node in nodes:
-        equal(take(node.subscriber(fleet.TOPIC)), b"before", "the retained message")
+        equal(take_one(node.subscriber(fleet.TOPIC)), b"before", "the retained message")
     nodes[-1].client().exchange(publish(fleet.TOPIC, "after", 1, 1), puback(1))
     for number in SESSIONS:
         equal(fleet.queued(nodes[0], number), [b"before", b"after"], f"session {number}")
@@ -101,7 +102,7 @@ def test_an_edge_node_with_the_best_copy_passes_its_vote_on():
         until_answered(lambda: set(leaders(cluster, 2)) == {2}, "the core node leads")
         cluster.wait_until_ready()
         cluster.kill(3)
-        equal(take(cluster.nodes[2].subscriber("late")), b"kept", "the last retained message")
+        equal(take_one(cluster.nodes[2].subscriber("late")), b"kept", "the last retained message")
 
 
 @slow

@@ -5,10 +5,10 @@ import subprocess
 import threading
 import time
 
-from tools.testbed import PATIENCE, READY, Node, WireError, ask, check, elapse, equal, until
+from tests.wire.messages import take_one
+from tools.testbed import READY, Node, WireError, ask, check, elapse, equal, until
 from tools.testbed.network import Network
-from tools.testbed.packets import (PINGREQ, PINGRESP, PUBLISH, SESSION_EXPIRY, disconnect, prop,
-                                   puback, publish)
+from tools.testbed.packets import PINGREQ, PINGRESP, SESSION_EXPIRY, prop, publish
 from tools.testbed.sites import HostedCluster, LoneNode
 
 PERSISTENT = {"clean": False, "properties": prop(SESSION_EXPIRY, 3600)}
@@ -25,20 +25,6 @@ def store(client, topic, payloads):
         some = payloads[first:first + 100]
         client.send(*(publish(topic, one, 1, at) for at, one in enumerate(some, 1)))
         equal([client.next(READY).reason for _ in some], [0] * len(some), "the acks")
-
-
-def take(client, patience=PATIENCE):
-    """The payload of the next message, which is acknowledged."""
-    packet = client.next(patience)
-    equal(packet.type, PUBLISH, f"the type of {packet.data[:60]}")
-    if packet.qos:
-        client.send(puback(packet.packet_id))
-    return packet.payload
-
-
-def leave(client):
-    client.send(disconnect())
-    client.expect_end()
 
 
 def is_served(client):
@@ -85,7 +71,7 @@ def alarm_delays(source, target, readings_per_s, seconds, grace_s=5):
 
     def listen():
         while len(came) < len(due):
-            number = int(take(listener, READY))
+            number = int(take_one(listener, READY))
             came[number] = time.monotonic()
 
     gateway, listener = source.client("gateway"), target.subscriber(("alarm", 1), name="listener")
@@ -123,9 +109,9 @@ def bridge_backlog_per_s(seconds):
     with bridged(600, 1000) as (near, receiver):
         payloads, publisher = numbered(600 * seconds, 200), near.client()
         with in_background(publisher, lambda: store(publisher, "out", payloads)):
-            got, began = [take(receiver)], time.monotonic()
+            got, began = [take_one(receiver)], time.monotonic()
             while time.monotonic() - began < seconds and len(got) < len(payloads):
-                got.append(take(receiver))
+                got.append(take_one(receiver))
             check(got == payloads[:len(got)], "the messages came once and in order")
             return len(got) / (time.monotonic() - began)
 

@@ -4,8 +4,9 @@ from concurrent import futures
 
 from tests.wire.clients.workers_test import installed
 from tests.wire.distance.scenes import (PERSISTENT, beside_a_slow_viewer, bridge_backlog_per_s,
-                                        bridged, numbered, store, take)
+                                        bridged, numbered, store)
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import take_one
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, Server, check, elapse, equal, until
 from tools.testbed.network import Network
@@ -56,7 +57,7 @@ def test_an_upload_may_take_longer_than_the_keep_alive():
         device.send(publish("photo", payload, 1, 1))
         check(device.receive() == puback(1),
               f"the device was closed while its bytes arrived: {node.logged('device')[-1:]}")
-        check(take(receiver) == payload, "the payload")
+        check(take_one(receiver) == payload, "the payload")
 
 
 def test_a_trickle_does_not_keep_a_connection_alive(broker):
@@ -79,8 +80,8 @@ def test_a_message_of_a_bridge_may_take_longer_than_the_keep_alive():
         store(near.client(), "out", [payload, b"next"])
         until(lambda: receiver.readable(0) or near.logged("Bridge far")[lines:], "the message", 60)
         equal(near.logged("Bridge far")[lines:], [], "the bridge's log while it sends")
-        check(take(receiver) == payload, "the payload")
-        equal(take(receiver), b"next")
+        check(take_one(receiver) == payload, "the payload")
+        equal(take_one(receiver), b"next")
 
 
 @slow
@@ -131,7 +132,7 @@ def slow_reader_loses_nothing(**session):
             stored = threads.submit(store, node.client(), "burst", payloads)
             elapse(2)
             for number in range(len(payloads)):
-                equal(int(take(reader)[-9:]), number, "the next message")
+                equal(int(take_one(reader)[-9:]), number, "the next message")
             stored.result()
 
 

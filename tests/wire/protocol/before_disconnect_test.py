@@ -2,15 +2,15 @@
 the answer; and subscriptions that change faster than their inboxes can answer."""
 import socket
 import sys
-import time
 
 from tests.wire.harness import OWN, brokers, main, slow
+from tests.wire.messages import leave, waiting
 from tests.wire.retained.helpers import retain, retained_now
-from tests.wire.sessions.resumption_test import clear, durable, keeps, leave, send
+from tests.wire.sessions.resumption_test import clear, durable, keeps, send
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import PATIENCE, Node, check, elapse, equal
-from tools.testbed.packets import (PINGREQ, connect, disconnect, puback, pubcomp, publish, pubrec,
-                                   suback, subscribe, unsuback, unsubscribe)
+from tools.testbed import Node, equal
+from tools.testbed.packets import (connect, disconnect, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
@@ -28,30 +28,6 @@ def drain(client):
     """To the end of the connection; answers may come or not."""
     while client.receive() is not None:
         pass
-
-
-def waiting(client, least=0):
-    """What comes to a client that takes it, until each PUBREC has its PUBREL and two pings in a
-    row are answered alone. `least`: so many are awaited; those of groups come after a commit."""
-    payloads, alone, unreleased = [], 0, set()
-    deadline = time.monotonic() + PATIENCE
-    while alone < 2 or unreleased or len(payloads) < least:
-        check(time.monotonic() < deadline or alone < 2,
-              f"{len(payloads)} of {least} have come; no PUBREL for {unreleased}")
-        got, alone = client.ask(PINGREQ), alone + 1
-        while got.type != 13:
-            if got.type == 3:
-                payloads.append(got.payload.decode())
-                if got.qos:
-                    client.send((puback if got.qos == 1 else pubrec)(got.packet_id))
-                if got.qos == 2:
-                    unreleased.add(got.packet_id)
-            elif got.type == 6:
-                unreleased.discard(got.packet_id)
-                client.send(pubcomp(got.packet_id))
-            got, alone = client.next(), 0
-        elapse(0.02)
-    return payloads
 
 
 def settle(broker, name, version=5):

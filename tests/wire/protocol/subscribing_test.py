@@ -5,7 +5,8 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, slow
-from tests.wire.retained.helpers import retain, silent
+from tests.wire.messages import silent
+from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe, user)

@@ -2,7 +2,7 @@
 import time
 
 from tools.testbed import check, elapse, equal
-from tools.testbed.packets import PINGREQ, PINGRESP, pubcomp, publish, pubrel
+from tools.testbed.packets import PINGREQ, pubcomp, publish, pubrel
 
 
 def retain(client, topic, payload, qos=1, properties=b"", reason=None):
@@ -54,14 +54,6 @@ def drain(client):
             got, quiet = client.next(), 0
         equal(got.type, 13, "PINGRESP")
     return found
-
-
-def silent(client):
-    """Nothing is on the way: a feed would have come in the rounds of several pings."""
-    for _ in range(3):
-        client.exchange(PINGREQ, PINGRESP)
-        elapse(0.02)
-    client.exchange(PINGREQ, PINGRESP)
 
 
 def expect_whole_feed(read, wanted, what):

@@ -4,7 +4,8 @@ import random
 import sys
 
 from tests.wire.harness import MB, OWN, folder, main, memory, slack, slow
-from tests.wire.retained.helpers import retain, silent
+from tests.wire.messages import silent
+from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
 

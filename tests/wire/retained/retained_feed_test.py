@@ -5,7 +5,8 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, memory, sanitized, slow
-from tests.wire.retained.helpers import retain, retain_many, retained_now, silent
+from tests.wire.messages import silent
+from tests.wire.retained.helpers import retain, retain_many, retained_now
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, suback, subscribe,

@@ -4,7 +4,8 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main
-from tests.wire.retained.helpers import retain, retained_now, silent
+from tests.wire.messages import silent
+from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (connect, disconnect, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe, user)

@@ -4,9 +4,9 @@ import os
 import sys
 
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
-from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
+from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
 from tools.testbed import LONG, Cluster, check, ctl, elapse, equal, until
-from tools.testbed.packets import QUOTA, prop, puback, publish
+from tools.testbed.packets import QUOTA, prop, publish
 
 
 class Site(Cluster):
@@ -56,13 +56,6 @@ def disk_bytes(directory):
             except FileNotFoundError:  # a compaction has removed it
                 pass
     return total
-
-
-def gets(client, *payloads):
-    for payload in payloads:
-        got = client.next()
-        equal(got.payload, payload)
-        client.send(puback(got.packet_id))
 
 
 LIVE = [b"%100d" % n for n in range(10)]

@@ -2,8 +2,8 @@
 import sys
 
 from tests.wire.admin.monitor_test import Seen
-from tests.wire.auth.auth_test import quiet
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import quiet
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 

@@ -2,11 +2,11 @@
 import concurrent.futures
 
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import seen, work
+from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, main, slow
-from tests.wire.messages import leave, publish_many, subscribe_all
-from tests.wire.streams.streams_test import KEPT, is_quiet, numbers, store
+from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all, work
+from tests.wire.streams.streams_test import KEPT
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, ask, ctl, elapse, equal, until
 from tools.testbed.packets import prop, publish, pubrec, unsubscribe
@@ -80,7 +80,7 @@ def test_dead_letters_of_a_later_source_wait_for_a_reader_that_covers_them():
             ctl(data, "reject", name, str(ask(data, "peek", name)["messages"][0]["seq"]))
             until(lambda: not ask(data, "peek", name)["messages"], "it has moved")
         equal(work(narrow, 1), [b"a"])
-        is_quiet(narrow)
+        quiet(narrow)
         equal(work(broker.subscriber(("$queue/failed", 1)), 1), [b"b"])
 
 

@@ -4,9 +4,9 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, slow
-from tests.wire.protocol.before_disconnect_test import waiting
-from tests.wire.retained.helpers import retain, silent
-from tests.wire.sessions.resumption_test import clear, durable, leave, quiet, send
+from tests.wire.messages import leave, silent, waiting
+from tests.wire.retained.helpers import retain
+from tests.wire.sessions.resumption_test import clear, durable, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import (disconnect, prop, puback, pubcomp, publish, pubrec, pubrel,
@@ -136,7 +136,7 @@ def test_overlapping_kept_subscriptions(broker):
         equal((one.payload, one.qos, one.retain, one.properties[0x0B]), (b"one", 1, 0, [7]))
         client.exchange(pubrec(both.packet_id), pubrel(both.packet_id))
         client.send(pubcomp(both.packet_id), puback(one.packet_id))
-        quiet(client)
+        silent(client)
     leave(client)
     for topic in ("kept/over/x", "kept/over/x/deep"):
         retain(publisher, topic, "")
@@ -207,7 +207,7 @@ def test_order_of_each_qos(broker):
                 for qos in (1, 2):
                     equal(seen[f"{topic}/{number}", qos], list(range(qos - 1, count, 2)),
                           f"receiver {at}, QoS {qos} of publisher {number}")
-            quiet(receiver)
+            silent(receiver)
         for client in [*receivers[1:], publishers[2]]:
             leave(client)
         clear(broker, f"orders {version}")
@@ -280,7 +280,7 @@ def test_negative_acks_are_the_end(broker):
         equal((one.payload, two.payload, one.dup, two.dup),
               (str(i).encode(), str(i + 1).encode(), 0, 0), "each once")
         client.send(puback(one.packet_id, 0x80), pubrec(two.packet_id, 0x97))
-    quiet(client)
+    silent(client)
     leave(client)
     client = durable(broker, "negative", present=1)
     equal(waiting(client), [])

@@ -4,10 +4,10 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, slow
+from tests.wire.messages import leave, silent
 from tools.testbed import Node, WireError, check, elapse, equal
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
-                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
-                                   unsubscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
+                                   pubrec, pubrel, suback, subscribe, unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
@@ -28,11 +28,6 @@ def durable(broker, name, version=5, expiry=600, present=None, properties=b"", *
     return client
 
 
-def leave(client):
-    client.send(disconnect(client.version))
-    client.expect_end()
-
-
 def clear(broker, name):
     leave(broker.client(name, 5))
 
@@ -48,12 +43,6 @@ def send(broker, topic, qos, *payloads):
             equal(got.type, 13)
             publisher.exchange(publish(topic, payload, 0, version=4) + PINGREQ, PINGRESP)
     publisher.close()
-
-
-def quiet(client):
-    for _ in range(3):
-        client.exchange(PINGREQ, PINGRESP)
-        elapse(0.02)
 
 
 # -- what is kept
@@ -74,7 +63,7 @@ def test_session_is_there_again(broker):
         leave(first)
         again = durable(broker, "kept", version, present=1)
         send(broker, "kept/x", 1, "nobody's")
-        quiet(again)
+        silent(again)
         leave(again)
         clear(broker, "kept")
         equal(durable(broker, "kept", version).connack.present, 0, "clean start discards it")
@@ -107,7 +96,7 @@ def test_messages_wait_for_the_client(broker):
             equal((packet.dup, packet.retain), (0, 0), "never sent before")
             client.send((puback if packet.qos == 1 else pubrec)(packet.packet_id))
         equal(got, wanted)
-        quiet(client)
+        silent(client)
         leave(client)
 
 
@@ -123,7 +112,7 @@ def test_session_moves_between_versions(broker):
         got = client.next()
         equal(got.payload, f"for {version}".encode())
         client.send(puback(got.packet_id))
-        quiet(client)
+        silent(client)
     leave(client)
 
 
@@ -173,7 +162,7 @@ def test_unfinished_messages_are_sent_again(broker):
             equal(released, [first[1].packet_id], "PUBREL again")
             equal([(p.packet_id, p.payload, p.qos, p.dup) for p in repeated if p.type == 3],
                   [(p.packet_id, p.payload, p.qos, 1) for p in first[2:]])
-            quiet(client)
+            silent(client)
         client.send(pubcomp(first[1].packet_id))
         for packet in first[2:]:
             client.send(puback(packet.packet_id) if packet.qos == 1 else pubrec(packet.packet_id))
@@ -181,9 +170,9 @@ def test_unfinished_messages_are_sent_again(broker):
             released = client.next()
             equal(released.type, 6, "PUBREL")
             client.send(pubcomp(released.packet_id))
-        quiet(client)
+        silent(client)
         leave(client)
-        quiet(durable(broker, "again", version, present=1))
+        silent(durable(broker, "again", version, present=1))
 
 
 @BOTH
@@ -319,7 +308,7 @@ def test_receive_maximum_holds_for_what_is_sent_again(broker):
     client = durable(broker, "narrow", properties=prop(0x21, 2), present=1)
     held = [client.next(), client.next()]
     for i in range(2, 10):
-        quiet(client)
+        silent(client)
         client.send(puback(held.pop(0).packet_id))
         held.append(client.next())
         equal((held[-1].topic, held[-1].payload), ("narrow/x", str(i).encode()))
@@ -391,7 +380,7 @@ def test_messages_expire_in_the_queue():
         equal(got.payload, b"long", "[MQTT-3.3.2-5]")
         check(95 <= got.properties[0x02] <= 98, f"{got.properties} [MQTT-3.3.2-6]")
         client.send(puback(got.packet_id))
-        quiet(client)
+        silent(client)
 
 
 # -- wills
@@ -439,14 +428,14 @@ def test_shared_qos_2_is_finished_by_its_member(broker):
     got = member.next()
     member.reset()
     other = broker.subscriber(("$share/du/shd", 2))
-    quiet(other)
+    silent(other)
     member = durable(broker, "member", present=1)
     again = member.next()
     equal((again.packet_id, again.payload, again.dup), (got.packet_id, b"hers", 1))
     member.exchange(pubrec(got.packet_id), pubrel(got.packet_id))
     member.reset()
     clear(broker, "member")
-    quiet(other)
+    silent(other)
 
 
 if __name__ == "__main__":

@@ -6,29 +6,13 @@ import sys
 import threading
 
 from tests.wire.cluster.cluster_test import cluster_id, with_defaults
-from tests.wire.cluster.cross_node_delivery_test import acked, finish
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.messages import acked, finish, take
 from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
 from tools.testbed.node import NodeConfig
-from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, pubrec, subscribe
+from tools.testbed.packets import prop, puback, subscribe
 
 EXPIRY = prop(0x11, 3600)
-
-
-def take(client, count):
-    """The payloads of so many messages, each acknowledged to its end."""
-    got, unreleased = [], set()
-    while len(got) < count or unreleased:
-        packet = client.next()
-        if packet.type != PUBLISH:
-            unreleased.remove(packet.packet_id)
-            client.send(pubcomp(packet.packet_id))
-            continue
-        got.append(packet.payload.decode())
-        client.send((puback if packet.qos == 1 else pubrec)(packet.packet_id))
-        if packet.qos == 2:
-            unreleased.add(packet.packet_id)
-    return got
 
 
 class Load:

@@ -6,8 +6,8 @@ import signal
 import subprocess
 import sys
 
-from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.messages import acked
 from tools.testbed import Node, check, ctl, equal
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import disconnect, publish, suback, subscribe

@@ -4,8 +4,8 @@ import re
 import subprocess
 import sys
 
-from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import OWN, folder, main
+from tests.wire.messages import acked
 from tools.testbed import Node, check, ctl, equal, until
 
 

@@ -2,10 +2,11 @@
 import os
 
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.admin.problem_scenes import Witness
 from tests.wire.harness import OWN, folder, main, slow
-from tests.wire.streams.streams_test import ALL, described, numbers, store, table
+from tests.wire.messages import numbers, store
+from tests.wire.messages import work as take
+from tests.wire.streams.streams_test import ALL, described, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, ctl, elapse, equal, until
 

@@ -8,7 +8,8 @@ import os
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.streams.streams_test import numbers, store, table
+from tests.wire.messages import numbers, store
+from tests.wire.streams.streams_test import table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, elapse, equal, until
 

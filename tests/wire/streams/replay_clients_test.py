@@ -8,7 +8,7 @@ from tests.docs.page import blocks
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.clients.workers_test import SOURCES, installed, modules_of_apt, modules_of_npm
 from tests.wire.harness import OWN, have, main, slow
-from tests.wire.streams.streams_test import numbers, store
+from tests.wire.messages import numbers, store
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import LONG, Server, check, ctl, equal, until
 

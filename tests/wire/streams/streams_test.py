@@ -6,14 +6,14 @@ import time
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import until_metrics
-from tests.wire.admin.declared_queues_test import work as take
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import leave, publish_many, subscribe_all
+from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all
+from tests.wire.messages import work as take
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
-from tools.testbed.packets import (BAD_FILTER, NOBODY, NOT_AUTHORIZED, PINGREQ, PINGRESP, QUOTA,
-                                   prop, publish, subscribe, unsubscribe)
+from tools.testbed.packets import (BAD_FILTER, NOBODY, NOT_AUTHORIZED, QUOTA, prop, publish,
+                                   subscribe, unsubscribe)
 
 ALL = "$replay/past/earliest/s/#"
 KEPT = prop(0x11, 3600)
@@ -23,24 +23,8 @@ def table(more="", name="past"):
     return f"[[stream]]\nname = '{name}'\nfilter = 's/#'\n{more}\n"
 
 
-def numbers(count, first=0):
-    return [b"%d" % number for number in range(first, first + count)]
-
-
-def store(client, topic, payloads):
-    """Keeps 100 publishes in flight."""
-    for first in range(0, len(payloads), 100):
-        some = payloads[first:first + 100]
-        client.send(*(publish(topic, one, 1, at, client.version) for at, one in enumerate(some, 1)))
-        equal([client.next().reason for _ in some], [0] * len(some), "the acks")
-
-
 def described(data, *more):
     return ask(data, "streams", *more)["streams"][0]
-
-
-def is_quiet(client):
-    client.exchange(PINGREQ, PINGRESP)
 
 
 @OWN
@@ -57,7 +41,7 @@ def test_the_past_survives_a_kill_and_turns_into_the_present():
         equal((first.topic, first.payload, first.qos), ("$replay/past/24h/s/kitchen/t", b"zero", 0))
         store(broker.client(), "s/kitchen/t", numbers(500, 500))
         equal(take(reader, 1000), numbers(1000))
-        is_quiet(reader)
+        quiet(reader)
 
 
 @OWN
@@ -103,7 +87,7 @@ def test_a_position_outlasts_a_subscribe_an_unsubscribe_and_a_restart():
         equal(reader.ask(subscribe(9, (ALL, 1))).codes, [1])
         equal(reader.ask(unsubscribe(9, ALL)).codes, [0])
         reader.send(packets.puback(again.packet_id))
-        is_quiet(reader)
+        quiet(reader)
         leave(reader)
         reader = connect()
         subscribe_all(reader, (ALL, 1), codes=[1])
@@ -156,7 +140,7 @@ def test_rights_are_those_of_the_topics_at_the_time_of_sending():
         for topic in ("s/a/1", "s/a/2"):
             store(writer, topic, [topic.encode()])
         equal(take(part, 1), [b"s/a/2"])
-        is_quiet(red)
+        quiet(red)
 
 
 @OWN
@@ -214,7 +198,7 @@ def test_a_reader_of_a_quiet_key_is_not_overtaken_by_a_busy_one():
         for payload in numbers(3):
             store(writer, "s/quiet", [payload])
             equal(take(reader, 1), [payload])
-            is_quiet(reader)
+            quiet(reader)
             for _ in range(50):
                 store(writer, "s/busy", [bytes(1000)])
         leave(reader)

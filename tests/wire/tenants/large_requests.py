@@ -6,7 +6,7 @@ answer. `./dev bench many` measures how long a bystander waits meanwhile.
 import concurrent.futures
 import os
 
-from tests.wire.cluster.cross_node_delivery_test import acked
+from tests.wire.messages import acked
 from tests.wire.tenants.estate import tenant_name
 from tools.testbed import check, equal
 from tools.testbed.packets import PUBLISH, puback, publish, subscribe

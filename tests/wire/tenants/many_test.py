@@ -4,8 +4,8 @@ import json
 import sys
 
 from tests.wire.admin.problem_scenes import attempt
-from tests.wire.cluster.cross_node_delivery_test import acked
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import acked
 from tests.wire.tenants import large_requests
 from tests.wire.tenants.estate import Estate, tenant_name
 from tests.wire.tenants.large_requests import TENANT, long_name

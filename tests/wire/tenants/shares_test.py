@@ -8,8 +8,8 @@ import sys
 from tests.wire.admin.declared_queues_test import seen
 from tests.wire.auth.auth_test import user
 from tests.wire.harness import main, memory, on_one_and_three, slow
-from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
-from tests.wire.sessions.expired_messages_test import Site, disk_bytes, gets
+from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
+from tests.wire.sessions.expired_messages_test import Site, disk_bytes
 from tools.testbed import LONG, check, ctl, elapse, equal, until
 from tools.testbed.packets import QUOTA, connect, prop, puback, publish, subscribe
 
