@@ -13,7 +13,7 @@ import sys
 import time
 
 from tests.bench.across import until_idle
-from tests.wire.auth.stored_users_test import add, call, reason
+from tests.wire.auth.stored_users import add, call, reason
 from tools.testbed import Client, Cluster, Node, ctl, elapse, equal, until
 from tools.testbed.packets import connect
 

@@ -11,7 +11,7 @@ import time
 import urllib.request
 
 from tests.wire.attacks.state_and_clock_attack_test import WallClock
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.certificates import Authority
 from tests.wire.harness import MB, Skip
 from tests.wire.listeners.listener_test import TlsClient, tls_listener

@@ -6,7 +6,7 @@ import shutil
 import sys
 
 from tests.tools.deploy.load import Load
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.cluster.weather_test import metrics
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, equal, free_ports, run,

@@ -8,7 +8,7 @@ import random
 import threading
 
 from tests.mqtt.sink.real.cases import sink_table
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
 from tools.testbed import READY, Client, WireError, ask, ctl, elapse, equal, until
 from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, puback, suback,

@@ -17,7 +17,7 @@ import tarfile
 import threading
 
 from tests.upgrade import level_2, level_3, stored
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.cluster.cluster_test import with_defaults
 from tests.wire.cluster.members_test import wait_for_inbox_voters
 from tests.wire.messages import acked, leave

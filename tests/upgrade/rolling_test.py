@@ -16,7 +16,7 @@ from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, pinned_test, stored
 from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expect_refusal, roll,
                                        stop)
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked
 from tools.testbed import (READY, Cluster, Node, Skip, ask, check, ctl, equal, free_ports, manage,

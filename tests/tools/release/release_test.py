@@ -18,7 +18,7 @@ from tests.tools.deploy.machine import attempt, read, run, unpack_programs, writ
 from tests.tools.deploy.network import GATEWAY, Network
 from tests.upgrade import mixed_load, stored
 from tests.upgrade.rolling_test import read_replicas
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
 from tools.release.__main__ import ARCHITECTURES, DOCUMENTS, FILES, HOME, build
 from tools.testbed import (ROOT, Client, Cluster, Node, ask, check, ctl, equal, free_ports, manage,

@@ -5,7 +5,7 @@ import re
 import sys
 import time
 
-from tests.wire.auth.auth_service_test import Service
+from tests.wire.auth.service import Service
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT

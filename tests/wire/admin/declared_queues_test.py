@@ -8,7 +8,7 @@ from tests.docs.page import blocks
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import away, node
 from tests.wire.admin.trace_test import traced
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, Skip, have, main, memory, slow
 from tests.wire.messages import leave, publish_many, subscribe_all, work
 from tests.wire.tenants.helpers import Lasting

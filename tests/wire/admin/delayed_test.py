@@ -3,7 +3,7 @@ import time
 
 from tests.wire.admin.ctl_commands_test import away
 from tests.wire.admin.declared_queues_test import seen, table
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import publish_many, subscribe_all, work
 from tests.wire.tenants.helpers import Lasting

@@ -7,8 +7,7 @@ import os
 import pathlib
 
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.auth.device_logins_test import node_with
-from tests.wire.auth.stored_users_test import add
+from tests.wire.auth.stored_users import add, node_with
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, quiet, work
 from tests.wire.streams.streams_test import KEPT

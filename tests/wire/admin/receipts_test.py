@@ -5,7 +5,7 @@ import os
 
 from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, quiet, subscribe_all
 from tests.wire.streams.streams_test import KEPT

@@ -8,7 +8,7 @@ import sys
 import threading
 
 from tests.wire.admin.ctl_commands_test import away
-from tests.wire.auth.auth_test import RULES, subscribes, user
+from tests.wire.auth.guarded import RULES, subscribes, user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT, leave
 from tests.wire.tenants.helpers import Lasting

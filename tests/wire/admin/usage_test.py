@@ -5,7 +5,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.wire.admin.api_site import Site
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tools.testbed import ask, check, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, publish, suback, subscribe

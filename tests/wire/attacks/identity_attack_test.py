@@ -3,7 +3,7 @@ and ways around a password."""
 import re
 import sys
 
-from tests.wire.auth.auth_test import SEVEN, Guarded, sends, subscribes, user
+from tests.wire.auth.guarded import SEVEN, Guarded, sends, subscribes, user
 from tests.wire.harness import OWN, main
 from tests.wire.messages import leave, quiet, silent
 from tools.testbed import WireError, check, equal, until

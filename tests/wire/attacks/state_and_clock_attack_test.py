@@ -8,7 +8,7 @@ import threading
 import time
 
 from tests.wire.admin.monitor_test import Seen
-from tests.wire.auth.auth_test import Guarded
+from tests.wire.auth.guarded import Guarded
 from tests.wire.harness import (OWN, Bystander, folder, have, main, memory, preloaded, sanitized,
                                 slack, slow, time_factor)
 from tests.wire.messages import leave

@@ -2,10 +2,10 @@
 import contextlib
 import pathlib
 
-from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import sends
-from tests.wire.auth.stored_users_test import reason
-from tests.wire.auth.token_test import SECRET, token
+from tests.wire.auth.guarded import sends
+from tests.wire.auth.service import Service
+from tests.wire.auth.stored_users import reason
+from tests.wire.auth.tokens import SECRET, token
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Cluster, equal
 from tools.testbed.packets import NOT_AUTHORIZED

@@ -1,36 +1,19 @@
 """The logins of devices that were made for a cloud, and the change of their secrets."""
-import json
 import pathlib
 import ssl
 import subprocess
 
-from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import Guarded
-from tests.wire.auth.stored_users_test import add, reason
+from tests.wire.auth.guarded import Guarded
+from tests.wire.auth.service import Service
+from tests.wire.auth.stored_users import (COMMON_NAME, add, import_users, node_with, pem_of, reason,
+                                          tls_listener)
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import quiet
-from tools.testbed import READY, Cluster, Node, WireError, ask, check, ctl, equal, until
+from tools.testbed import READY, Cluster, WireError, ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
 
-COMMON_NAME = "AWS IoT Certificate"
 LOGIN_EXPIRED = 0xA0
-
-
-def node_with(place, listener, more=""):
-    """Its data directory is in `data`."""
-    config = pathlib.Path(place, "node.toml")
-    config.write_text(f'[node]\ndata_dir = "{place}/data"\n[auth]\nmax_failures_address = 0\n'
-                      f"[[listener]]\nport = 0\n{listener}\n{more}", encoding="utf-8")
-    node = Node(arguments=("--config", str(config)))
-    node.data = f"{place}/data"
-    return node
-
-
-def tls_listener(authority, user_from="fingerprint"):
-    own, key = authority.sign("server")
-    return (f'protocol = "tls"\ncertificate_file = "{own}"\nkey_file = "{key}"\n'
-            f'client_certificate = "required"\nuser_from = "{user_from}"\n')
 
 
 def show(node, pair, name=""):
@@ -44,16 +27,6 @@ def show(node, pair, name=""):
         return client if client.ask(connect(name, user_name="?SDK=x")).reason == 0 else None
     except (OSError, WireError):
         return None
-
-
-def import_users(data, users, *options, fails=False):
-    file = pathlib.Path(data + ".jsonl")
-    file.write_text("".join(json.dumps(one) + "\n" for one in users), encoding="utf-8")
-    return ctl(data, "user", "import", str(file), *options, fails=fails)
-
-
-def pem_of(pair):
-    return pathlib.Path(pair[0]).read_text(encoding="ascii")
 
 
 @OWN

@@ -2,9 +2,9 @@
 case runs on one node and on three; commands go to the first node, and clients to the last."""
 import pathlib
 
-from tests.wire.auth.auth_test import subscribes, user
-from tests.wire.auth.stored_users_test import reason
-from tests.wire.auth.token_test import SECRET, token
+from tests.wire.auth.guarded import subscribes, user
+from tests.wire.auth.stored_users import reason
+from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener

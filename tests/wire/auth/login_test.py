@@ -2,7 +2,7 @@
 import socket
 import time
 
-from tests.wire.auth.auth_test import SEVEN, Guarded, passwd, user
+from tests.wire.auth.guarded import SEVEN, Guarded, passwd, user
 from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until

@@ -5,7 +5,7 @@ import signal
 import subprocess
 import termios
 
-from tests.wire.auth.auth_test import SEVEN, Guarded, passwd
+from tests.wire.auth.guarded import SEVEN, Guarded, passwd
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import quiet
 from tools.testbed import Node, check, equal, until

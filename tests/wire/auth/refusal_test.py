@@ -4,7 +4,7 @@ import select
 import sys
 import time
 
-from tests.wire.auth.auth_test import Guarded, passwd, user
+from tests.wire.auth.guarded import Guarded, passwd, user
 from tests.wire.clients.stock_test import Subscriber
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal

@@ -10,10 +10,10 @@ Persistent members of shared groups are not in the table.
 import concurrent.futures
 import itertools
 
-from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import Guarded, user
-from tests.wire.auth.scram_test import CONTINUE, METHOD, Exchange, auth, entry
-from tests.wire.auth.token_test import SECRET, token
+from tests.wire.auth.guarded import Guarded, user
+from tests.wire.auth.scram import CONTINUE, METHOD, Exchange, auth, entry
+from tests.wire.auth.service import Service
+from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener

@@ -2,7 +2,7 @@
 gone still does for what is queued, retained, taken or left as a will; also after kill -9."""
 import sys
 
-from tests.wire.auth.auth_test import gets, sends, subscribes, user
+from tests.wire.auth.guarded import gets, sends, subscribes, user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, publish_many, quiet, silent, subscribe_all
 from tests.wire.tenants.helpers import Lasting

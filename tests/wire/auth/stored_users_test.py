@@ -1,44 +1,21 @@
 """Users, roles, tenants, tokens and bans that operators change while the nodes run."""
-import http.client
 import json
 import os
 import signal
 import subprocess
 
 from tests.wire.admin.api_test import Served, Stream
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
+from tests.wire.auth.stored_users import add, call, reason
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
-from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, connect, puback, publish, suback,
-                                   subscribe)
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, puback, publish, suback, subscribe
 
 BANNED, BY_OPERATOR = 0x8A, 0x98
 
 
 def data_of(broker):
     return os.path.join(broker.place.name, "data")
-
-
-def add(data, *words, noun="user"):
-    """The generated secret."""
-    return ask(data, noun, "add", *words)["secrets"][0]["secret"]
-
-
-def reason(node, name=None, password=None, client="", version=5):
-    """Of the CONNACK."""
-    link = node.socket(version)
-    got = link.ask(connect(client, version, user_name=name, password=password)).reason
-    link.close()
-    return got
-
-
-def call(cluster, index, token, operation, **body):
-    """Status and JSON; a POST if there is a body."""
-    link = http.client.HTTPConnection("127.0.0.1", cluster.configs[index].admin_port, timeout=20)
-    link.request("POST" if body else "GET", f"/api/{operation}", json.dumps(body) if body else None,
-                 {"Authorization": f"Bearer {token}"})
-    with link.getresponse() as answer:
-        return answer.status, json.load(answer)
 
 
 @slow

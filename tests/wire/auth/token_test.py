@@ -1,48 +1,15 @@
 """Logins with JSON Web Tokens: who gets in, for how long, and what they may do."""
-import base64
-import hashlib
-import hmac
-import json
-import os
-import subprocess
 import time
 
-from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import Guarded, sends, subscribes, user
-from tests.wire.harness import OWN, folder, have, main, slow
+from tests.wire.auth.guarded import Guarded, sends, subscribes, user
+from tests.wire.auth.service import Service
+from tests.wire.auth.tokens import Issued, RsaKey, token
+from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 
-SECRET = "a secret that has more than 32 bytes"
 MAXIMUM_CONNECT_TIME = 0xA0
-
-
-def encode(data):
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
-
-
-def token(secret=SECRET, algorithm="HS256", **claims):
-    head = encode(json.dumps({"alg": algorithm, "typ": "JWT"}).encode())
-    text = head + "." + encode(json.dumps(claims).encode())
-    if algorithm == "none":
-        return text + "."
-    digest = {"HS256": hashlib.sha256, "HS512": hashlib.sha512}[algorithm]
-    return text + "." + encode(hmac.new(secret.encode(), text.encode(), digest).digest())
-
-
-class Issued(Guarded):
-    """A node that accepts tokens signed with a secret."""
-
-    def __init__(self, config="", secret=SECRET, **files):
-        self.rest = config
-        super().__init__(config, secret=secret, **files)
-
-    def write(self, config, secret=SECRET, **files):
-        with open(self.path("secret"), "w", encoding="ascii") as file:
-            file.write(secret + "\n")
-        super().write(f'[auth]\ntoken_file = "{self.path("secret")}"\nmax_failures_address = 0\n'
-                      + config, **files)
 
 
 @OWN
@@ -107,25 +74,6 @@ def test_a_reload_brings_new_keys():
         broker.refused(NOT_AUTHORIZED, "", token(sub="bob"), 5, "late")
         broker.reload("", "token_file: .*: a secret must have 32 bytes at least", secret="short")
         quiet(broker.user("", "kept", password=token(other, sub="bob")))
-
-
-class RsaKey:
-    def __init__(self, place, name):
-        self.name, self.file = name, os.path.join(place, name)
-        self.openssl("genrsa", "-out", self.file, "2048")
-        self.pem = self.openssl("rsa", "-in", self.file, "-pubout").decode()
-        modulus = self.openssl("rsa", "-in", self.file, "-noout", "-modulus").decode().split("=")[1]
-        self.jwk = {"kty": "RSA", "kid": name, "e": "AQAB", "n": encode(bytes.fromhex(modulus))}
-
-    @staticmethod
-    def openssl(*arguments, text=""):
-        return subprocess.run([have("openssl"), *arguments], input=text.encode(), check=True,
-                              capture_output=True).stdout
-
-    def token(self, claims=None, **head):
-        head = json.dumps({"alg": "RS256", "kid": self.name, **head})
-        text = encode(head.encode()) + "." + encode(json.dumps(claims or {"sub": "bob"}).encode())
-        return text + "." + encode(self.openssl("dgst", "-sha256", "-sign", self.file, text=text))
 
 
 @slow

@@ -3,9 +3,8 @@ import json
 import os
 import subprocess
 
-from tests.wire.auth.device_logins_test import (COMMON_NAME, import_users, node_with, pem_of,
-                                                tls_listener)
-from tests.wire.auth.stored_users_test import add
+from tests.wire.auth.stored_users import (COMMON_NAME, add, import_users, node_with, pem_of,
+                                          tls_listener)
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import OWN, Skip, folder, main, slow

@@ -3,8 +3,8 @@ import select
 import signal
 import sys
 
-from tests.wire.auth.auth_test import subscribes
-from tests.wire.auth.token_test import Issued, token
+from tests.wire.auth.guarded import subscribes
+from tests.wire.auth.tokens import Issued, token
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, Node, check, equal, until

@@ -5,7 +5,7 @@ import re
 import subprocess
 
 from tests.wire.admin.ctl_commands_test import ids, node
-from tests.wire.auth.auth_test import Guarded, user
+from tests.wire.auth.guarded import Guarded, user
 from tests.wire.harness import OWN, folder, main, slow, split_help
 from tools.testbed import PATIENCE, Node, ask, check, equal, free_ports
 

@@ -5,7 +5,7 @@ import pathlib
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.declared_queues_test import seen
-from tests.wire.auth.stored_users_test import add
+from tests.wire.auth.stored_users import add
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tests.wire.messages import publish_many
 from tools.testbed import Node, ask, check, equal, free_ports, until

@@ -3,8 +3,8 @@ counts after a refusal, what is left of a will, and how a connection ends."""
 import sys
 import time
 
-from tests.wire.auth.auth_test import Guarded
-from tests.wire.auth.auth_test import user as user_entry
+from tests.wire.auth.guarded import Guarded
+from tests.wire.auth.guarded import user as user_entry
 from tests.wire.harness import OWN, brokers, main
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until

@@ -3,7 +3,7 @@ import concurrent.futures
 
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import seen
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all, work
 from tests.wire.streams.streams_test import KEPT

@@ -2,7 +2,7 @@
 client id; and limits that a reload changes for connected clients."""
 import sys
 
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, subscribe_all
 from tests.wire.tenants.helpers import Lasting

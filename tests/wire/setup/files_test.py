@@ -5,7 +5,7 @@ import shutil
 from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.api_test import make_token
 from tests.wire.admin.trace_test import traced
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.bridges.bridge_test import take
 from tests.wire.harness import OWN, main, slow
 from tests.wire.setup.site import SetUpSite, table

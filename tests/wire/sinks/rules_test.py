@@ -7,7 +7,7 @@ import sys
 from tests.mqtt.sink.real.cases import SOON, Sinking, arrived, numbers, send, sink_table
 from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
-from tests.wire.auth.auth_test import user as user_table
+from tests.wire.auth.guarded import user as user_table
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.sinks.sinks_test import SERVERS, fresh
 from tools.testbed import Node, check, equal, until

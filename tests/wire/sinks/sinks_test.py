@@ -19,7 +19,7 @@ from tests.mqtt.sink.real import cases
 from tests.mqtt.sink.real.cases import Sinking, arrived, numbers, send
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.mqtt.sink.real.trials import campaign
-from tests.wire.auth.auth_test import user as user_table
+from tests.wire.auth.guarded import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import Node, ask, check, elapse, equal, until

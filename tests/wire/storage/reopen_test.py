@@ -7,8 +7,7 @@ from unittest import mock
 
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import leave, publish_many, subscribe_all
-from tests.wire.tenants.helpers import Lasting
-from tests.wire.tenants.tenants_test import users
+from tests.wire.tenants.helpers import Lasting, users
 from tools.testbed import WireError, check, equal, until
 
 

@@ -2,10 +2,10 @@
 sessions that outlive their connection."""
 import os
 
-from tests.wire.auth.auth_test import Guarded
+from tests.wire.auth.guarded import Guarded, user
 from tests.wire.messages import leave
-from tools.testbed import Node, equal
-from tools.testbed.packets import prop
+from tools.testbed import PATIENCE, Node, WireError, equal
+from tools.testbed.packets import connect, prop
 
 
 class Lasting(Guarded):
@@ -45,3 +45,18 @@ class Lasting(Guarded):
 
 def gone_for_good(broker, name, client, version=5):
     leave(broker.user(name, client, version))
+
+
+def users():
+    return user("red/bob") + user("blue/bob")
+
+
+def comes_in(node):
+    """Whether there is a place within the 5 s that a client waits for one."""
+    one = node.socket()
+    one.send(connect())
+    try:
+        return one.next(2 * PATIENCE).reason == 0
+    except WireError:  # closed without a CONNACK
+        one.close()
+        return False

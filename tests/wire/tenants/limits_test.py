@@ -4,10 +4,9 @@ import json
 import os
 import sys
 
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.tenants.helpers import Lasting
-from tests.wire.tenants.tenant_totals_test import comes_in
+from tests.wire.tenants.helpers import Lasting, comes_in
 from tools.testbed import READY, Cluster, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
 

@@ -2,8 +2,8 @@
 turn at the HTTP services."""
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.wire.auth.auth_service_test import Service
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
+from tests.wire.auth.service import Service
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import quiet, subscribe_all
 from tools.testbed import Cluster, check, ctl, equal, until

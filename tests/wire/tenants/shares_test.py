@@ -6,7 +6,7 @@ import signal
 import sys
 
 from tests.wire.admin.declared_queues_test import seen
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
 from tests.wire.sessions.expired_messages_test import Site, disk_bytes

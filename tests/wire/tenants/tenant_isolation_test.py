@@ -8,7 +8,7 @@ import sys
 import time
 import urllib.request
 
-from tests.wire.auth.auth_test import user
+from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, WireError, check, elapse, equal, free_ports

@@ -6,7 +6,8 @@ import urllib.request
 
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT
-from tools.testbed import PATIENCE, READY, Cluster, WireError, check, equal, free_ports, until
+from tests.wire.tenants.helpers import comes_in
+from tools.testbed import READY, Cluster, check, equal, free_ports, until
 from tools.testbed.packets import QUOTA, connect, publish, subscribe
 
 
@@ -33,17 +34,6 @@ class Limited(Cluster):
         alive = [index for index, node in enumerate(self.nodes) if node]
         until(lambda: all(self.used(index, total) == used for index in alive),
               f"all know that {total} is {used}", READY)
-
-
-def comes_in(node):
-    """Whether there is a place within the 5 s that a client waits for one."""
-    one = node.socket()
-    one.send(connect())
-    try:
-        return one.next(2 * PATIENCE).reason == 0
-    except WireError:  # closed without a CONNACK
-        one.close()
-        return False
 
 
 @slow

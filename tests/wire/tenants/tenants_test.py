@@ -3,20 +3,16 @@ retained messages. Counted where they are stored, so also after kill -9."""
 import sys
 import time
 
-from tests.wire.auth.auth_test import gets, sends, user
+from tests.wire.auth.guarded import gets, sends, user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, publish_many, quiet, subscribe_all
-from tests.wire.tenants.helpers import Lasting, gone_for_good
+from tests.wire.tenants.helpers import Lasting, gone_for_good, users
 from tools.testbed import WireError, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, QUOTA, connect, disconnect, prop, puback, publish,
                                    subscribe, unsuback, unsubscribe)
 
 # Client ids in topics: without what a topic name cannot hold.
 PLAIN = str.maketrans("+#", "pn")
-
-
-def users():
-    return user("red/bob") + user("blue/bob")
 
 
 def refused_of(version):

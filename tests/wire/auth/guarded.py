@@ -1,0 +1,134 @@
+"""A node with users, and checks of what their clients may do."""
+import functools
+import os
+import signal
+import subprocess
+
+from tests.wire.harness import folder
+from tests.wire.messages import quiet
+from tools.testbed import Node, equal, until
+from tools.testbed.packets import connect, puback, publish, suback, subscribe
+
+# mosquitto_passwd 2.0.11, for "sesame".
+SEVEN = ("$7$101$HsBAvOGMPSTEsNsY$KpsDxtx9iwYTQJoJoMJ7P1W2CeqAt4YWsqkHTigBwsKQTDCvkBOdYncgB4IfdA7"
+         "enG0xvynhbXcQ9rjMncsnow==")
+RULES = '''publish = ["home/#", "!home/secret/#"]
+subscribe = ["home/#", "news/+", "!home/secret/#"]
+'''
+
+
+def passwd(*arguments, password=""):
+    """(exit code, stdout, stderr) of `skald passwd`."""
+    done = subprocess.run([Node.program, "passwd", *arguments], input=password + "\n", timeout=60,
+                          capture_output=True, text=True, check=False)
+    return done.returncode, done.stdout, done.stderr
+
+
+@functools.cache
+def entry_of(name, password):
+    code, out, error = passwd(name, "--memory", "64", "--passes", "1", password=password)
+    equal((code, error), (0, ""), "skald passwd")
+    return out
+
+
+def user(name, password="sesame", rules=""):
+    """A [[user]] table with a cheap hash."""
+    return entry_of(name, password) + rules + "\n"
+
+
+class Guarded(Node):
+    """A node with a configuration of its own that can be changed while it runs."""
+
+    def __init__(self, config, loops=2, **files):
+        self.context = folder()
+        self.place = self.context.__enter__()
+        self.files, self.loops = files, loops
+        self.write(config, **files)
+        try:
+            self.start()
+        except BaseException:
+            self.context.__exit__(None, None, None)
+            raise
+
+    def start(self):
+        super().__init__(self.loops, arguments=("--config", self.path("node.toml")))
+
+    def path(self, name):
+        return os.path.join(self.place, name)
+
+    def write(self, config, **files):
+        head = "[[listener]]\nport = 0\n"
+        keys = {"passwords": "password_file", "acl": "acl_file"}
+        limits = "" if "max_failures" in config else "max_failures_address = 0\n"
+        section = "" if "[auth]" in config else "[auth]\n" + limits
+        for name, text in files.items():
+            with open(self.path(name), "w", encoding="utf-8") as file:
+                file.write(text)
+            section += f'{keys[name]} = "{self.path(name)}"\n'
+        with open(self.path("node.toml"), "w", encoding="utf-8") as file:
+            file.write(head + section + config)
+
+    def reload(self, config, outcome="reload: \\d+ users", **files):
+        self.write(config, **files)
+        before = len(self.logged(outcome))
+        self.process.send_signal(signal.SIGHUP)
+        until(lambda: len(self.logged(outcome)) > before, f"log line {outcome}")
+
+    def login(self, name=None, password="sesame", version=5, client="", **options):
+        """The socket and its CONNACK."""
+        one = self.socket(version)
+        one.early = []
+        one.send(connect(client, version, user_name=name,
+                         password=password if name is not None else None, **options))
+        one.connack = one.next()
+        return one
+
+    def user(self, name, client="", version=5, **options):
+        one = self.login(name, client=client, version=version, **options)
+        equal(one.connack.reason, 0, f"CONNACK for {name}")
+        return one
+
+    def knock(self, name, password="sesame", version=5, client="", **options):
+        """Sends CONNECT and does not wait for the answer."""
+        one = self.socket(version)
+        one.send(connect(client, version, user_name=name, password=password, **options))
+        return one
+
+    def refused(self, reason, *arguments, **options):
+        one = self.login(*arguments, **options)
+        equal(one.connack.reason, reason, f"CONNACK for {arguments}")
+        one.expect_end()
+
+    def stop(self, *arguments):
+        code = super().stop(*arguments)
+        self.context.__exit__(None, None, None)
+        return code
+
+
+def sends(client, topic, reason, payload=b"x", retain=False, properties=b""):
+    """A QoS 1 publish is answered by `reason`."""
+    client.send(publish(topic, payload, 1, 7, client.version, retain=retain, properties=properties))
+    while (packet := client.next()).type == 3:  # its own message may come first
+        client.early.append(packet)
+    if reason == 0x97 and client.version == 5:  # it has a Reason String
+        equal((packet.type, packet.packet_id, packet.reason, 0x1F in packet.properties),
+              (4, 7, reason, True), f"PUBACK for {topic}")
+        return
+    wanted = puback(7, reason or None) if client.version == 5 else puback(7)
+    equal(packet.data, wanted, f"PUBACK for {topic}")
+
+
+def subscribes(client, topic, code):
+    client.exchange(subscribe(3, topic, version=client.version),
+                    suback(3, code, version=client.version))
+
+
+def gets(client, *topics):
+    """Exactly these topics arrive."""
+    got = []
+    for _ in topics:
+        packet = client.early.pop(0) if client.early else client.next()
+        equal(packet.type, 3, f"a publish after {got}, of {topics}")
+        got.append(packet.topic)
+    equal(sorted(got), sorted(topics))
+    quiet(client)
