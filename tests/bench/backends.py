@@ -18,7 +18,7 @@ import sys
 import threading
 import time
 
-from tests.wire.admin.api_test import Served
+from tests.wire.admin.served import Served
 from tools.testbed import ROOT, Node
 
 BATCH = 100

@@ -14,7 +14,7 @@ import threading
 import time
 import urllib.parse
 
-from tests.wire.admin.api_test import make_token
+from tests.wire.admin.served import make_token
 from tools.testbed import ROOT, Cluster, Node, WireError, elapse, until
 from tools.testbed.packets import PUBLISH, puback, subscribe
 

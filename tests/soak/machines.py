@@ -14,7 +14,7 @@ from tests.wire.attacks.state_and_clock_attack_test import WallClock
 from tests.wire.auth.guarded import user
 from tests.wire.certificates import Authority
 from tests.wire.harness import MB, Skip
-from tests.wire.listeners.listener_test import TlsClient, tls_listener
+from tests.wire.listeners.transports import TlsClient, tls_listener
 from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import Node, WireError, check, until
 from tools.testbed.cluster import SPREAD_KEY

@@ -1,8 +1,8 @@
 """One node or three, each with the HTTP API."""
 import json
 
-from tests.wire.admin.api_test import Served, make_token
-from tools.testbed import Cluster, ctl, equal, free_ports, until
+from tests.wire.admin.served import Served, make_token
+from tools.testbed import Cluster, ctl, equal, free_ports, run, until
 
 
 class Api:
@@ -59,3 +59,11 @@ class Site(Cluster):
         status, answer = self.api.answer("GET", operation, self.tokens[role], **parameters)
         equal(status, 200, f"{operation}: {answer}")
         return answer
+
+
+def remote(site, token, *words, fails=False):
+    """`token` is a role, or a secret."""
+    code, out, error = run("ctl", *words, env={"SKALD_URL": f"http://127.0.0.1:{site.api.admin}",
+                                               "SKALD_TOKEN": site.tokens.get(token, token)})
+    equal(code, int(fails), f"{words}: {out}{error}")
+    return error if fails else out

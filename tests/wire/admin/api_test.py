@@ -1,102 +1,16 @@
 """The HTTP API of a node: who may ask what, what it answers, what hostile peers can do to it.
 https_test.py has the same over TLS."""
-import contextlib
-import http.client
 import json
-import os
 import re
 import signal
-import socket
-import subprocess
-import urllib.parse
 
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
-from tests.wire.harness import MB, OWN, Bystander, folder, main, memory, slow
-from tools.testbed import Node, check, equal, free_ports, until
+from tests.wire.admin.served import Served, Stream, operations, send
+from tests.wire.harness import MB, OWN, Bystander, main, memory, slow
+from tools.testbed import check, equal, until
 from tools.testbed.packets import puback, publish
 
 EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
-
-
-def make_token(name, role, *options):
-    """What `skald token` prints: the secret, and the entry for the configuration."""
-    made = subprocess.run([Node.program, "token", "--role", role, name, *options],
-                          capture_output=True, text=True, check=True)
-    return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
-
-
-class Served(Node):
-    """A node with an API, and a token of each role. `admin`: more lines of that section; `trust`:
-    an SSL context, with which this speaks HTTPS."""
-
-    def __init__(self, more="", wait=True, admin="", trust=None, **options):
-        self.more = more  # of the configuration
-        self.more_admin, self.trust = admin, trust
-        self.reader_token, reader = make_token("grafana", "read")
-        self.watcher_token, self.watcher_entry = make_token("support", "watch")
-        self.token, operator = make_token("ops", "operate")
-        self.place = folder()
-        self.config = os.path.join(self.place.name, "node.toml")
-        self.admin = free_ports(1)[0]
-        self.write([reader, self.watcher_entry, operator])
-        self.reader_entry, self.operator_entry = reader, operator
-        super().__init__(arguments=("--config", self.config), wait=wait, **options)
-        until(lambda: self.answers(200 if wait else 503), "the node answers")
-
-    def answers(self, status):
-        try:
-            return self.raw("GET", "/readyz")[0] == status
-        except ConnectionRefusedError:
-            return False
-
-    def write(self, tokens):
-        with open(self.config, "w", encoding="utf-8") as file:
-            file.write(f"[[listener]]\nport = 0\n[mqtt]\nallow_anonymous = true\n[admin]\n"
-                       f"port = {self.admin}\nsys_interval_s = 0\ntokens = {json.dumps(tokens)}\n"
-                       f"{self.more_admin}"
-                       f"[node]\ndata_dir = {json.dumps(os.path.join(self.place.name, 'data'))}\n"
-                       + self.more)
-
-    def link(self, host="127.0.0.1"):
-        if self.trust:
-            return http.client.HTTPSConnection(host, self.admin, timeout=20, context=self.trust)
-        return http.client.HTTPConnection(host, self.admin, timeout=20)
-
-    def url(self):
-        return f"{'https' if self.trust else 'http'}://127.0.0.1:{self.admin}/"
-
-    def raw(self, method, path, token=None, body=None, **headers):
-        """Status, headers and bytes."""
-        link = self.link()
-        try:
-            if token is not None:
-                headers["Authorization"] = f"Bearer {token}"
-            link.request(method, path, body, {k.replace("_", "-"): v for k, v in headers.items()})
-            answer = link.getresponse()
-            return answer.status, dict(answer.getheaders()), answer.read()
-        finally:
-            link.close()
-
-    def call(self, method, operation, /, token=None, **parameters):
-        """Status and JSON. A GET has the parameters in its query, a POST in its body."""
-        path, body, headers = f"/api/{operation}", None, {}
-        if method == "GET":
-            path += "?" + urllib.parse.urlencode(parameters)
-        else:
-            body, headers = json.dumps(parameters), {"Content_Type": "application/json"}
-        status, _, text = self.raw(method, path, token, body, **headers)
-        return status, json.loads(text)
-
-    def ask(self, operation, **parameters):
-        status, answer = self.call("GET", operation, self.watcher_token, **parameters)
-        equal(status, 200, f"{operation}: {answer}")
-        return answer
-
-    def command(self, operation, **parameters):
-        return self.call("POST", operation, self.token, **parameters)
-
-    def document(self):
-        return json.loads(self.raw("GET", "/api/openapi.json")[2])
 
 
 def referred(document, schema):
@@ -123,29 +37,6 @@ def fits(document, schema, value, where):
             fits(document, schema["properties"][name], member, f"{where}.{name}")
     for item in value if schema["type"] == "array" else ():
         fits(document, schema["items"], item, where + "[]")
-
-
-SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
-           "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
-           "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
-           "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
-           "toml": "", "number": 1, "client": "nobody", "messages": [{"topic": "a/b"}]}
-
-
-def operations(document):
-    """(id, method, sample parameters) of each."""
-    for path, methods in document["paths"].items():
-        for method, about in methods.items():
-            equal(path, "/api/" + about["operationId"], "path")
-            if method == "get":
-                required = [one["name"] for one in about["parameters"] if one["required"]]
-            else:
-                body = about["requestBody"]["content"]["application/json"]["schema"]
-                required = body.get("required", [])
-            samples = {**SAMPLES, "name": "-"} if path == "/api/may" else SAMPLES  # anonymous
-            if path == "/api/keys":
-                samples = {"kind": "sink"}
-            yield about["operationId"], method.upper(), {name: samples[name] for name in required}
 
 
 @OWN
@@ -237,33 +128,6 @@ def test_questions_and_commands():
         broker.wait_for_log('audit: publish .* by the token "ops"')
 
 
-class Stream:
-    """Messages on topics, as they come."""
-
-    def __init__(self, broker, pattern, token=None, **more):
-        self.link = broker.link()
-        query = urllib.parse.urlencode({"filter": pattern, **more})
-        self.link.request("GET", "/api/messages?" + query,
-                          headers={"Authorization": f"Bearer {token or broker.watcher_token}"})
-        self.answer = self.link.getresponse()
-        self.status = self.answer.status
-
-    def event(self):
-        """(kind, data) of the next one."""
-        kind = ""
-        while True:
-            line = self.answer.readline().decode()
-            check(line, "the stream has ended")
-            if line.startswith("event: "):
-                kind = line[7:].strip()
-            if line.startswith("data: "):
-                return kind, json.loads(line[6:])
-
-    def close(self):
-        self.answer.close()
-        self.link.close()
-
-
 @OWN
 def test_messages_are_followed_live():
     with Served() as broker:
@@ -306,18 +170,6 @@ def test_tokens_change_with_a_reload():
         until(lambda: broker.call("GET", "status", broker.reader_token)[0] == 403, "no tokens")
         answer = broker.call("GET", "status", broker.reader_token)[1]["error"]
         check("`skald token`" in answer["message"], "what to do")
-
-
-def send(port, data):
-    """What the node answers to these bytes; empty if it just closes."""
-    with socket.create_connection(("127.0.0.1", port), timeout=20) as link:
-        with contextlib.suppress(OSError):  # it may close before all is sent
-            link.sendall(data)
-        got = b""
-        with contextlib.suppress(OSError):
-            while piece := link.recv(65536):
-                got += piece
-        return got
 
 
 @OWN

@@ -5,8 +5,7 @@ import json
 import socket
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import Served, send
-from tests.wire.admin.https_test import Secure
+from tests.wire.admin.served import Secure, Served, send
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, publish, user

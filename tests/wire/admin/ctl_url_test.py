@@ -1,17 +1,9 @@
 """`skald ctl --url`: the output of the socket, with the rights of the token."""
 import os
 
-from tests.wire.admin.api_site import Site
+from tests.wire.admin.api_site import Site, remote
 from tests.wire.harness import OWN, folder, main
-from tools.testbed import check, equal, run, until
-
-
-def remote(site, token, *words, fails=False):
-    """`token` is a role, or a secret."""
-    code, out, error = run("ctl", *words, env={"SKALD_URL": f"http://127.0.0.1:{site.api.admin}",
-                                               "SKALD_TOKEN": site.tokens.get(token, token)})
-    equal(code, int(fails), f"{words}: {out}{error}")
-    return error if fails else out
+from tools.testbed import check, equal, until
 
 
 @OWN

@@ -5,8 +5,8 @@ import re
 import subprocess
 
 from tests.docs.page import blocks
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import away, node
+from tests.wire.admin.served import Served
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, Skip, have, main, memory, slow

@@ -1,55 +1,15 @@
 """The page and the HTTP API over TLS: certificates, plain HTTP beside it, strangers."""
-import http.client
 import signal
 import socket
-import ssl
 
-from tests.wire.admin.api_test import Served, Stream, operations
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
 from tests.wire.admin.page_test import log_in, stays_at_home
+from tests.wire.admin.served import Secure, Served, Stream, far_address, operations
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, Skip, folder, main, memory, slow
 from tools.testbed import WireError, check, elapse, equal, until
 from tools.testbed.packets import publish
-
-
-def far_address():
-    """One of this machine that is not loopback, so that a connection to it looks like one from
-    elsewhere."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.connect(("192.0.2.1", 9))  # sends nothing
-        except OSError:
-            return None
-        return probe.getsockname()[0]
-
-
-class Secure(Served):
-    """A node whose admin port speaks HTTPS."""
-
-    def __init__(self, bind="127.0.0.1"):
-        self.papers = folder()
-        self.authority = Authority(self.papers.name)
-        self.sign()
-        certificate, key = (self.authority.path(f"served.{end}") for end in ("pem", "key"))
-        super().__init__(admin=f'bind = "{bind}"\ncertificate_file = "{certificate}"\n'
-                               f'key_file = "{key}"\n',
-                         trust=ssl.create_default_context(cafile=self.authority.file))
-
-    def sign(self, **options):
-        alternative = f"DNS:localhost,IP:127.0.0.1,IP:{far_address() or '127.0.0.1'}"
-        self.authority.sign("admin", alternative, file="served", **options)
-
-    def plain(self, host="127.0.0.1", path="/livez"):
-        """Status and text of an answer to plain HTTP."""
-        link = http.client.HTTPConnection(host, self.admin, timeout=20)
-        try:
-            link.request("GET", path)
-            answer = link.getresponse()
-            return answer.status, answer.read().decode()
-        finally:
-            link.close()
 
 
 @slow

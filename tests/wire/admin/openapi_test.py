@@ -7,7 +7,7 @@ import os
 import subprocess
 import sys
 
-from tests.wire.admin.api_test import make_token
+from tests.wire.admin.served import make_token
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import OWN, Skip, import_from, main, memory
 from tests.wire.messages import KEPT

@@ -6,8 +6,8 @@ import json
 import os
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
+from tests.wire.admin.served import Served
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until

@@ -3,8 +3,8 @@ import concurrent.futures
 import json
 import os
 
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
+from tests.wire.admin.served import Served
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, quiet, subscribe_all

@@ -1,7 +1,7 @@
 """What a token of the HTTP API cannot do to tenants and their messages."""
 import signal
 
-from tests.wire.admin.api_test import Served, Stream, make_token, operations
+from tests.wire.admin.served import Served, Stream, make_token, operations
 from tests.wire.harness import OWN, main
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe

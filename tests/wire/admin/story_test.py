@@ -1,22 +1,12 @@
 """A client's story, its counters and its certificate, and the search for parts of ids."""
-import json
 import signal
-import ssl
 import time
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import Served
-from tests.wire.certificates import Authority
+from tests.wire.admin.served import refuse, with_client_certificates
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import check, elapse, equal, free_ports, until
-from tools.testbed.client import Client
-from tools.testbed.packets import connect, disconnect, prop, publish
-
-
-def refuse(node, name, user_name):
-    client = node.socket()
-    check(client.ask(connect(name, user_name=user_name, password="wrong")).reason >= 0x80, name)
-    client.expect_end()
+from tools.testbed import check, elapse, equal, until
+from tools.testbed.packets import disconnect, prop, publish
 
 
 def wait_for_events(site, count, **name):
@@ -113,23 +103,6 @@ def test_stories_can_be_switched_off():
     with Site(1, "story_bytes = 0\n") as site:
         site.node.client("a").close()
         until(lambda: "no such client" in site.ctl("client", "a"), "it is forgotten")
-
-
-def with_client_certificates(place):
-    """A node with a second listener, and a client that has shown a certificate of 10 days there."""
-    authority, port = Authority(place), free_ports(1)[0]
-    certificate, key = authority.sign("localhost")
-    broker = Served(f"[[listener]]\nport = {port}\nprotocol = 'tls'\n"
-                    f"certificate_file = {json.dumps(certificate)}\nkey_file = {json.dumps(key)}\n"
-                    f"client_certificate = 'required'\n"
-                    f"client_ca_file = {json.dumps(authority.file)}\n")
-    context = ssl.create_default_context(cafile=authority.file)
-    context.load_cert_chain(*authority.sign("Zähler 7", days=10))
-    client = Client(port)
-    client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
-    broker.clients.append(client)
-    equal(client.ask(connect("secure")).reason, 0)
-    return broker
 
 
 @OWN

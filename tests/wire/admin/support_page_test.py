@@ -2,10 +2,9 @@
 clicks of the mouse."""
 import json
 
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_test import HOSTILE, keep, log_in
-from tests.wire.admin.story_test import refuse, with_client_certificates
+from tests.wire.admin.served import Served, refuse, with_client_certificates
 from tests.wire.harness import OWN, folder, main
 from tools.testbed import equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe

@@ -4,7 +4,7 @@ import re
 import subprocess
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import Stream, make_token, operations
+from tests.wire.admin.served import Stream, make_token, operations
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe

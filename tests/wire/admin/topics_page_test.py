@@ -1,9 +1,9 @@
 """The tree of topics, and the past of a topic with its chart, in a real browser."""
 import json
 
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_test import HOSTILE, keep, log_in
+from tests.wire.admin.served import Served
 from tests.wire.admin.support_page_test import click, shows
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import publish_many

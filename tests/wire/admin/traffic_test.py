@@ -1,6 +1,6 @@
 """`busiest`, `topics` and `latest`, over all nodes of a cluster."""
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import Served
+from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import disconnect, publish

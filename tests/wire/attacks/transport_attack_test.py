@@ -7,8 +7,8 @@ import time
 
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, have, main, memory, slow
-from tests.wire.listeners.listener_test import (TLS, WS, Listening, TlsClient, WebClient, frame,
-                                                serves, tls_listener)
+from tests.wire.listeners.transports import (TLS, WS, Listening, TlsClient, WebClient, frame,
+                                             serves, tls_listener)
 from tools.testbed import WireError, check, equal, until
 from tools.testbed.packets import connect
 

@@ -7,7 +7,7 @@ from tests.wire.auth.stored_users import reason
 from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import main, on_one_and_three, slow
-from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
+from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
 from tests.wire.messages import KEPT, leave, quiet
 from tools.testbed import Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import NOT_AUTHORIZED, puback, publish

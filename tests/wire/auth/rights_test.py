@@ -16,7 +16,7 @@ from tests.wire.auth.service import Service
 from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
-from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
+from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
 from tools.testbed import check, equal, until
 from tools.testbed.packets import (NOT_AUTHORIZED, PINGREQ, connect, disconnect, prop, puback,
                                    publish, subscribe)

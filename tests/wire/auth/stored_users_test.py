@@ -4,7 +4,7 @@ import os
 import signal
 import subprocess
 
-from tests.wire.admin.api_test import Served, Stream
+from tests.wire.admin.served import Served, Stream, data_of
 from tests.wire.auth.guarded import user
 from tests.wire.auth.stored_users import add, call, reason
 from tests.wire.harness import OWN, folder, main, memory, slow
@@ -12,10 +12,6 @@ from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, puback, publish, suback, subscribe
 
 BANNED, BY_OPERATOR = 0x8A, 0x98
-
-
-def data_of(broker):
-    return os.path.join(broker.place.name, "data")
 
 
 @slow

@@ -10,7 +10,7 @@ import threading
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import BUILT, stream_is_whole
 from tests.wire.harness import OWN, Skip, folder, have, main
-from tests.wire.listeners.listener_test import WS, WSS, Listening
+from tests.wire.listeners.transports import WS, WSS, Listening
 from tools.testbed import WireError, equal
 
 PAGE = """<!doctype html><script src="mqtt.js"></script><script>

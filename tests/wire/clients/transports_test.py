@@ -5,7 +5,7 @@ import contextlib
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import Paho, built_client, stream_is_whole, versions
 from tests.wire.harness import OWN, folder, main
-from tests.wire.listeners.listener_test import TLS, WS, WSS, Listening, tls_listener
+from tests.wire.listeners.transports import TLS, WS, WSS, Listening, tls_listener
 from tools.testbed import PATIENCE, until
 
 

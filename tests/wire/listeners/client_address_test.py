@@ -6,8 +6,7 @@ import struct
 
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
-from tests.wire.listeners.listener_test import (TLS, WS, Listening, TlsClient, WebClient,
-                                                tls_listener)
+from tests.wire.listeners.transports import TLS, WS, Listening, TlsClient, WebClient, tls_listener
 from tools.testbed import Client, check, equal, until
 from tools.testbed.packets import connect
 

@@ -7,7 +7,7 @@ import urllib.request
 from tests.wire.auth.claims_test import configured
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
-from tests.wire.listeners.listener_test import TLS, TlsClient, tls_listener
+from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
 from tools.testbed import WireError, ask, check, ctl, equal, free_ports, until
 
 DAY = 86400

@@ -1,5 +1,4 @@
 """How clients get in: TLS, WebSocket, the PROXY protocol, unix sockets, certificates."""
-import base64
 import os
 import pathlib
 import signal
@@ -12,70 +11,10 @@ import sys
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock_test import Subscriber
 from tests.wire.harness import OWN, Skip, folder, have, main, slow
-from tools.testbed import Client, Node, WireError, check, equal, until
-from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
-
-TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
-
-
-class Listening(Node):
-    """A node with these `[[listener]]` tables, each on a free port."""
-
-    def __init__(self, *listeners, rest="", place=None, authority=None):
-        self.context = folder()
-        self.place = place or self.context.name
-        self.authority = authority
-        self.config = os.path.join(self.place, "node.toml")
-        with open(self.config, "w", encoding="utf-8") as file:
-            for listener in listeners:
-                port = "" if "bind" in listener else 'bind = "127.0.0.1"\n'
-                file.write(f"[[listener]]\nport = 0\n{port}{listener}\n")
-            file.write(rest)
-        super().__init__(2, arguments=("--config", self.config))
-        until(lambda: len(self.logged("listens on")) == len(listeners), "all listeners")
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.context.cleanup()
-        return code
-
-
-class TlsClient(Client):
-    """A client over TLS; `own`: its certificate and key."""
-
-    def __init__(self, port, authority, version=5, own=None, tls12=False, **options):
-        super().__init__(port, version, **options)
-        context = ssl.create_default_context(cafile=authority.file)
-        if own:
-            context.load_cert_chain(*own)
-        if tls12:
-            context.maximum_version = ssl.TLSVersion.TLSv1_2
-        self.socket = context.wrap_socket(self.socket, server_hostname="localhost")
-
-    def readable(self, seconds):
-        return self.socket.pending() or super().readable(seconds)
-
-    def login(self, name="", **options):
-        self.send(connect(name, self.version, **options))
-        packet = self.next()
-        equal(packet.type, 2, "CONNACK")
-        return packet.reason
-
-
-def tls_listener(authority, extra="", protocol="tls", name="localhost", **options):
-    certificate, key = authority.sign(name, **options)
-    return (f'protocol = "{protocol}"\ncertificate_file = "{certificate}"\n'
-            f'key_file = "{key}"\n{extra}')
-
-
-def serves(client):
-    """Messages go both ways, small and large."""
-    client.send(subscribe(1, "own/#"))
-    client.expect(suback(1, 0))
-    for size in (1, 20_000, 300_000):
-        packet = publish("own/topic", b"x" * size)
-        client.send(packet)
-        client.expect(packet)
+from tests.wire.listeners.transports import (TLS, WS, WSS, Listening, TlsClient, WebClient, frame,
+                                             serves, tls_listener)
+from tools.testbed import Client, WireError, check, equal, until
+from tools.testbed.packets import connect, disconnect, puback, publish
 
 
 @OWN
@@ -356,68 +295,6 @@ def test_unix_socket():
 
 
 # -- WebSocket
-
-def frame(first, payload):
-    size = len(payload)
-    head = bytes([first, 0x80 | (size if size < 126 else 126 if size < 65536 else 127)])
-    head += b"" if size < 126 else struct.pack(">H" if size < 65536 else ">Q", size)
-    mask = os.urandom(4)
-    return head + mask + bytes(byte ^ mask[i % 4] for i, byte in enumerate(payload))
-
-
-class WebClient(Client):
-    """A client over WebSocket; `over`: the socket of another client."""
-
-    def __init__(self, port, over=None, headers="", path="/", upgraded=True):
-        super().__init__(port)
-        if over:
-            self.socket.close()
-            self.socket = over.socket
-        self.closed = None
-        self.frames = bytearray()
-        key = base64.b64encode(os.urandom(16)).decode()
-        self.socket.sendall(
-            f"GET {path} HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-            f"Sec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n{headers}"
-            "Sec-WebSocket-Protocol: mqtt\r\n\r\n".encode())
-        self.answer = b""
-        while not self.answer.endswith(b"\r\n\r\n"):
-            byte = self.socket.recv(1)
-            if not byte:
-                break
-            self.answer += byte
-        check(not upgraded or b" 101 " in self.answer, f"no upgrade: {self.answer}")
-
-    def readable(self, seconds):
-        pending = getattr(self.socket, "pending", lambda: 0)()
-        return pending or super().readable(seconds)
-
-    def send(self, *packets):
-        return super().send(*[frame(0x82, packet) for packet in packets])
-
-    def send_raw(self, data):
-        self.socket.sendall(data)
-
-    def take(self):
-        """Unwraps what has come before it looks for a packet."""
-        self.frames += self.data[self.__dict__.setdefault("clean", 0):]
-        del self.data[self.clean:]
-        while len(self.frames) >= 2:
-            size, at = self.frames[1], 2
-            if size > 125:
-                width = 2 if size == 126 else 8
-                size, at = int.from_bytes(self.frames[2:2 + width], "big"), 2 + width
-            if len(self.frames) < at + size:
-                break
-            payload = self.frames[at:at + size]
-            if self.frames[0] == 0x82:
-                self.data += payload
-            elif self.frames[0] == 0x88:
-                self.closed = int.from_bytes(payload[:2], "big")
-            del self.frames[:at + size]
-        packet = super().take()
-        self.clean = len(self.data)
-        return packet
 
 
 @OWN

@@ -5,7 +5,7 @@ import re
 import socket
 
 from tests.wire.harness import OWN, folder, have, main
-from tests.wire.listeners.listener_test import Listening, WebClient, serves
+from tests.wire.listeners.transports import Listening, WebClient, serves
 from tools.testbed import ROOT, Client, Server, check, equal, free_ports
 from tools.testbed.packets import connect
 

@@ -8,7 +8,7 @@ import time
 
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Skip, folder, have, main, memory
-from tests.wire.listeners.listener_test import WebClient
+from tests.wire.listeners.transports import WebClient
 from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 

@@ -4,7 +4,7 @@ import os
 import subprocess
 
 from tests.wire.harness import OWN, folder, main
-from tests.wire.listeners.listener_test import Listening
+from tests.wire.listeners.transports import Listening
 from tools.testbed import PATIENCE, Node, check, equal
 
 

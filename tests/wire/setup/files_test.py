@@ -3,7 +3,7 @@ import dataclasses
 import shutil
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http
-from tests.wire.admin.api_test import make_token
+from tests.wire.admin.served import make_token
 from tests.wire.admin.trace_test import traced
 from tests.wire.auth.guarded import user
 from tests.wire.bridges.bridge_test import take

@@ -3,7 +3,7 @@ import concurrent.futures
 import threading
 
 from tests.mqtt.sink.real.targets import PASSWORD, Postgresql
-from tests.wire.admin.ctl_url_test import remote
+from tests.wire.admin.api_site import remote
 from tests.wire.bridges.bridge_test import Mosquitto, client, deliver, subscriber, take
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite

@@ -6,7 +6,7 @@ import socket
 from tests.mqtt.sink.real.cases import SOON, send, sink_table
 from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.api_test import operations
+from tests.wire.admin.served import operations
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import Client, check, until
 from tools.testbed.packets import block, disconnect, frame, prop

@@ -2,7 +2,7 @@
 (kv/host/lazy_writes.h). The simulator has the losses of power."""
 import re
 
-from tests.wire.admin.api_test import Served
+from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, folder, main
 from tests.wire.messages import publish_many
 from tests.wire.tenants.helpers import Lasting

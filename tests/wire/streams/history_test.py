@@ -5,8 +5,8 @@ import io
 import json
 import os
 
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
+from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import numbers, store
 from tests.wire.streams.streams_test import table

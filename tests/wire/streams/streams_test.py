@@ -3,9 +3,9 @@ import os
 import re
 import time
 
-from tests.wire.admin.api_test import Served
 from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.declared_queues_test import until_metrics
+from tests.wire.admin.served import Served
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all

@@ -1,0 +1,223 @@
+"""A node with the HTTP API, and requests to it."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+import urllib.parse
+
+from tests.wire.certificates import Authority
+from tests.wire.harness import folder
+from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed.client import Client
+from tools.testbed.packets import connect
+
+SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
+           "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
+           "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
+           "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
+           "toml": "", "number": 1, "client": "nobody", "messages": [{"topic": "a/b"}]}
+
+
+def make_token(name, role, *options):
+    """What `skald token` prints: the secret, and the entry for the configuration."""
+    made = subprocess.run([Node.program, "token", "--role", role, name, *options],
+                          capture_output=True, text=True, check=True)
+    return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
+
+
+class Served(Node):
+    """A node with an API, and a token of each role. `admin`: more lines of that section; `trust`:
+    an SSL context, with which this speaks HTTPS."""
+
+    def __init__(self, more="", wait=True, admin="", trust=None, **options):
+        self.more = more  # of the configuration
+        self.more_admin, self.trust = admin, trust
+        self.reader_token, reader = make_token("grafana", "read")
+        self.watcher_token, self.watcher_entry = make_token("support", "watch")
+        self.token, operator = make_token("ops", "operate")
+        self.place = folder()
+        self.config = os.path.join(self.place.name, "node.toml")
+        self.admin = free_ports(1)[0]
+        self.write([reader, self.watcher_entry, operator])
+        self.reader_entry, self.operator_entry = reader, operator
+        super().__init__(arguments=("--config", self.config), wait=wait, **options)
+        until(lambda: self.answers(200 if wait else 503), "the node answers")
+
+    def answers(self, status):
+        try:
+            return self.raw("GET", "/readyz")[0] == status
+        except ConnectionRefusedError:
+            return False
+
+    def write(self, tokens):
+        with open(self.config, "w", encoding="utf-8") as file:
+            file.write(f"[[listener]]\nport = 0\n[mqtt]\nallow_anonymous = true\n[admin]\n"
+                       f"port = {self.admin}\nsys_interval_s = 0\ntokens = {json.dumps(tokens)}\n"
+                       f"{self.more_admin}"
+                       f"[node]\ndata_dir = {json.dumps(os.path.join(self.place.name, 'data'))}\n"
+                       + self.more)
+
+    def link(self, host="127.0.0.1"):
+        if self.trust:
+            return http.client.HTTPSConnection(host, self.admin, timeout=20, context=self.trust)
+        return http.client.HTTPConnection(host, self.admin, timeout=20)
+
+    def url(self):
+        return f"{'https' if self.trust else 'http'}://127.0.0.1:{self.admin}/"
+
+    def raw(self, method, path, token=None, body=None, **headers):
+        """Status, headers and bytes."""
+        link = self.link()
+        try:
+            if token is not None:
+                headers["Authorization"] = f"Bearer {token}"
+            link.request(method, path, body, {k.replace("_", "-"): v for k, v in headers.items()})
+            answer = link.getresponse()
+            return answer.status, dict(answer.getheaders()), answer.read()
+        finally:
+            link.close()
+
+    def call(self, method, operation, /, token=None, **parameters):
+        """Status and JSON. A GET has the parameters in its query, a POST in its body."""
+        path, body, headers = f"/api/{operation}", None, {}
+        if method == "GET":
+            path += "?" + urllib.parse.urlencode(parameters)
+        else:
+            body, headers = json.dumps(parameters), {"Content_Type": "application/json"}
+        status, _, text = self.raw(method, path, token, body, **headers)
+        return status, json.loads(text)
+
+    def ask(self, operation, **parameters):
+        status, answer = self.call("GET", operation, self.watcher_token, **parameters)
+        equal(status, 200, f"{operation}: {answer}")
+        return answer
+
+    def command(self, operation, **parameters):
+        return self.call("POST", operation, self.token, **parameters)
+
+    def document(self):
+        return json.loads(self.raw("GET", "/api/openapi.json")[2])
+
+
+def operations(document):
+    """(id, method, sample parameters) of each."""
+    for path, methods in document["paths"].items():
+        for method, about in methods.items():
+            equal(path, "/api/" + about["operationId"], "path")
+            if method == "get":
+                required = [one["name"] for one in about["parameters"] if one["required"]]
+            else:
+                body = about["requestBody"]["content"]["application/json"]["schema"]
+                required = body.get("required", [])
+            samples = {**SAMPLES, "name": "-"} if path == "/api/may" else SAMPLES  # anonymous
+            if path == "/api/keys":
+                samples = {"kind": "sink"}
+            yield about["operationId"], method.upper(), {name: samples[name] for name in required}
+
+
+class Stream:
+    """Messages on topics, as they come."""
+
+    def __init__(self, broker, pattern, token=None, **more):
+        self.link = broker.link()
+        query = urllib.parse.urlencode({"filter": pattern, **more})
+        self.link.request("GET", "/api/messages?" + query,
+                          headers={"Authorization": f"Bearer {token or broker.watcher_token}"})
+        self.answer = self.link.getresponse()
+        self.status = self.answer.status
+
+    def event(self):
+        """(kind, data) of the next one."""
+        kind = ""
+        while True:
+            line = self.answer.readline().decode()
+            check(line, "the stream has ended")
+            if line.startswith("event: "):
+                kind = line[7:].strip()
+            if line.startswith("data: "):
+                return kind, json.loads(line[6:])
+
+    def close(self):
+        self.answer.close()
+        self.link.close()
+
+
+def send(port, data):
+    """What the node answers to these bytes; empty if it just closes."""
+    with socket.create_connection(("127.0.0.1", port), timeout=20) as link:
+        with contextlib.suppress(OSError):  # it may close before all is sent
+            link.sendall(data)
+        got = b""
+        with contextlib.suppress(OSError):
+            while piece := link.recv(65536):
+                got += piece
+        return got
+
+
+def data_of(broker):
+    return os.path.join(broker.place.name, "data")
+
+
+def far_address():
+    """One of this machine that is not loopback, so that a connection to it looks like one from
+    elsewhere."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        try:
+            probe.connect(("192.0.2.1", 9))  # sends nothing
+        except OSError:
+            return None
+        return probe.getsockname()[0]
+
+
+class Secure(Served):
+    """A node whose admin port speaks HTTPS."""
+
+    def __init__(self, bind="127.0.0.1"):
+        self.papers = folder()
+        self.authority = Authority(self.papers.name)
+        self.sign()
+        certificate, key = (self.authority.path(f"served.{end}") for end in ("pem", "key"))
+        super().__init__(admin=f'bind = "{bind}"\ncertificate_file = "{certificate}"\n'
+                               f'key_file = "{key}"\n',
+                         trust=ssl.create_default_context(cafile=self.authority.file))
+
+    def sign(self, **options):
+        alternative = f"DNS:localhost,IP:127.0.0.1,IP:{far_address() or '127.0.0.1'}"
+        self.authority.sign("admin", alternative, file="served", **options)
+
+    def plain(self, host="127.0.0.1", path="/livez"):
+        """Status and text of an answer to plain HTTP."""
+        link = http.client.HTTPConnection(host, self.admin, timeout=20)
+        try:
+            link.request("GET", path)
+            answer = link.getresponse()
+            return answer.status, answer.read().decode()
+        finally:
+            link.close()
+
+
+def refuse(node, name, user_name):
+    client = node.socket()
+    check(client.ask(connect(name, user_name=user_name, password="wrong")).reason >= 0x80, name)
+    client.expect_end()
+
+
+def with_client_certificates(place):
+    """A node with a second listener, and a client that has shown a certificate of 10 days there."""
+    authority, port = Authority(place), free_ports(1)[0]
+    certificate, key = authority.sign("localhost")
+    broker = Served(f"[[listener]]\nport = {port}\nprotocol = 'tls'\n"
+                    f"certificate_file = {json.dumps(certificate)}\nkey_file = {json.dumps(key)}\n"
+                    f"client_certificate = 'required'\n"
+                    f"client_ca_file = {json.dumps(authority.file)}\n")
+    context = ssl.create_default_context(cafile=authority.file)
+    context.load_cert_chain(*authority.sign("Zähler 7", days=10))
+    client = Client(port)
+    client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
+    broker.clients.append(client)
+    equal(client.ask(connect("secure")).reason, 0)
+    return broker
