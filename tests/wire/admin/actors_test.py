@@ -3,8 +3,9 @@ import collections
 import re
 import sys
 
-from tests.wire.admin.ctl_commands_test import away, node
+from tests.wire.admin.devices import away
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.nodes import node
 from tests.wire.sessions.resumption_test import send
 from tools.testbed import READY, Cluster, ask, elapse, equal, until
 

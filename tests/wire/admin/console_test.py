@@ -10,9 +10,9 @@ import subprocess
 import sys
 
 from tests.wire import harness
-from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
 from tests.wire.harness import OWN, Bystander, folder, main, slow
+from tests.wire.nodes import node
 from tools.testbed import PATIENCE, Node, check, ctl, equal, run, until
 
 

@@ -1,37 +1,17 @@
 """What operators can ask a node, and what they can tell it to do: each command of `skald ctl`."""
-import contextlib
 import os
 import re
 import sys
 import time
 
+from tests.wire.admin.devices import away, ids
 from tests.wire.auth.service import Service
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT
+from tests.wire.nodes import node
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
-
-
-@contextlib.contextmanager
-def node(env=None):
-    """A node with a data directory, and the directory."""
-    with folder() as place:
-        data = os.path.join(place, "data")
-        with Node(env=env, arguments=("--port", "0", "--data", data)) as broker:
-            yield broker, data
-
-
-def ids(answer):
-    return [one["name"]["id"] for one in answer["clients"]]
-
-
-def away(broker, name, topic):
-    """A persistent session with a subscription, whose client is not connected."""
-    client = broker.client(name, clean=False, properties=KEPT)
-    client.send(subscribe(1, (topic, 1)))
-    client.next()
-    client.close()
 
 
 @OWN

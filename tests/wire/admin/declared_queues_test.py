@@ -4,13 +4,14 @@ import os
 import re
 import subprocess
 
-from tests.docs.page import blocks
-from tests.wire.admin.ctl_commands_test import away, node
+from tests.wire.admin.devices import away
+from tests.wire.admin.queues import example, seen, table, until_metrics
 from tests.wire.admin.served import Served
-from tests.wire.admin.trace_test import traced
+from tests.wire.admin.traces import traced
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, Skip, have, main, memory, slow
 from tests.wire.messages import leave, publish_many, subscribe_all, work
+from tests.wire.nodes import node
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import (BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publish, subscribe,
@@ -18,23 +19,6 @@ from tools.testbed.packets import (BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publ
 from tools.testbed.server import Server
 
 JOBS = [b"%03d" % number + bytes(500) for number in range(20)]
-
-
-def table(name="jobs", more="", pattern=None):
-    return f"[[queue]]\nname = '{name}'\nfilter = '{pattern or name + '/#'}'\n{more}\n"
-
-
-def seen(data, name="jobs", *more):
-    return ask(data, "peek", name, *more)["queue"][0]
-
-
-def names(data):
-    return [one["name"] for one in ask(data, "queues")["queues"]]
-
-
-def until_metrics(broker, *lines):
-    for line in lines:
-        until(lambda: line in broker.raw("GET", "/metrics")[2].decode().splitlines(), line)
 
 
 @OWN
@@ -290,11 +274,6 @@ def test_in_a_cluster():
         until(lambda: has_all(other) and not ask(cluster.data(other), "status")["waits"],
               "new leaders", READY)
         equal(work(cluster.nodes[other].subscriber(("$queue/jobs", 1)), 3), JOBS[:3])
-
-
-def example(language):
-    return next(block.text for block in blocks("docs/guides/queues.md")
-                if block.language == language)
 
 
 def run_example(language, *program):

@@ -1,8 +1,8 @@
 """Publishes to $delayed/SECONDS/TOPIC (docs/guides/queues.md)."""
 import time
 
-from tests.wire.admin.ctl_commands_test import away
-from tests.wire.admin.declared_queues_test import seen, table
+from tests.wire.admin.devices import away
+from tests.wire.admin.queues import seen, table
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import publish_many, subscribe_all, work

@@ -8,10 +8,8 @@ import tomllib
 from tests.docs.reader import imitate_sources
 from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.chromium import Chromium
-from tests.wire.admin.page_test import keep, submit
+from tests.wire.admin.page_steps import drawn, enter, keep, shows, submit
 from tests.wire.admin.served import Served
-from tests.wire.admin.support_page_test import shows
-from tests.wire.admin.topics_page_test import drawn, enter
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, equal, free_ports, until
 from tools.testbed.server import Server

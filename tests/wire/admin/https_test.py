@@ -4,7 +4,7 @@ import socket
 
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
-from tests.wire.admin.page_test import log_in, stays_at_home
+from tests.wire.admin.page_steps import log_in, stays_at_home
 from tests.wire.admin.served import Secure, Served, Stream, far_address, operations
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, Skip, folder, main, memory, slow

@@ -1,5 +1,4 @@
 """How a node is seen from outside: metrics, health, $SYS, events, the service manager."""
-import http.client
 import json
 import os
 import re
@@ -8,65 +7,14 @@ import socket
 import sys
 import time
 
+from tests.wire.admin.monitored import TENANTS, Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, folder, main, memory, slow
 from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
-                                   subscribe, unsuback, unsubscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe)
 
 FORBIDDEN = 0x87
-
-
-class Seen(Node):
-    """A node with its HTTP endpoint, and a configuration of its own."""
-
-    def __init__(self, config="", loops=2, data=False, **options):
-        self.place = folder()
-        path = os.path.join(self.place.name, "node.toml")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("[[listener]]\nport = 0\n" + config)
-        self.admin = free_ports(1)[0]
-        env = {"admin.port": self.admin, "admin.sys_interval_s": 1, **options.pop("env", {})}
-        if data:
-            env["node.data_dir"] = os.path.join(self.place.name, "data")
-        super().__init__(loops, env=env, arguments=("--config", path), **options)
-
-    def http(self, path, method="GET"):
-        link = http.client.HTTPConnection("127.0.0.1", self.admin, timeout=10)
-        try:
-            link.request(method, path)
-            answer = link.getresponse()
-            return answer.status, answer.read().decode()
-        finally:
-            link.close()
-
-    def metrics(self):
-        """{name{labels}: value}, after a check of the format."""
-        status, text = self.http("/metrics")
-        equal(status, 200)
-        values, typed = {}, set()
-        for line in text.splitlines():
-            if line.startswith("# TYPE "):
-                typed.add(line.split()[2])
-            if line.startswith("#"):
-                continue
-            found = re.fullmatch(r'([a-z_]+)(\{.*\})? (\S+)', line)
-            check(found, f"a metric: {line!r}")
-            name = re.sub("_(bucket|sum|count)$", "", found.group(1))
-            check(name in typed or found.group(1) in typed, f"a type before {line!r}")
-            values[found.group(1) + (found.group(2) or "")] = float(found.group(3))
-        return values
-
-    def metric(self, name):
-        return self.metrics().get(name, 0)
-
-    def until_metric(self, name, wanted):
-        until(lambda: self.metric(name) == wanted, f"{name} is {wanted}: {self.metric(name)}")
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.place.cleanup()
-        return code
 
 
 def exposition(text):
@@ -104,22 +52,6 @@ def exposition(text):
         check(series not in values, f"twice: {line}")
         values[series] = float(value)
     return values, types
-
-
-def of(name, tenant="default", **labels):
-    labels = {"tenant": tenant, **labels}
-    return name + "{" + ",".join(f'{k}="{v}"' for k, v in labels.items()) + "}"
-
-
-def values_of(client, wanted):
-    """Values that come until `wanted(values)`: {topic: (payload, retain)}."""
-    got = {}
-    while not wanted(got):
-        packet = client.next()
-        equal(packet.type, 3)
-        equal(packet.qos, 0, packet.topic)
-        got[packet.topic] = (packet.payload.decode(), packet.retain)
-    return got
 
 
 # -- metrics, health
@@ -472,43 +404,6 @@ def test_sys_reaches_persistent_sessions_also_after_they_return():
             other.next()
         client.exchange(PINGREQ, PINGRESP)
         equal(broker.metric(of("skald_queued_messages")), 0, "$SYS in a queue")
-
-
-TENANTS = """
-[auth]
-max_failures_user = 0
-max_failures_address = 0
-[[user]]
-name = "red/u"
-password = "%s"
-[[user]]
-name = "blue/u"
-password = "%s"
-publish = ["free"]
-subscribe = ["free", "$SYS/#"]
-[tenant.blue]
-TotalTransientSubscriptions = 2
-"""
-
-
-def hashed():
-    """`sesame` as `mosquitto_passwd` would hash it, cheaply."""
-    import base64
-    import hashlib
-    salt = b"0123456789ab"
-    key = hashlib.pbkdf2_hmac("sha512", b"sesame", salt, 101)
-    return "$7$101$" + base64.b64encode(salt).decode() + "$" + base64.b64encode(key).decode()
-
-
-def two_tenants(**options):
-    return Seen(TENANTS % (hashed(), hashed()), **options)
-
-
-def user(broker, name, client="", password="sesame", reason=0):
-    one = broker.socket()
-    one.send(connect(client, 5, user_name=name, password=password))
-    equal(one.next().reason, reason, f"CONNACK for {name}")
-    return one
 
 
 @OWN

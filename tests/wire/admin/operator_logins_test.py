@@ -2,13 +2,13 @@
 import pathlib
 import time
 
-from tests.wire.admin.receipts_test import device, go_away
+from tests.wire.admin.devices import device, go_away
 from tests.wire.admin.served import Served, data_of
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import add
 from tests.wire.auth.tokens import SECRET, RsaKey, token
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.process.node_test import run_config
+from tests.wire.nodes import run_config
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
 

@@ -3,18 +3,16 @@
 SKALD_PICTURES=DIR keeps a picture of each view there.
 """
 import json
-import os
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.chromium import Chromium
+from tests.wire.admin.page_steps import HOSTILE, keep, log_in, stays_at_home, submit
 from tests.wire.admin.served import Served
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers
-
-HOSTILE = "<img src=x onerror=document.title='owned'>"
 
 
 def fill(broker):
@@ -33,25 +31,6 @@ def fill(broker):
         publisher.send(publish(topic, text.encode(), 1, 1, retain=retain))
         until(lambda: publisher.next().type == 4, "its ack")
     return publisher
-
-
-def keep(page, name):
-    place = os.environ.get("SKALD_PICTURES")
-    if place:
-        page.picture(os.path.join(place, name + ".png"))
-
-
-def log_in(page, broker, token, shows=".tiles"):
-    page.visit(broker.url())
-    page.until("document.activeElement?.id === 'token'")
-    page.write(token)
-    page.press("Enter")
-    page.until(f"document.querySelector({shows!r})")
-
-
-def stays_at_home(page, broker):
-    for address in page.requested():
-        check(address.startswith((broker.url(), "about:blank")), f"a request to {address}")
 
 
 def tab_to(page, condition, most=60):
@@ -250,19 +229,6 @@ def test_by_keyboard_alone():
         tab_to(page, "(e) => e.textContent === 'Purge' && e.closest('dialog')")
         page.press("Enter")
         page.until("document.body.innerText.includes('1 purged')")
-
-
-def submit(page, word, picture=None, **values):
-    """Presses the first button with this word, and fills in its form."""
-    button = f"[...document.querySelectorAll('main button')].find((e) => e.textContent == {word!r})"
-    page.until(button)
-    page.run(button + ".click()")
-    for name, value in values.items():
-        page.run(f"document.querySelector('dialog [name={name}]').value = {value!r}")
-    if picture:
-        keep(page, picture)
-    page.run("document.querySelector('dialog [type=submit]').click()")
-    page.until("!document.querySelector('dialog [type=submit]')")
 
 
 @OWN

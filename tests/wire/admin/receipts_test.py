@@ -3,28 +3,15 @@ import concurrent.futures
 import json
 import os
 
-from tests.wire.admin.ctl_commands_test import node
+from tests.wire.admin.devices import device, go_away
 from tests.wire.admin.served import Served
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import leave, quiet, subscribe_all
-from tests.wire.streams.streams_test import KEPT
+from tests.wire.messages import quiet
+from tests.wire.nodes import node
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import prop, puback, publish, pubrec
-
-
-def device(broker, name="door", kept=True, qos=1, properties=b"", **options):
-    client = broker.client(name, clean=False, properties=KEPT * kept + properties, **options)
-    if not client.connack.present:
-        subscribe_all(client, ("cmd/#", qos), codes=[qos])
-    return client
-
-
-def go_away(data, client):
-    leave(client)
-    until(lambda: not any(one["connected"] for one in ask(data, "client", client.name)["client"]),
-          "it is away")
 
 
 def send(data, name, *more, client="door"):

@@ -2,10 +2,10 @@
 (docs/guides/queues.md). Also the commands for single messages."""
 import time
 
-from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import names, seen, table
+from tests.wire.admin.queues import names, seen, table
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import KEPT, leave, publish_many, subscribe_all, work
+from tests.wire.nodes import node
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, equal, free_ports, until
 from tools.testbed.packets import BAD_FILTER, disconnect, prop, puback, publish, user

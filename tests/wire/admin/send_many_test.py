@@ -7,10 +7,10 @@ import selectors
 import subprocess
 import time
 
-from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.receipts_test import device, go_away
+from tests.wire.admin.devices import device, go_away
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import quiet
+from tests.wire.nodes import node
 from tests.wire.streams.streams_test import KEPT
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, disconnect, puback, subscribe

@@ -1,29 +1,11 @@
 """The daily questions of docs/guides/support.md, each answered in a real browser with at most three
 clicks of the mouse."""
-import json
-
 from tests.wire.admin.chromium import Chromium
-from tests.wire.admin.page_test import HOSTILE, keep, log_in
+from tests.wire.admin.page_steps import HOSTILE, click, keep, log_in, shows
 from tests.wire.admin.served import Served, refuse, with_client_certificates
 from tests.wire.harness import OWN, folder, main
 from tools.testbed import equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
-
-
-def click(page, selector, text=""):
-    found = (f"[...document.querySelectorAll({json.dumps(selector)})]"
-             f".find((one) => one.textContent.includes({json.dumps(text)}))")
-    page.until(found)
-    place = page.run(f"(() => {{ const one = {found}; one.scrollIntoView({{block: 'center'}}); "
-                     "const box = one.getClientRects()[0]; "
-                     "return {x: box.x + box.width / 2, y: box.y + box.height / 2}; })()")
-    for kind in ("mousePressed", "mouseReleased"):
-        page.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
-
-
-def shows(page, selector, *texts):
-    page.until(f"{json.dumps(texts)}.every((one) => "
-               f"document.querySelector({json.dumps(selector)})?.innerText.includes(one))")
 
 
 @OWN

@@ -2,30 +2,12 @@
 import json
 
 from tests.wire.admin.chromium import Chromium
-from tests.wire.admin.page_test import HOSTILE, keep, log_in
+from tests.wire.admin.page_steps import HOSTILE, SETS, click, drawn, enter, keep, log_in, shows
 from tests.wire.admin.served import Served
-from tests.wire.admin.support_page_test import click, shows
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import publish_many
 from tools.testbed import check, equal, until
 from tools.testbed.packets import prop, publish
-
-SETS = "Chart.getChart(document.querySelector('.history canvas')).data.datasets"
-
-
-def drawn(page):
-    """For each line: the number of its readings, and the lowest and highest point of its band."""
-    sets = page.run(f"{SETS}.map((set) => [set.label, set.data])")
-    return {name: (sum(one["count"] for one in mean), min(one["y"] for one in low),
-                   max(one["y"] for one in high))
-            for (name, mean), (_, low), (_, high) in zip(sets[::3], sets[1::3], sets[2::3])}
-
-
-def enter(page, selector, value):
-    control = f"document.querySelector({json.dumps(selector)})"
-    page.until(control)
-    page.run(f"{control}.value = {json.dumps(value)}; for (const kind of ['input', 'change']) "
-             f"{control}.dispatchEvent(new Event(kind, {{bubbles: true}}))")
 
 
 def look_at(page, topic, *texts):

@@ -7,7 +7,7 @@ import sys
 import threading
 import time
 
-from tests.wire.admin.monitor_test import Seen
+from tests.wire.admin.monitored import Seen
 from tests.wire.auth.guarded import Guarded
 from tests.wire.harness import (OWN, Bystander, folder, have, main, memory, preloaded, sanitized,
                                 slack, slow, time_factor)

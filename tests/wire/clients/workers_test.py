@@ -11,7 +11,7 @@ import os
 import subprocess
 import sys
 
-from tests.wire.admin.declared_queues_test import example, names, seen, table
+from tests.wire.admin.queues import example, names, seen, table
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.harness import OWN, Skip, have, main, slow
 from tests.wire.tenants.helpers import Lasting

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from tests.wire.admin.monitor_test import hashed
+from tests.wire.admin.monitored import hashed
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import Node, check, ctl, elapse, equal, until

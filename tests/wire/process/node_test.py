@@ -7,18 +7,10 @@ import sys
 import time
 
 from tests.wire.harness import MB, OWN, Bystander, folder, main, slack, slow
+from tests.wire.nodes import run_config
 from tools.testbed import Node, check, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unhex)
-
-
-def run_config(text, *arguments):
-    with folder() as place:
-        path = os.path.join(place, "node.toml")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-        code, out, error = run("node", "--config", path, *arguments)
-        return code, out, error, path
 
 
 # -- configuration

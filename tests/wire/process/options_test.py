@@ -4,9 +4,10 @@ import os
 import re
 import subprocess
 
-from tests.wire.admin.ctl_commands_test import ids, node
+from tests.wire.admin.devices import ids
 from tests.wire.auth.guarded import Guarded, user
 from tests.wire.harness import OWN, folder, main, slow, split_help
+from tests.wire.nodes import node
 from tools.testbed import PATIENCE, Node, ask, check, equal, free_ports
 
 DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")

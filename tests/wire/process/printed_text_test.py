@@ -4,7 +4,7 @@ import os
 import signal
 
 from tests.wire.harness import OWN, folder, main, slow
-from tests.wire.process.node_test import run_config
+from tests.wire.nodes import run_config
 from tools.testbed import Node, check, ctl, equal, run, until
 from tools.testbed.packets import publish, subscribe
 

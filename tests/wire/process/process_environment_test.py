@@ -8,9 +8,9 @@ import subprocess
 import sys
 import time
 
-from tests.wire.admin.monitor_test import Seen, hashed, of, two_tenants, user, values_of
+from tests.wire.admin.monitored import Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.harness import OWN, Skip, folder, main, slow
-from tests.wire.process.node_test import run_config
+from tests.wire.nodes import run_config
 from tools.testbed import Node, check, equal, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 

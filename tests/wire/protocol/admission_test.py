@@ -4,7 +4,7 @@ import os
 import pathlib
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.declared_queues_test import seen
+from tests.wire.admin.queues import seen
 from tests.wire.auth.stored_users import add
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tests.wire.messages import publish_many

@@ -4,7 +4,7 @@ import sys
 import threading
 import time
 
-from tests.wire.admin.monitor_test import Seen
+from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (connect, prop, puback, pubcomp, publish, pubrec, pubrel, suback,

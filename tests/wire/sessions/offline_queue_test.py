@@ -1,7 +1,7 @@
 """What waits for clients that are away: how much of it, for how long, and at whose cost."""
 import sys
 
-from tests.wire.admin.monitor_test import Seen
+from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import quiet
 from tools.testbed import Node, check, equal, until

@@ -1,11 +1,11 @@
 """An acknowledged message leaves its queue only with an outcome (docs/internals/design.md)."""
 import concurrent.futures
 
-from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import seen
+from tests.wire.admin.queues import seen
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all, work
+from tests.wire.nodes import node
 from tests.wire.streams.streams_test import KEPT
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, ask, ctl, elapse, equal, until

@@ -1,27 +1,17 @@
 """Presence events and retained states (docs/guides/presence.md)."""
-import contextlib
 import json
 import sys
 import time
 
-from tests.wire.admin.monitor_test import hashed
-from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.admin.monitored import hashed
+from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import KEPT
-from tools.testbed import Cluster, Node, NodeConfig, check, ctl, equal, until
+from tests.wire.nodes import node_with_settings
+from tools.testbed import Cluster, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
 EVENTS, STATES = "$SYS/brokers/+/clients/#", "$SYS/brokers/cluster/state/"
 ON = '[tenant.default]\npresence = "state"\n'
-
-
-@contextlib.contextmanager
-def node(settings):
-    with folder() as place:
-        config = NodeConfig(place, 1, preamble=settings)
-        config.write()
-        with Node(arguments=("--config", config.path)) as broker:
-            broker.data = config.data
-            yield broker
 
 
 def event(watcher):
@@ -41,7 +31,7 @@ def story(watcher, count):
 
 @OWN
 def test_events_have_the_fields_of_emqx():
-    with node(ON + f'[[queue]]\nname = "q"\nfilter = "{EVENTS}"\n') as broker:
+    with node_with_settings(ON + f'[[queue]]\nname = "q"\nfilter = "{EVENTS}"\n') as broker:
         watchers = [broker.subscriber((one, 1))
                     for one in (EVENTS, "$share/g/" + EVENTS, "$queue/q")]
         device = broker.client("d", keep_alive=30, properties=KEPT + user("a", '"\n\\'))
@@ -66,7 +56,7 @@ def test_events_have_the_fields_of_emqx():
 
 @OWN
 def test_each_end_has_its_reason():
-    with node(ON) as broker:
+    with node_with_settings(ON) as broker:
         watcher = broker.subscriber(EVENTS)
         for reason, end in (("tcp_closed", lambda device: device.close()),
                             ("protocol_error", lambda device: device.send(b"\0\0")),
@@ -81,7 +71,7 @@ def test_each_end_has_its_reason():
 
 @OWN
 def test_any_id_is_one_level():
-    with node(ON) as broker:
+    with node_with_settings(ON) as broker:
         watcher = broker.subscriber("$SYS/brokers/+/clients/+/connected")
         levels = []
         for name in ("d/+#%ä\t", "d" + "/" * 65534, "d" + "/" * 65533):
@@ -97,7 +87,7 @@ def test_any_id_is_one_level():
 def test_the_state_ends_with_the_session():
     def kept():
         return json.loads(ctl(broker.data, "--json", "retained", STATES + "d"))["messages"]
-    with node(ON) as broker:
+    with node_with_settings(ON) as broker:
         device = broker.client("d", properties=prop(SESSION_EXPIRY, 1))
         until(kept, "its state")
         watcher = broker.subscriber(STATES + "d")
@@ -117,7 +107,7 @@ def test_only_a_named_right_reads_and_nobody_writes():
 
     def login(name):
         return {"user_name": name, "password": "sesame"}
-    with node(ON + users + "[admin]\nsys_interval_s = 0\n") as broker:
+    with node_with_settings(ON + users + "[admin]\nsys_interval_s = 0\n") as broker:
         equal(broker.client(**login("stats")).ask(subscribe(1, EVENTS)).codes, [0x87])
         backend = broker.subscriber((EVENTS, 1), **login("backend"))
         blind = [broker.subscriber("#", "$SYS/#", **login("free")),
@@ -133,7 +123,7 @@ def test_only_a_named_right_reads_and_nobody_writes():
 
 @OWN
 def test_a_hint_while_it_is_off_and_a_switch_at_run_time():
-    with node("") as broker:
+    with node_with_settings("") as broker:
         watcher = broker.subscriber(EVENTS)
         until(lambda: broker.logged(r'set presence = "events" in \[tenant.default\]'), "a hint")
         broker.client("d-unseen")

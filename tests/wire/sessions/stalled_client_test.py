@@ -1,7 +1,7 @@
 """Clients that need somebody's help: one that cannot take a message, and one that has stalled."""
 import sys
 
-from tests.wire.admin.monitor_test import Seen
+from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, main, slow
 from tests.wire.sessions.offline_queue_test import leaves, stays
 from tools.testbed import equal, until

@@ -4,7 +4,7 @@ import shutil
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.served import make_token
-from tests.wire.admin.trace_test import traced
+from tests.wire.admin.traces import traced
 from tests.wire.auth.guarded import user
 from tests.wire.bridges.bridge_test import take
 from tests.wire.harness import OWN, main, slow

@@ -1,11 +1,11 @@
 """Streams whose limits change while they hold messages, and streams after a restore."""
 import os
 
-from tests.wire.admin.ctl_commands_test import node
 from tests.wire.admin.problem_scenes import Witness
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import numbers, store
 from tests.wire.messages import work as take
+from tests.wire.nodes import node
 from tests.wire.streams.streams_test import ALL, described, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, ctl, elapse, equal, until

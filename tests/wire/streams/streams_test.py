@@ -3,13 +3,13 @@ import os
 import re
 import time
 
-from tests.wire.admin.ctl_commands_test import node
-from tests.wire.admin.declared_queues_test import until_metrics
+from tests.wire.admin.queues import until_metrics
 from tests.wire.admin.served import Served
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all
 from tests.wire.messages import work as take
+from tests.wire.nodes import node
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
 from tools.testbed.packets import (BAD_FILTER, NOBODY, NOT_AUTHORIZED, QUOTA, prop, publish,

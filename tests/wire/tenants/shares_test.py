@@ -5,7 +5,7 @@ import os
 import signal
 import sys
 
-from tests.wire.admin.declared_queues_test import seen
+from tests.wire.admin.queues import seen
 from tests.wire.auth.guarded import user
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
