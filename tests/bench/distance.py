@@ -22,8 +22,7 @@ import time
 import urllib.request
 
 from tests.wire.distance import scenes
-from tests.wire.distance.lost_site_test import recover
-from tests.wire.distance.scenes import PERSISTENT, leaders, store, three_nodes
+from tests.wire.distance.scenes import PERSISTENT, leaders, recover, store, three_nodes
 from tests.wire.messages import leave, take_one
 from tools.testbed import (READY, ROOT, Node, Skip, WireError, ask, check, elapse, equal, fleet,
                            until)

@@ -9,8 +9,8 @@ import collections
 import resource
 
 from tests.bench.across import STORED, generate, result_of
-from tests.wire.cluster.capacity_test import EVEN_S, Growing, grow_and_shrink, lose_edges
-from tests.wire.cluster.weather_test import metrics
+from tests.wire.cluster.capacity import EVEN_S, Growing, grow_and_shrink, lose_edges
+from tests.wire.cluster.helpers import metrics
 from tools.testbed import Node, check, elapse, fleet, until
 from tools.testbed.packets import publish
 

@@ -8,7 +8,7 @@ import resource
 import sys
 import time
 
-from tests.wire.cluster.rollout_test import Zoned
+from tests.wire.cluster.helpers import Zoned
 from tests.wire.messages import leave
 from tests.wire.sessions.resumption_test import durable
 from tools.testbed import Node, ask, check, ctl, elapse, equal, until

@@ -10,9 +10,9 @@ import subprocess
 import time
 import urllib.request
 
-from tests.wire.attacks.state_and_clock_attack_test import WallClock
 from tests.wire.auth.guarded import user
 from tests.wire.certificates import Authority
+from tests.wire.clocks import WallClock
 from tests.wire.harness import MB, Skip
 from tests.wire.listeners.transports import TlsClient, tls_listener
 from tests.wire.storage.disk_test import SmallDisk

@@ -7,7 +7,7 @@ import sys
 
 from tests.tools.deploy.load import Load
 from tests.wire.auth.guarded import user
-from tests.wire.cluster.weather_test import metrics
+from tests.wire.cluster.helpers import metrics
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, equal, free_ports, run,
                            until)

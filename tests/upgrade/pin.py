@@ -18,8 +18,7 @@ import threading
 
 from tests.upgrade import level_2, level_3, stored
 from tests.wire.auth.guarded import user
-from tests.wire.cluster.cluster_test import with_defaults
-from tests.wire.cluster.members_test import wait_for_inbox_voters
+from tests.wire.cluster.helpers import wait_for_inbox_voters, with_defaults
 from tests.wire.messages import acked, leave
 from tools.testbed import READY, Node, WireError, ask, ctl, equal, manage, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,

@@ -18,7 +18,7 @@ import time
 
 from tests.upgrade import level_2, level_3, pin, stored
 from tests.upgrade.levels_test import LEVEL, OLDEST, await_level
-from tests.wire.attacks.state_and_clock_attack_test import WallClock
+from tests.wire.clocks import WallClock
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tools.testbed import READY, ask, check, ctl, elapse, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,

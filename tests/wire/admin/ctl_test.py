@@ -5,6 +5,7 @@ import stat
 import sys
 from concurrent import futures
 
+from tests.wire.cluster.helpers import goes_on
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT
 from tools.testbed import (PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, manage,
@@ -136,18 +137,6 @@ def test_a_cluster():
 def members(cluster, index):
     """Of each range, as the node knows them."""
     return [set(one["voters"] + one["learners"]) for one in ask(cluster.data(index), "ranges")]
-
-
-def goes_on(nodes):
-    """Subscriptions, sessions and retained messages, over all nodes."""
-    try:
-        subscriber = nodes[-1].client("keeps", clean=False, properties=KEPT)
-        subscriber.send(subscribe(1, ("alive", 1)))
-        publisher = nodes[0].client()
-        publisher.send(publish("alive", "yes", 1, 1, retain=True))
-        return publisher.next().type == 4 and any(subscriber.next().type == 3 for _ in range(3))
-    except Exception:  # noqa: BLE001: closed, refused or silent while ranges move
-        return False
 
 
 @slow

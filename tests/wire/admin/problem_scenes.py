@@ -16,7 +16,7 @@ import threading
 
 from tests.wire.admin.api_site import Site
 from tests.wire.certificates import Authority
-from tests.wire.cluster.clock_test import wrong_clock
+from tests.wire.clocks import wrong_clock
 from tests.wire.harness import folder
 from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
                            manage, run, until)

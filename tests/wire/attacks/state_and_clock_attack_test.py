@@ -1,16 +1,15 @@
 """Attacks that need masses of sessions, a clock of their own, or the first bytes of protocols that
 are not spoken; as in attack_test.py."""
-import os
 import socket
-import subprocess
 import sys
 import threading
 import time
 
 from tests.wire.admin.monitored import Seen
 from tests.wire.auth.guarded import Guarded
-from tests.wire.harness import (OWN, Bystander, folder, have, main, memory, preloaded, sanitized,
-                                slack, slow, time_factor)
+from tests.wire.clocks import DAY, WallClock
+from tests.wire.harness import (OWN, Bystander, folder, main, memory, sanitized, slack, slow,
+                                time_factor)
 from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
@@ -181,49 +180,6 @@ def test_38_requests_to_the_endpoint_of_the_operator():
 
 
 # -- clocks
-
-SHIM = r"""
-#include <dlfcn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <time.h>
-/* Steps of the wall clock alone: seconds in the file $WALL_STEP. */
-int clock_gettime(clockid_t clock, struct timespec* now) {
-  static int (*real)(clockid_t, struct timespec*);
-  if (!real) *(void**)&real = dlsym(RTLD_NEXT, "clock_gettime");
-  int status = real(clock, now);
-  FILE* file = clock == CLOCK_REALTIME ? fopen(getenv("WALL_STEP"), "r") : NULL;
-  long step = 0;
-  if (file) {
-    if (fscanf(file, "%ld", &step) == 1) now->tv_sec += step;
-    fclose(file);
-  }
-  return status;
-}
-"""
-
-
-class WallClock:
-    """A node's wall clock that can be stepped: a library put before libc."""
-
-    def __init__(self, place):
-        self.file = os.path.join(place, "step")
-        self.library = os.path.join(place, "wall.so")
-        self.step(0)
-        subprocess.run([have("c++"), "-x", "c", "-shared", "-fPIC", "-D_GNU_SOURCE", "-o",
-                        self.library, "-", "-ldl"], input=SHIM.encode(), check=True)
-
-    def step(self, seconds):
-        with open(self.file + ".new", "w", encoding="ascii") as file:
-            file.write(str(seconds))
-        os.replace(self.file + ".new", self.file)
-
-    def broker(self, data):
-        with preloaded(self.library, WALL_STEP=self.file):
-            return Node(2, {"node.data_dir": data})
-
-
-DAY = 86_400
 
 
 @OWN

@@ -1,27 +1,16 @@
 """A claim that is null, empty or of the wrong type never gives a client more rights."""
-import contextlib
 import pathlib
 
 from tests.wire.auth.guarded import sends
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import reason
 from tests.wire.auth.tokens import SECRET, token
+from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import Cluster, equal
+from tools.testbed import equal
 from tools.testbed.packets import NOT_AUTHORIZED
 
 INVALID = (None, "", False)
-
-
-@contextlib.contextmanager
-def configured(*preambles):
-    """A node for each piece of TOML. One node runs without a cluster."""
-    with Cluster(len(preambles), start=False, admin=True) as cluster:
-        for config, preamble in zip(cluster.configs, preambles):
-            config.write(preamble=preamble, seeds=cluster.seeds if len(preambles) > 1 else None)
-        cluster.start_all()
-        cluster.wait_until_ready()
-        yield cluster
 
 
 def invalid_claims(count):

@@ -7,7 +7,7 @@ import sys
 import urllib.request
 
 from tests.wire.auth.guarded import user
-from tests.wire.cluster.groups_test import numbers, work
+from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.messages import KEPT, leave, quiet, subscribe_all
 from tools.testbed import Cluster, check, ctl, equal, until

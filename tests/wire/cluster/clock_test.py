@@ -1,21 +1,14 @@
 """A node that starts with a wrong clock goes on with the time of the others: nothing expires early,
 nothing late."""
-import subprocess
 import sys
 
-from tests.wire.harness import OWN, have, main, preloaded, slow
+from tests.wire.clocks import wrong_clock
+from tests.wire.harness import OWN, main, preloaded, slow
 from tests.wire.sessions.resumption_test import durable
 from tools.testbed import READY, Cluster, elapse, equal, until
 from tools.testbed.links import Links
 
 SESSIONS = 24  # in all eight ranges
-
-
-def wrong_clock(by):
-    """The variables that faketime sets for its programs."""
-    printed = subprocess.check_output([have("faketime"), "-f", by, "env"], text=True)
-    return {name: value for name, value in (line.split("=", 1) for line in printed.splitlines())
-            if name.startswith("FAKETIME") or name == "LD_PRELOAD"}
 
 
 @slow

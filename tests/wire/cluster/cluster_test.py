@@ -1,30 +1,16 @@
 """Three nodes of one cluster: how they find each other, and what the others do without one."""
 import contextlib
 import random
-import re
 import shutil
 import subprocess
 import sys
 
+from tests.wire.cluster.helpers import cluster_id, with_defaults
 from tests.wire.harness import OWN, main, slow
-from tools.testbed import READY, Cluster, Node, elapse, equal, free_ports, until
+from tools.testbed import READY, Node, elapse, equal, until
 from tools.testbed.packets import prop
 
 KEEPS = prop(0x11, 600)  # a session that outlives its connection
-
-
-def with_defaults(count=3, spread=False):
-    """Nodes that do not run yet. Their files name ports, also for HTTP, and leave addresses and the
-    environment to the defaults."""
-    cluster = Cluster(count, start=False, tls=False, spread=spread)
-    for config, port in zip(cluster.configs, free_ports(count)):
-        config.write(admin_port=port, host=None, bind=None, env=None)
-    return cluster
-
-
-def cluster_id(node):
-    found = [re.search(r"cluster ([0-9a-f]{16}): ", line) for line in node.log]
-    return next(one.group(1) for one in reversed(found) if one)
 
 
 @slow

@@ -7,8 +7,7 @@ import sys
 import urllib.request
 from concurrent import futures
 
-from tests.wire.admin.ctl_test import goes_on
-from tests.wire.cluster.members_test import id_of, inbox_ranges, wait_for_inbox_voters
+from tests.wire.cluster.helpers import goes_on, id_of, inbox_ranges, recover, wait_for_inbox_voters
 from tests.wire.harness import OWN, Skip, main, memory, slow
 from tools.testbed import READY, Cluster, ask, check, ctl, elapse, free_ports, run, until
 
@@ -169,11 +168,6 @@ def test_a_node_says_that_nobody_has_some_ranges():
         recover(cluster, 3)
         until(lambda: "restore a backup" in run("ctl", "--data", cluster.data(3), "recover")[2],
               "`recover` has nothing more to do, and says why", READY)
-
-
-def recover(cluster, index):
-    until(lambda: run("ctl", "--data", cluster.data(index), "recover", "--yes")[0] == 0,
-          "the others are taken for dead", READY)
 
 
 def says(cluster, index, text):

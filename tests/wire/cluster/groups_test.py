@@ -1,15 +1,14 @@
 """A message for a shared group belongs to the group, whatever becomes of a member."""
-import select
 import signal
 import sys
 
 from tests.wire.auth.guarded import subscribes
 from tests.wire.auth.tokens import Issued, token
+from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT
-from tools.testbed import PATIENCE, Cluster, Node, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, prop, puback, pubcomp,
-                                   publish, pubrec, subscribe)
+from tools.testbed import PATIENCE, Cluster, Node, equal, until
+from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, puback, publish, subscribe
 
 ONE_AT_A_TIME = prop(0x21, 1)
 
@@ -24,27 +23,6 @@ def jobs(client, count, topic, qos=1):
     """Publishes 0 to count - 1 to topic(number); all are acknowledged when it returns."""
     client.send(*[publish(topic(n), str(n), qos, n + 1) for n in range(count)])
     equal([client.next().reason for _ in range(count)], [0] * count, "acks")
-
-
-def work(clients, count):
-    """Takes and acknowledges `count` messages: (the client, the number) of each."""
-    done = []
-    while len(done) < count:
-        ready = [one for one in clients if one.data or one.readable(0)]
-        if not ready:
-            check(select.select([one.socket for one in clients], [], [], 3 * PATIENCE)[0],
-                  f"only {len(done)} of {count} have come")
-        for one in ready:
-            got = Packet(one.receive(), 5)
-            if got.type == 3:
-                done.append((one, int(got.payload)))
-            one.send((pubcomp if got.type == 6 else pubrec if got.qos == 2 else puback)(
-                got.packet_id))
-    return done
-
-
-def numbers(done):
-    return [number for _, number in done]
 
 
 @slow

@@ -4,35 +4,11 @@ import socket
 import sys
 import time
 
+from tests.wire.cluster.helpers import Nodes
 from tests.wire.harness import OWN, main, memory, slow, time_factor
 from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
-from tools.testbed.links import Links
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish, subscribe
-
-
-class Nodes:
-    def __enter__(self):
-        self.cluster = Cluster(start=False, hosts=Links.HOSTS)
-        self.links = Links(self.cluster)
-        try:
-            self.cluster.start_all()
-            until(lambda: self.cluster.has_voters(3), "three voters", 3 * PATIENCE)
-        except BaseException:
-            self.__exit__(*sys.exc_info())
-            raise
-        return self
-
-    def __exit__(self, *error):
-        self.hold(self.links.between, False)
-        try:
-            self.cluster.__exit__(*error)
-        finally:
-            self.links.__exit__()
-
-    def hold(self, links, held):
-        for link in links:
-            self.links.between[link].held = held
 
 
 def round_trip(source, to, topic, payload):

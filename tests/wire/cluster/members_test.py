@@ -5,6 +5,7 @@ import os
 import shutil
 import sys
 
+from tests.wire.cluster.helpers import id_of, inbox_ranges, wait_for_inbox_voters
 from tests.wire.harness import MB, OWN, folder, main, memory, slow
 from tests.wire.storage.disk_test import SmallDisk
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, manage, until
@@ -24,17 +25,6 @@ def order(node, payload):
 def expect_orders(node, *payloads):
     client = node.client("away", 4, clean=False)
     equal(tuple(client.next().payload for _ in payloads), payloads, "the queue")
-
-
-def id_of(cluster, index):
-    return ask(cluster.data(index), "status")["self"]
-
-
-def wait_for_inbox_voters(cluster, indexes):
-    wanted = {id_of(cluster, index) for index in indexes}
-    until(lambda: all(set(one["voters"]) == wanted for index in indexes
-                      for one in inbox_ranges(cluster.data(index))),
-          f"nodes {indexes} hold the inboxes", READY)
 
 
 def counter_of(cluster, index, at):
@@ -230,10 +220,6 @@ def test_a_node_finds_its_cluster_by_a_domain_name():
         cluster.start(1)
         cluster.wait()
         wait_for_inbox_voters(cluster, (0, 1, 2))
-
-
-def inbox_ranges(data):
-    return [one for one in ask(data, "ranges") if one["store"] == "inbox"]
 
 
 def split_every_range(data):

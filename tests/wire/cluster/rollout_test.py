@@ -5,30 +5,14 @@ import json
 import sys
 import time
 
-from tests.wire.cluster.weather_test import metrics
+from tests.wire.cluster.helpers import Zoned, check_no_wills, metrics
 from tests.wire.harness import brokers, main, memory, slow
 from tests.wire.messages import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import subscribe
-from tools.testbed.ports import free_ports
 from tools.testbed.roamers import Roamers
 
 CLIENTS = 300
-
-
-class Zoned(Cluster):
-    """Nodes in three zones, with public addresses that outlast a restart."""
-
-    def __init__(self, count, loops=2):
-        super().__init__(count, loops, admin=True, start=False)
-        self.public = free_ports(count)
-        for config, port in zip(self.configs, self.public):
-            config.write(port=port)
-
-    def start(self, index, *arguments, env=None):
-        return super().start(index, *arguments, env={
-            "node.zone": "abc"[index % 3], "node.stop_grace_s": 30,
-            "node.public_address": f"127.0.0.1:{self.public[index]}", **(env or {})})
 
 
 def check_sigterm_is_paced(cluster, roamers):
@@ -87,10 +71,6 @@ def test_a_stop_of_all_nodes():
             cluster.start_all()
             roamers.wait()
             check_no_wills(cluster)
-
-
-def check_no_wills(cluster):
-    equal(len(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"]), 0, "wills")
 
 
 @brokers(None)

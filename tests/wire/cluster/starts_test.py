@@ -2,7 +2,7 @@
 import os
 import sys
 
-from tests.wire.cluster.cluster_test import cluster_id
+from tests.wire.cluster.helpers import cluster_id
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import READY, Cluster, Node, check, ctl, equal
 

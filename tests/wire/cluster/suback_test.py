@@ -5,7 +5,7 @@ import signal
 import sys
 import threading
 
-from tests.wire.cluster.links_test import Nodes
+from tests.wire.cluster.helpers import Nodes
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import PATIENCE, WireError, check, equal, until
 from tools.testbed.packets import PUBACK, PUBLISH, SUBACK, puback, publish, subscribe

@@ -2,9 +2,9 @@
 import re
 import shutil
 import sys
-import urllib.request
 
 from tests.wire.cluster import scenes
+from tests.wire.cluster.helpers import metrics
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, Client, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
@@ -14,13 +14,6 @@ def ready_cluster(count=3):
     cluster = Cluster(count, admin=True)
     cluster.wait_until_ready()
     return cluster
-
-
-def metrics(cluster, index):
-    """Pairs of a name with its labels, and a value."""
-    url = f"http://127.0.0.1:{cluster.configs[index].admin_port}/metrics"
-    with urllib.request.urlopen(url, timeout=5) as answer:
-        return re.findall(r"^(skald_.*) (\S+)$", answer.read().decode(), re.M)
 
 
 @slow

@@ -3,7 +3,7 @@ import os
 import time
 from concurrent import futures
 
-from tests.wire.cluster.capacity_test import EDGE
+from tests.wire.cluster.capacity import EDGE
 from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
                                         leader_zone, leaders, numbered, three_nodes, viewing)
 from tests.wire.harness import OWN, main, memory, slow

@@ -1,9 +1,9 @@
 """`skald ctl recover` after nodes are lost for good, while copies that do not vote survive."""
-from tests.wire.cluster.capacity_test import EDGE, Growing
-from tests.wire.distance.scenes import leaders, three_nodes
+from tests.wire.cluster.capacity import EDGE, Growing
+from tests.wire.distance.scenes import leaders, recover, three_nodes, until_answered
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import take_one
-from tools.testbed import READY, WireError, ask, equal, fleet, run, until
+from tools.testbed import READY, ask, equal, fleet, until
 from tools.testbed.packets import puback, publish
 
 SESSIONS = range(24)
@@ -20,33 +20,6 @@ def fill(cluster):
     wanted = [pair for index in cluster.live() for pair in applied(index).items()]
     until(lambda: all(copies.get(name, entry) >= entry for copies in map(applied, cluster.live())
                       for name, entry in wanted), "all copies have caught up")
-
-
-def until_answered(condition, what):
-    """A node whose liveness epoch has ended restarts itself, and has no `ctl` for a moment."""
-    def holds():
-        try:
-            return condition()
-        except WireError:
-            return False
-    until(holds, what, READY)
-
-
-def recover(cluster, lost, asked):
-    """One call must be enough."""
-    def misses_them(index):
-        return len(lost) == sum(node["silent_ms"] > 4000 and not node["connected"]
-                                for node in ask(cluster.data(index), "nodes"))
-
-    for index in lost:
-        cluster.kill(index)
-    until_answered(lambda: all(map(misses_them, cluster.live())), "they are taken for dead")
-    code, out, error = run("ctl", "--data", cluster.data(asked), "recover", "--yes")
-    equal(code, 0, f"exit code of `recover`: {out}{error}")
-    until_answered(lambda: set(leaders(cluster, asked)) <= set(cluster.live()),
-                   f"each range has a leader, after `recover` said: {out}")
-    until_answered(lambda: not any(ask(cluster.data(index), "status")["waits"]
-                                   for index in cluster.live()), "the survivors serve")
 
 
 def check_intact(cluster):

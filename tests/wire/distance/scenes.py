@@ -6,7 +6,7 @@ import threading
 import time
 
 from tests.wire.messages import take_one
-from tools.testbed import READY, Node, WireError, ask, check, elapse, equal, until
+from tools.testbed import READY, Node, WireError, ask, check, elapse, equal, run, until
 from tools.testbed.network import Network
 from tools.testbed.packets import PINGREQ, PINGRESP, SESSION_EXPIRY, prop, publish
 from tools.testbed.sites import HostedCluster, LoneNode
@@ -143,3 +143,30 @@ def leader_zone(name):
     """The setting; empty for a release without it, which would refuse to start."""
     keys = subprocess.check_output([Node.program, "node", "--print-config"], text=True)
     return {"cluster.leader_zone": name} if "leader_zone" in keys else {}
+
+
+def until_answered(condition, what):
+    """A node whose liveness epoch has ended restarts itself, and has no `ctl` for a moment."""
+    def holds():
+        try:
+            return condition()
+        except WireError:
+            return False
+    until(holds, what, READY)
+
+
+def recover(cluster, lost, asked):
+    """One call must be enough."""
+    def misses_them(index):
+        return len(lost) == sum(node["silent_ms"] > 4000 and not node["connected"]
+                                for node in ask(cluster.data(index), "nodes"))
+
+    for index in lost:
+        cluster.kill(index)
+    until_answered(lambda: all(map(misses_them, cluster.live())), "they are taken for dead")
+    code, out, error = run("ctl", "--data", cluster.data(asked), "recover", "--yes")
+    equal(code, 0, f"exit code of `recover`: {out}{error}")
+    until_answered(lambda: set(leaders(cluster, asked)) <= set(cluster.live()),
+                   f"each range has a leader, after `recover` said: {out}")
+    until_answered(lambda: not any(ask(cluster.data(index), "status")["waits"]
+                                   for index in cluster.live()), "the survivors serve")

@@ -4,8 +4,8 @@ import re
 import time
 import urllib.request
 
-from tests.wire.auth.claims_test import configured
 from tests.wire.certificates import Authority
+from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
 from tools.testbed import WireError, ask, check, ctl, equal, free_ports, until

@@ -4,9 +4,9 @@ import json
 import pathlib
 import subprocess
 
-from tests.wire.auth.claims_test import configured
 from tests.wire.auth.guarded import sends
 from tests.wire.auth.stored_users import reason
+from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, Skip, folder, main, memory, slow
 from tools.testbed import Node, ask, check, ctl, equal, run
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED

@@ -10,7 +10,7 @@ import urllib.request
 
 from tests.mqtt.sink.real.cases import Sinking, send
 from tests.mqtt.sink.real.targets import Http
-from tests.wire.attacks.state_and_clock_attack_test import DAY, WallClock
+from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.messages import gets
 from tests.wire.sessions.expired_messages_test import Site

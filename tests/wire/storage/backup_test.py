@@ -5,7 +5,7 @@ import stat
 import sys
 import threading
 
-from tests.wire.cluster.cluster_test import cluster_id, with_defaults
+from tests.wire.cluster.helpers import cluster_id, with_defaults
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked, finish, take
 from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
