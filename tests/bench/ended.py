@@ -10,7 +10,7 @@ import sys
 import time
 
 from tests.bench.expired import Bystander
-from tests.wire.sessions.expired_messages_test import Site, disk_bytes
+from tests.wire.sessions.backlog import Site, disk_bytes
 from tools.testbed import LONG, Node, elapse, equal, fleet, until
 from tools.testbed.packets import publish
 

@@ -15,7 +15,7 @@ import threading
 import time
 
 from tests.wire.messages import KEPT
-from tests.wire.sessions.expired_messages_test import Site, disk_bytes
+from tests.wire.sessions.backlog import Site, disk_bytes
 from tools.testbed import LONG, Node, check, elapse, equal
 from tools.testbed.packets import connect, prop, puback, publish
 

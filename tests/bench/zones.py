@@ -10,7 +10,7 @@ import time
 
 from tests.wire.cluster.helpers import Zoned
 from tests.wire.messages import leave
-from tests.wire.sessions.resumption_test import durable
+from tests.wire.sessions.helpers import durable
 from tools.testbed import Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers

@@ -15,7 +15,7 @@ from tests.wire.certificates import Authority
 from tests.wire.clocks import WallClock
 from tests.wire.harness import MB, Skip
 from tests.wire.listeners.transports import TlsClient, tls_listener
-from tests.wire.storage.disk_test import SmallDisk
+from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, WireError, check, until
 from tools.testbed.cluster import SPREAD_KEY
 from tools.testbed.network import Network

@@ -6,7 +6,7 @@ import sys
 from tests.wire.admin.devices import away
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.nodes import node
-from tests.wire.sessions.resumption_test import send
+from tests.wire.sessions.helpers import send
 from tools.testbed import READY, Cluster, ask, elapse, equal, until
 
 Replica = collections.namedtuple("Replica", "role term applied command handled")

@@ -10,7 +10,7 @@ from tests.wire.auth.stored_users import add, node_with
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, quiet, work
 from tests.wire.nodes import node
-from tests.wire.streams.streams_test import KEPT
+from tests.wire.streams.helpers import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
 from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
 

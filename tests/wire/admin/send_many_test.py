@@ -11,7 +11,7 @@ from tests.wire.admin.devices import device, go_away
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import quiet
 from tests.wire.nodes import node
-from tests.wire.streams.streams_test import KEPT
+from tests.wire.streams.helpers import KEPT
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
 from tools.testbed.packets import connect, disconnect, puback, subscribe
 

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import threading
 
-from tests.wire.bridges.bridge_test import STATE, Mosquitto, Near, client, deliver, subscriber, take
+from tests.wire.bridges.ends import STATE, Mosquitto, Near, client, deliver, subscriber, take
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import PATIENCE, Client, Node, WireError, check, equal, free_ports, until

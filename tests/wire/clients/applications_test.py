@@ -9,7 +9,7 @@ import os
 import subprocess
 import threading
 
-from tests.wire.bridges.bridge_test import Mosquitto
+from tests.wire.bridges.ends import Mosquitto
 from tests.wire.clients.stock_test import BUILT
 from tests.wire.clients.workers_test import installed
 from tests.wire.harness import OWN, folder, have, main, memory, on_one_and_three, slow

@@ -4,7 +4,7 @@ import sys
 
 from tests.wire.clocks import wrong_clock
 from tests.wire.harness import OWN, main, preloaded, slow
-from tests.wire.sessions.resumption_test import durable
+from tests.wire.sessions.helpers import durable
 from tools.testbed import READY, Cluster, elapse, equal, until
 from tools.testbed.links import Links
 

@@ -4,7 +4,7 @@ import sys
 import time
 
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.sessions.resumption_test import durable, send
+from tests.wire.sessions.helpers import durable, send
 from tools.testbed import READY, Cluster, Node, check, ctl, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)

@@ -7,7 +7,7 @@ import sys
 
 from tests.wire.cluster.helpers import id_of, inbox_ranges, wait_for_inbox_voters
 from tests.wire.harness import MB, OWN, folder, main, memory, slow
-from tests.wire.storage.disk_test import SmallDisk
+from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, manage, until
 from tools.testbed.packets import disconnect, puback, publish
 

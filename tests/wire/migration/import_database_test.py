@@ -13,7 +13,7 @@ import time
 
 from tests.wire import harness
 from tests.wire.harness import OWN, folder, main, memory
-from tests.wire.migration.import_test import USERS, Mosquitto, Moved, Site, listening
+from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening
 from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, until
 from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, suback, subscribe, user)

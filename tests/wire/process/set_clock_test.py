@@ -13,7 +13,7 @@ from tests.mqtt.sink.real.targets import Http
 from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.messages import gets
-from tests.wire.sessions.expired_messages_test import Site
+from tests.wire.sessions.backlog import Site
 from tools.testbed import check, ctl, equal, run, until
 from tools.testbed.packets import prop, puback, publish
 

@@ -6,7 +6,7 @@ import sys
 from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.messages import leave, waiting
 from tests.wire.retained.helpers import retain, retained_now
-from tests.wire.sessions.resumption_test import clear, durable, keeps, send
+from tests.wire.sessions.helpers import clear, durable, keeps, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, equal
 from tools.testbed.packets import (connect, disconnect, puback, publish, suback, subscribe,

@@ -4,23 +4,9 @@ import sys
 from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import quiet
+from tests.wire.sessions.helpers import leaves, stays
 from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
-
-
-def stays(broker, name, version=5):
-    """A connection of a session that outlives it."""
-    properties = prop(0x11, 3600) if version == 5 else b""
-    return broker.client(name, version, clean=False, properties=properties)
-
-
-def leaves(broker, name, *filters, version=5):
-    one = stays(broker, name, version)
-    for number, topic in enumerate(filters, 1):
-        one.exchange(subscribe(number, (topic, 1), version=version),
-                     suback(number, 1, version=version))
-    one.send(disconnect(version))
-    one.expect_end()
+from tools.testbed.packets import puback, publish, suback, subscribe
 
 
 def publish_all(client, topic, payload, count, window=1000):

@@ -6,7 +6,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all, work
 from tests.wire.nodes import node
-from tests.wire.streams.streams_test import KEPT
+from tests.wire.streams.helpers import KEPT
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, ask, ctl, elapse, equal, until
 from tools.testbed.packets import prop, publish, pubrec, unsubscribe

@@ -6,7 +6,7 @@ import time
 from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.messages import leave, silent, waiting
 from tests.wire.retained.helpers import retain
-from tests.wire.sessions.resumption_test import clear, durable, send
+from tests.wire.sessions.helpers import clear, durable, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import (disconnect, prop, puback, pubcomp, publish, pubrec, pubrel,

@@ -6,7 +6,7 @@ import time
 from tests.wire.harness import OWN, brokers, folder, main, slow
 from tests.wire.messages import leave, waiting
 from tests.wire.retained.helpers import retained_now
-from tests.wire.sessions.resumption_test import clear, durable, send
+from tests.wire.sessions.helpers import clear, durable, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Client, Node, check, equal, until
 from tools.testbed.packets import connect, puback, publish, pubrel, suback, subscribe

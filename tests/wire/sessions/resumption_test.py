@@ -5,6 +5,7 @@ import time
 
 from tests.wire.harness import OWN, brokers, main, slow
 from tests.wire.messages import leave, silent
+from tests.wire.sessions.helpers import clear, durable, keeps, send
 from tools.testbed import Node, WireError, check, elapse, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, suback, subscribe, unsuback, unsubscribe)
@@ -12,37 +13,6 @@ from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, pub
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
 NEVER = 0xFFFFFFFF
-
-
-def keeps(version, expiry=600):
-    return prop(0x11, expiry) if version == 5 else b""
-
-
-def durable(broker, name, version=5, expiry=600, present=None, properties=b"", **options):
-    """A connection of a session that stays for `expiry` seconds; 3.x ones stay for ever."""
-    properties += keeps(version, expiry)
-    client = broker.client(name, version, clean=False, properties=properties, **options)
-    equal(client.connack.properties.get(0x11, expiry), expiry, "session expiry granted")
-    if present is not None:  # 3.1 has no place to tell it
-        equal(client.connack.present, present if version > 3 else 0, "session present")
-    return client
-
-
-def clear(broker, name):
-    leave(broker.client(name, 5))
-
-
-def send(broker, topic, qos, *payloads):
-    """From another client, finished when it returns."""
-    publisher = broker.client("", 4)
-    for payload in payloads:
-        got = publisher.ask(publish(topic, payload, qos, 1, 4) if qos else PINGREQ)
-        if qos == 2:
-            publisher.exchange(pubrel(1), pubcomp(1))
-        elif qos == 0:
-            equal(got.type, 13)
-            publisher.exchange(publish(topic, payload, 0, version=4) + PINGREQ, PINGRESP)
-    publisher.close()
 
 
 # -- what is kept

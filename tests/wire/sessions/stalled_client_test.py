@@ -3,7 +3,7 @@ import sys
 
 from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, main, slow
-from tests.wire.sessions.offline_queue_test import leaves, stays
+from tests.wire.sessions.helpers import leaves, stays
 from tools.testbed import equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 

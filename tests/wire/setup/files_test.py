@@ -6,7 +6,7 @@ from tests.mqtt.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.served import make_token
 from tests.wire.admin.traces import traced
 from tests.wire.auth.guarded import user
-from tests.wire.bridges.bridge_test import take
+from tests.wire.bridges.ends import take
 from tests.wire.harness import OWN, main, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import Node, check, ctl, elapse, equal, free_ports, run, until

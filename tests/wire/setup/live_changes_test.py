@@ -4,7 +4,7 @@ import threading
 
 from tests.mqtt.sink.real.targets import PASSWORD, Postgresql
 from tests.wire.admin.api_site import remote
-from tests.wire.bridges.bridge_test import Mosquitto, client, deliver, subscriber, take
+from tests.wire.bridges.ends import Mosquitto, client, deliver, subscriber, take
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite
 from tools.testbed import check, equal, until

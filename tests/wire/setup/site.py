@@ -4,7 +4,7 @@ import pathlib
 import tomllib
 
 from tests.wire.admin.api_site import Site
-from tests.wire.bridges.bridge_test import deliver
+from tests.wire.bridges.ends import deliver
 from tools.testbed import ctl
 
 

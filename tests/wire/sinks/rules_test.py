@@ -9,16 +9,12 @@ from tests.mqtt.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.guarded import user as user_table
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.sinks.sinks_test import SERVERS, fresh
+from tests.wire.sinks.helpers import SERVERS, dead_letters, fresh
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import prop, puback, publish, user
 
 RULE = {"type": "mqtt", "url": None, "user": None, "password": None}
 EACH = "FROM messages, json_each(payload_json)"
-
-
-def dead_letters(node):
-    return json.loads(node.ctl("--json", "peek", "dead:out"))["messages"]
 
 
 def take(subscriber, count):

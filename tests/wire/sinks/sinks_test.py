@@ -1,6 +1,4 @@
 """Sinks to a real PostgreSQL and a real HTTP server. Kafka and long trials: ./dev sinks."""
-import contextlib
-import functools
 import glob
 import hmac
 import json
@@ -22,21 +20,10 @@ from tests.mqtt.sink.real.trials import campaign
 from tests.wire.auth.guarded import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.sinks.helpers import SERVERS, fresh, started
 from tools.testbed import Node, ask, check, elapse, equal, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
 from tools.testbed.relay import Relay
-
-SERVERS = contextlib.ExitStack()
-
-
-@functools.cache
-def started(kind):
-    return SERVERS.enter_context(kind())
-
-
-def fresh(kind):
-    started(kind).clear()
-    return started(kind)
 
 
 @slow

@@ -5,8 +5,7 @@ import sys
 from tests.mqtt.sink.real.cases import Sinking
 from tests.mqtt.sink.real.targets import Http
 from tests.wire.harness import OWN, main, slow
-from tests.wire.sinks.rules_test import dead_letters
-from tests.wire.sinks.sinks_test import SERVERS, fresh
+from tests.wire.sinks.helpers import SERVERS, dead_letters, fresh
 from tools.testbed import Node, check, elapse, equal
 from tools.testbed.packets import publish
 

@@ -8,11 +8,10 @@ import threading
 from tests.wire.cluster.helpers import cluster_id, with_defaults
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked, finish, take
+from tests.wire.sessions.helpers import EXPIRY, session
 from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import prop, puback, subscribe
-
-EXPIRY = prop(0x11, 3600)
 
 
 class Load:
@@ -36,13 +35,6 @@ class Load:
         self.ends = True
         for thread in self.threads:
             thread.join()
-
-
-def session(node, name, *filters, **options):
-    client = node.client(name, clean=False, properties=EXPIRY, **options)
-    for filter_ in filters:
-        equal(client.ask(subscribe(1, (filter_, 1))).type, 9, "SUBACK")
-    return client
 
 
 def take_all(client, last):

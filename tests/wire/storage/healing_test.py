@@ -7,7 +7,7 @@ import sys
 from tests.wire.admin.problem_scenes import Witness, send, with_slow_disk
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import take
-from tests.wire.storage.backup_test import session
+from tests.wire.sessions.helpers import session
 from tools.testbed import READY, Cluster, check, ctl, elapse, equal, free_ports, manage, run, until
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import publish

@@ -4,7 +4,7 @@ import sys
 
 from tests.wire.harness import MB, OWN, Skip, main, memory, sanitized
 from tests.wire.messages import KEPT
-from tests.wire.storage.large_commands_test import away
+from tests.wire.sessions.helpers import away
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish
 

@@ -6,6 +6,7 @@ import threading
 
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT
+from tests.wire.sessions.helpers import away
 from tools.testbed import Node, equal
 from tools.testbed.packets import disconnect, publish, suback, subscribe
 
@@ -22,13 +23,6 @@ def publish_at_once(broker, count, size, retain):
     for thread in threads:
         thread.join()
     return reasons
-
-
-def away(broker, name="away"):
-    client = broker.client(name, 5, clean=False, properties=KEPT)
-    client.exchange(subscribe(1, ("large", 1)), suback(1, 1))
-    client.send(disconnect())
-    client.expect_end()
 
 
 @OWN

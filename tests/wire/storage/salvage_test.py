@@ -12,7 +12,7 @@ import sys
 
 from tests.wire.admin.problem_scenes import attempt
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.storage.backup_test import EXPIRY, session
+from tests.wire.sessions.helpers import EXPIRY, session
 from tools.testbed import Node, check, ctl, equal, run
 from tools.testbed.damage import damage_any, files_of, flip, hashes_of, largest
 from tools.testbed.packets import PUBLISH, connect, puback, publish, subscribe

@@ -9,7 +9,7 @@ import subprocess
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.harness import OWN, folder, main, slow
-from tests.wire.storage.disk_test import SmallDisk
+from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, check, ctl, equal, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 

@@ -6,7 +6,7 @@ import threading
 import time
 
 from tests.wire.harness import MB
-from tests.wire.storage.disk_test import SmallDisk
+from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Cluster, Node, WireError, check, ctl, until
 from tools.testbed.packets import puback, publish
 

@@ -6,7 +6,7 @@ from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import numbers, store
 from tests.wire.messages import work as take
 from tests.wire.nodes import node
-from tests.wire.streams.streams_test import ALL, described, table
+from tests.wire.streams.helpers import ALL, described, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, ctl, elapse, equal, until
 

@@ -9,7 +9,7 @@ from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import numbers, store
 from tests.wire.nodes import node
-from tests.wire.streams.streams_test import table
+from tests.wire.streams.helpers import table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, elapse, equal, until
 

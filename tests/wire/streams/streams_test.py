@@ -10,21 +10,11 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import leave, numbers, publish_many, quiet, store, subscribe_all
 from tests.wire.messages import work as take
 from tests.wire.nodes import node
+from tests.wire.streams.helpers import ALL, KEPT, described, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, packets, until
 from tools.testbed.packets import (BAD_FILTER, NOBODY, NOT_AUTHORIZED, QUOTA, prop, publish,
                                    subscribe, unsubscribe)
-
-ALL = "$replay/past/earliest/s/#"
-KEPT = prop(0x11, 3600)
-
-
-def table(more="", name="past"):
-    return f"[[stream]]\nname = '{name}'\nfilter = 's/#'\n{more}\n"
-
-
-def described(data, *more):
-    return ask(data, "streams", *more)["streams"][0]
 
 
 @OWN

@@ -9,7 +9,7 @@ from tests.wire.admin.queues import seen
 from tests.wire.auth.guarded import user
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
-from tests.wire.sessions.expired_messages_test import Site, disk_bytes
+from tests.wire.sessions.backlog import Site, disk_bytes
 from tools.testbed import LONG, check, ctl, elapse, equal, until
 from tools.testbed.packets import QUOTA, connect, prop, puback, publish, subscribe
 
