@@ -8,7 +8,7 @@ import time
 from tests.soak import plant
 from tests.soak.clients import DAY
 from tests.soak.machines import CLOUD, NODES, SMALL_TENANTS, WAREHOUSE
-from tests.upgrade.levels_test import LEVEL
+from tests.upgrade.releases import LEVEL
 from tools.chaoslib.problems import CLEARED_S, NAMED_S
 from tools.testbed import Node, check, equal
 from tools.testbed.damage import damage_any

@@ -1,46 +1,23 @@
 """This release and `skald-trial`, which supports one level more (docs/guides/upgrades.md)."""
-import contextlib
 import os
 import random
 import shutil
 import sys
 
 from tests.tools.deploy.load import Load
+from tests.upgrade.releases import LEVEL, OLDEST, answers, await_level, expect_refusal, roll, stop
 from tests.wire.auth.guarded import user
 from tests.wire.cluster.helpers import metrics
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, equal, free_ports, run,
-                           until)
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, run, until
 from tools.testbed.packets import PUBACK, publish
 
-OLDEST = 3  # kOldestLevel
-LEVEL = 4  # kLevelNow
 NEXT = LEVEL + 1
 AT_OLDEST = {"node.founding_level": OLDEST}
 
 
 def trial():
     return os.path.join(os.path.dirname(Node.program), "tests", "upgrade", "skald-trial")
-
-
-def expect_refusal(node):
-    equal(node.ended(READY), 1, "exit code of the older release")
-    Node.started.remove(node)
-    check(node.logged("later release of Skald"), f"its reason: {node.log[-3:]}")
-    equal(node.port, None, "its port for clients")
-
-
-def await_level(data, level):
-    until(lambda: {one["level"] for one in ask(data, "ranges")} == {level}, f"level {level}", READY)
-
-
-def answers(data, words, *arguments, fails=False):
-    """Repeats the command, because a busy node may count as silent for a moment."""
-    def says():
-        with contextlib.suppress(WireError):
-            return words in ctl(data, "level", *map(str, arguments), fails=fails)
-        return False
-    until(says, words, READY)
 
 
 @slow
@@ -89,19 +66,6 @@ def test_a_single_node_and_its_backups():
 def test_no_cluster_is_founded_below_the_oldest_level():
     code, _, error = run("node", "--check", env={"SKALD_NODE__FOUNDING_LEVEL": str(OLDEST - 1)})
     check(code == 1 and f"must be 0, or at least {OLDEST}" in error, error)
-
-
-def stop(cluster, index):
-    node, cluster.nodes[index] = cluster.nodes[index], None
-    equal(node.stop(READY), 0, "exit code")
-
-
-def roll(cluster, program, indexes=(0, 1, 2)):
-    for index in indexes:
-        if cluster.nodes[index]:
-            stop(cluster, index)
-        cluster.start(index, program=program)
-        cluster.wait_until_ready(READY)
 
 
 @slow

@@ -17,7 +17,7 @@ import tarfile
 import time
 
 from tests.upgrade import level_2, level_3, pin, stored
-from tests.upgrade.levels_test import LEVEL, OLDEST, await_level
+from tests.upgrade.releases import LEVEL, OLDEST, await_level
 from tests.wire.clocks import WallClock
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tools.testbed import READY, ask, check, ctl, elapse, equal, run, until

@@ -7,15 +7,14 @@ import contextlib
 import os
 import random
 import shutil
-import signal
 import sys
 import tomllib
 
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, pinned_test, stored
-from tests.upgrade.levels_test import (LEVEL, OLDEST, answers, await_level, expect_refusal, roll,
-                                       stop)
+from tests.upgrade.releases import (LEVEL, OLDEST, answers, await_level, expect_refusal,
+                                    read_replicas, roll, stop)
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked
@@ -29,27 +28,6 @@ STEPS = 20 if BASE else 3  # of each kind of load, after each restart
 COMPARED = {"inbox route", "queue route", "route tombstone", "user", "session", "subscription",
             "message", "payload", "queue header", "member", "block", "retained",
             "retained tombstone", "channel"}  # the load must leave at least these kinds
-
-
-def read_replicas(cluster, programs):
-    """Stops the nodes, reads their directories and starts them again. Returns the Items of each
-    node, or None if they have stopped at different log indexes."""
-    def applied(index):
-        return {one["id"]: one["applied"] for one in ask(cluster.data(index), "ranges")}
-    until(lambda: applied(0) == applied(1) == applied(2), "equal applied indexes", READY)
-    # Only one node runs from here on, so nothing more is committed.
-    for node in cluster.nodes:
-        node.process.send_signal(signal.SIGSTOP)
-    for index, node in enumerate(cluster.nodes):
-        node.process.send_signal(signal.SIGCONT)
-        stop(cluster, index)
-    nodes = [stored.read_directory(cluster.data(index)) for index in range(3)]
-    for index, program in enumerate(programs):
-        cluster.start(index, program=program)
-    cluster.wait_until_ready(READY)
-    if all(stored.applied_of(one) == stored.applied_of(nodes[0]) for one in nodes):
-        return nodes
-    return None
 
 
 @contextlib.contextmanager

@@ -23,9 +23,9 @@ import sys
 import tempfile
 import time
 
-from tests.tools.deb.manual_test import check_completion, check_page
 from tests.docs.elsewhere import APT_INSTALL, DEB_TEST
 from tests.docs.terminal import Terminal, blocks_with
+from tests.tools.deb.manual_checks import check_completion, check_page
 from tools.testbed import ROOT, Client, WireError
 from tools.testbed import packets as mqtt
 from tools.testbed.debian import APT, Debian, Failed, check, run, suite_of_this_machine, why_not

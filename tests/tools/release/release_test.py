@@ -17,7 +17,7 @@ from tests.tools.deploy.load import Load
 from tests.tools.deploy.machine import attempt, read, run, unpack_programs, write
 from tests.tools.deploy.network import GATEWAY, Network
 from tests.upgrade import mixed_load, stored
-from tests.upgrade.rolling_test import read_replicas
+from tests.upgrade.releases import read_replicas
 from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
 from tools.release.__main__ import ARCHITECTURES, DOCUMENTS, FILES, HOME, build

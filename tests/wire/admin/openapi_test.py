@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from tests.wire.admin.served import make_token
-from tests.wire.clients.stock_test import BUILT
+from tests.wire.clients.stock import BUILT
 from tests.wire.harness import OWN, Skip, import_from, main, memory
 from tests.wire.messages import KEPT
 from tools.testbed import READY, Cluster, check, equal, free_ports, until

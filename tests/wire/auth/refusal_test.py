@@ -5,7 +5,7 @@ import sys
 import time
 
 from tests.wire.auth.guarded import Guarded, passwd, user
-from tests.wire.clients.stock_test import Subscriber
+from tests.wire.clients.stock import Subscriber
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import BAD_PASSWORD, QUOTA, connect, prop

@@ -10,8 +10,7 @@ import subprocess
 import threading
 
 from tests.wire.bridges.ends import Mosquitto
-from tests.wire.clients.stock_test import BUILT
-from tests.wire.clients.workers_test import installed
+from tests.wire.clients.stock import BUILT, installed
 from tests.wire.harness import OWN, folder, have, main, memory, on_one_and_three, slow
 from tests.wire.retained.helpers import expect_whole_feed
 from tools.testbed import (LONG, PATIENCE, Client, Cluster, Server, WireError, equal, free_ports,

@@ -8,7 +8,7 @@ import subprocess
 import threading
 
 from tests.wire.certificates import Authority
-from tests.wire.clients.stock_test import BUILT, stream_is_whole
+from tests.wire.clients.stock import BUILT, stream_is_whole
 from tests.wire.harness import OWN, Skip, folder, have, main
 from tests.wire.listeners.transports import WS, WSS, Listening
 from tools.testbed import WireError, equal

@@ -6,7 +6,7 @@ import subprocess
 from tests.wire.auth.stored_users import (COMMON_NAME, add, import_users, node_with, pem_of,
                                           tls_listener)
 from tests.wire.certificates import Authority
-from tests.wire.clients.stock_test import BUILT
+from tests.wire.clients.stock import BUILT
 from tests.wire.harness import OWN, Skip, folder, main, slow
 from tools.testbed import ask, check, ctl, equal
 

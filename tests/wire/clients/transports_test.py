@@ -3,7 +3,7 @@ both. mosquitto_pub, mosquitto_sub and node-mqtt: listener_test.py."""
 import contextlib
 
 from tests.wire.certificates import Authority
-from tests.wire.clients.stock_test import Paho, built_client, stream_is_whole, versions
+from tests.wire.clients.stock import Paho, built_client, stream_is_whole, versions
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.transports import TLS, WS, WSS, Listening, tls_listener
 from tools.testbed import PATIENCE, until

@@ -12,25 +12,17 @@ import subprocess
 import sys
 
 from tests.wire.admin.queues import example, names, seen, table
-from tests.wire.clients.stock_test import BUILT
-from tests.wire.harness import OWN, Skip, have, main, slow
+from tests.wire.clients.stock import BUILT, SOURCES, installed, modules_of_apt, modules_of_npm
+from tests.wire.harness import OWN, have, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import LONG, ROOT, Server, check, equal, until
 from tools.testbed.packets import puback, publish
 
-SOURCES = os.path.join(ROOT, "tests", "wire", "clients", "workers")
 RETRIES = "ack_timeout_s = 2\nmax_deliveries = 3\n"
 FAILED = "\ndead_letters = 'failed'\n[[queue]]\nname = 'failed'\n"
 
 
 # -- the workers. Each function takes a port and a keep-alive, and returns command and environment.
-
-def installed(*path):
-    path = os.path.join(*path)
-    if not os.path.exists(path):
-        how = "./dev clients" if path.startswith(BUILT) else "apt"
-        raise Skip(f"{path} is not there: {how} installs it")
-    return path
 
 
 def from_the_guide(language, changes):
@@ -55,14 +47,6 @@ def mqtt_js(modules, port, keep_alive):
         "console.log(": f"await {handle}(",
         "keepalive: 60": f"keepalive: {keep_alive}", "1883": str(port)})
     return [have("node"), "-e", text], {"NODE_PATH": modules}
-
-
-def modules_of_apt():
-    return os.path.dirname(installed("/usr/share/nodejs/mqtt"))
-
-
-def modules_of_npm():
-    return installed(BUILT, "workers", "node_modules")
 
 
 def paho_of_apt(*arguments):

@@ -2,7 +2,7 @@
 import os
 from concurrent import futures
 
-from tests.wire.clients.workers_test import installed
+from tests.wire.clients.stock import installed
 from tests.wire.distance.scenes import (PERSISTENT, beside_a_slow_viewer, bridge_backlog_per_s,
                                         bridged, numbered, store)
 from tests.wire.harness import OWN, main, memory, slow

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 from tests.wire.certificates import Authority
-from tests.wire.clients.stock_test import Subscriber
+from tests.wire.clients.stock import Subscriber
 from tests.wire.harness import OWN, Skip, folder, have, main, slow
 from tests.wire.listeners.transports import (TLS, WS, WSS, Listening, TlsClient, WebClient, frame,
                                              serves, tls_listener)

@@ -5,8 +5,7 @@ import json
 import os
 
 from tests.docs.page import blocks
-from tests.wire.clients.stock_test import BUILT
-from tests.wire.clients.workers_test import SOURCES, installed, modules_of_apt, modules_of_npm
+from tests.wire.clients.stock import BUILT, SOURCES, installed, modules_of_apt, modules_of_npm
 from tests.wire.harness import OWN, have, main, slow
 from tests.wire.messages import numbers, store
 from tests.wire.tenants.helpers import Lasting
