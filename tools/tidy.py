@@ -91,6 +91,8 @@ BANS = [
         ["tests/wire/*", "tests/chaos/*", "tests/bench/*"], "drive time by ticks"),
     Ban("wire-sleep", r"\bsleep\s*\(", ["tests/wire/*.py"], ["tests/wire/harness.py"],
         "wait with until(); elapse() is for cases about time itself"),
+    Ban("test-import", r"(?m)^\s*(from [\w.]+_test import|(from [\w.]+ )?import .*_test\b)",
+        ["*.py"], [], "move what the files share into tools/testbed, or a module beside the tests"),
     Ban("import-path", r"\bsys\.path\b|\bfrom sys import .*\bpath\b|\baddsitedir\b", ["*.py"], [],
         "import from the packages tests and tools, and run it with python3 -m"),
 ]

@@ -6,7 +6,7 @@ import re
 
 from tests.docs.page import blocks
 
-DEB_TEST = "tests/tools/deb/deb_test.py"  # ./dev deb-test
+DEB_TEST = "tests/tools/deb/trials.py"  # ./dev deb-test
 IMAGE_TEST = "tests/tools/deploy/image_test.py"  # ./dev pods
 PODS_TEST = "tests/tools/deploy/pods_test.py"  # ./dev pods
 VM_IMAGE = "tests/vm/image.py"  # ./dev vm

@@ -12,7 +12,7 @@ import tomllib
 
 from tests.mqtt.sink.real.targets import Http
 from tests.tools.deploy.load import Load
-from tests.upgrade import level_2, mixed_load, pinned_test, stored
+from tests.upgrade import archives, level_2, mixed_load, stored
 from tests.upgrade.releases import (LEVEL, OLDEST, answers, await_level, expect_refusal,
                                     read_replicas, roll, stop)
 from tests.wire.auth.guarded import user
@@ -201,15 +201,15 @@ def test_a_node_joins_a_cluster_below_the_oldest_level_only_after_the_raise():
 def test_a_refused_directory_opens_when_the_advice_is_followed():
     if not BASE:
         raise Skip("the advice is to run SKALD_BASE")
-    with pinned_test.unpacked("level-2") as cluster:
+    with archives.unpacked("level-2") as cluster:
         data = cluster.data(0)
-        pinned_test.directory_is_refused(cluster.folder.name, data)
+        archives.directory_is_refused(cluster.folder.name, data)
         cluster.start(0, program=BASE).wait_until_it_serves()
         answers(data, f"the level is {OLDEST}", OLDEST)
         await_level(data, OLDEST)
         stop(cluster, 0)
         cluster.start_all()
-        pinned_test.all_is_there(cluster)
+        archives.all_is_there(cluster)
         level_2.find(data, cluster.nodes[0], "alice")
 
 

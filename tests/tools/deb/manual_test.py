@@ -1,4 +1,4 @@
-"""The manual page and the bash completion. deb_test.py runs the same checks on the installed files.
+"""The manual page and the bash completion. trials.py runs the same checks on the installed files.
 Also checks that the program, the chart and the changelog name the same version."""
 import pathlib
 import subprocess

@@ -112,6 +112,8 @@ REFUSED = [
     ("sleep", TEST, "usleep(10);\n"),
     ("sleep", TEST, "std::this_thread::sleep_for(a);\n"),
     ("wire-sleep", "tests/wire/a_test.py", "time.sleep(1)\n"),
+    ("test-import", "tests/wire/a_test.py", "import os\nfrom tests.wire.b_test import fill\n"),
+    ("test-import", "tests/bench/a.py", "from tests.wire import b_test, harness\n"),
     ("import-path", "tests/bench/a.py", "sys.path.insert(0, here)\n"),
     ("import-path", "tools/a.py", "sys.path += [here]\n"),
     ("import-path", "tools/a.py", "from sys import argv, path\n"),

@@ -12,7 +12,7 @@ import tempfile
 
 from tests.mqtt.sink.real.cases import Sinking, arrived, numbers
 from tests.mqtt.sink.real.targets import Http, Postgresql
-from tests.tools.deb import deb_test
+from tests.tools.deb import trials
 from tests.tools.deploy.load import Load
 from tests.tools.deploy.machine import attempt, read, run, unpack_programs, write
 from tests.tools.deploy.network import GATEWAY, Network
@@ -91,7 +91,7 @@ def image(work):
 
 def package(work):
     """It was built on Debian 12, and has to do without that release's libraries."""
-    deb_test.test("trixie", Debian(fresh("trixie", work)), released("*_amd64.deb"), work)
+    trials.test("trixie", Debian(fresh("trixie", work)), released("*_amd64.deb"), work)
     run("dpkg-deb", "-x", released("*_arm64.deb"), work)
     run("mv", *DOCUMENTS, f"{work}/usr/lib/skald", cwd=f"{work}/usr/share/doc/skald")
     run("diff", "-r", f"{work}/usr/lib/skald", unpacked("arm64", work))

@@ -169,7 +169,8 @@ def test_an_old_secret_ends_with_its_time_or_with_a_plain_change():
         bob = node.client(user_name="bob", password=old)
         lost, new = (renew(node.data, "bob", "--keep-old", "1h") for _ in range(2))
         quiet(bob)
-        equal([reason(node, "bob", one) for one in (lost, old)], [BAD_PASSWORD, 0], "after a repeat")
+        equal([reason(node, "bob", one) for one in (lost, old)], [BAD_PASSWORD, 0],
+              "after a repeat")
         check("old one until" in ctl(node.data, "users"), "the list")
         new = renew(node.data, "bob", "--keep-old", "1s")
         bob.expect_end(LOGIN_EXPIRED)

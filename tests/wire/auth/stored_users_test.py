@@ -23,7 +23,7 @@ def test_a_user_from_its_creation_to_its_deletion():
         secret = add(data, "bob")
         anonymous.expect_end(NOT_AUTHORIZED)
         check("exists already" in ctl(data, "user", "add", "bob", fails=True), "twice")
-        equal([reason(node, "bob", "wrong"), reason(node, "eve", secret)], [BAD_PASSWORD, BAD_PASSWORD])
+        equal([reason(node, "bob", "wrong"), reason(node, "eve", secret)], [BAD_PASSWORD] * 2)
         bob = node.client(user_name="bob", password=secret)
         ctl(data, "user", "disable", "bob")
         bob.expect_end(NOT_AUTHORIZED)
@@ -164,7 +164,8 @@ def test_an_import_in_pieces():
         subprocess.run([Node.program, "passwd", "d0000", "--pbkdf2", "--file", path],
                        input=b"sesame\n", check=True, capture_output=True)
         ctl(data, "user", "import", path)
-        equal([reason(broker, "d0000", "sesame"), reason(broker, *lines[0].split(":"))], [0, BAD_PASSWORD])
+        equal([reason(broker, "d0000", "sesame"), reason(broker, *lines[0].split(":"))],
+              [0, BAD_PASSWORD])
         answer = broker.command("user-import", lines='{"name":"a"}\n\n{"name":"b","role":"x"}')[1]
         check(answer["error"]["message"].startswith("line 3: "), answer)
         equal(broker.ask("users", prefix="a")["users"], [])

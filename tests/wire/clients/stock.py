@@ -1,4 +1,5 @@
 """Clients that others have written: those of apt, and those that `./dev clients` builds."""
+import importlib.util
 import json
 import os
 import re
@@ -6,8 +7,16 @@ import shutil
 import subprocess
 import threading
 
-from tests.wire.harness import Skip, have
+from tests.wire.harness import Skip, have, import_from
 from tools.testbed import PATIENCE, ROOT, check, equal, until
+
+if not importlib.util.find_spec("paho"):  # another Python than that of apt runs this
+    import_from("/usr/lib/python3/dist-packages", "paho")
+try:
+    import paho.mqtt.client as paho
+    from paho.mqtt import __version__ as paho_version
+except ImportError:
+    paho = None
 
 BUILT = os.path.join(ROOT, "build-clients")
 SOURCES = os.path.join(ROOT, "tests", "wire", "clients", "workers")

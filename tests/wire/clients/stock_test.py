@@ -1,7 +1,6 @@
 """Stock clients against the node: mosquitto_pub and mosquitto_sub, paho and node-mqtt as apt has
 them, and those of other languages that `./dev clients` builds. One that is not there is a visible
 skip."""
-import importlib.util
 import json
 import os
 import signal
@@ -9,21 +8,15 @@ import subprocess
 import sys
 import time
 
-from tests.wire.clients.stock import Paho, Subscriber, built_client, stream_is_whole, versions
-from tests.wire.harness import Skip, brokers, have, import_from, main, slow
+from tests.wire.clients.stock import Paho, Subscriber, built_client, paho, stream_is_whole, versions
+from tests.wire.harness import Skip, brokers, have, main, slow
 from tools.testbed import PATIENCE, Node, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish
 
-if not importlib.util.find_spec("paho"):  # another Python than that of apt runs this
-    import_from("/usr/lib/python3/dist-packages", "paho")
-try:
-    import paho.mqtt.client as paho
-    from paho.mqtt import __version__ as paho_version
+if paho:
     from paho.mqtt.packettypes import PacketTypes
     from paho.mqtt.properties import Properties
     from paho.mqtt.subscribeoptions import SubscribeOptions
-except ImportError:
-    paho = None
 
 MOSQUITTO_VERSIONS = ("mqttv31", "mqttv311", "mqttv5")
 
