@@ -23,7 +23,8 @@ import urllib.request
 
 from tests.wire.distance import scenes
 from tests.wire.distance.scenes import PERSISTENT, leaders, recover, store, three_nodes
-from tests.wire.messages import leave, take_one
+from tests.wire.messages import leave
+from tests.wire.messages import take_one as take
 from tools.testbed import (READY, ROOT, Node, Skip, WireError, ask, check, elapse, equal, fleet,
                            until)
 from tools.testbed.network import Network
@@ -79,7 +80,7 @@ def backlog():
             "device", clean=False, properties=PERSISTENT["properties"] + prop(RECEIVE_MAXIMUM, 20))
         got, began = [], time.monotonic()
         while len(got) < len(payloads) and time.monotonic() - began < 8:
-            got.append(take_one(device))
+            got.append(take(device))
         seconds = time.monotonic() - began
         check(got == payloads[:len(got)], "the messages came once and in order")
         check_first_node_leads(cluster)
@@ -97,7 +98,7 @@ def copy():
         cluster.network.around(3).set(round_trip_ms=100)
         began = time.monotonic()
         cluster.start(3).wait_until_it_serves(3 * READY)
-        equal(len(take_one(cluster.nodes[3].subscriber("state/799"), READY)), 50_000, "the last one")
+        equal(len(take(cluster.nodes[3].subscriber("state/799"), READY)), 50_000, "the last one")
         seconds = time.monotonic() - began
         check(cluster.network.around(3).counters().bytes > 40e6, "the new node has a copy")
         kill_all(cluster)

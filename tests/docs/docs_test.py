@@ -19,7 +19,7 @@ from tests.docs import elsewhere
 from tests.docs.page import blocks, guides, prose, read
 from tests.docs.reader import file_name
 from tests.wire.harness import Skip, brokers, folder, have, main, slow, split_help
-from tools.testbed import ROOT, Node, check
+from tools.testbed import ROOT, Node, check, output
 
 OWN = brokers(None)
 PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
@@ -106,7 +106,7 @@ def test_every_command_is_classified():
 
 @functools.cache
 def help_of(*words):
-    return subprocess.check_output([Node.program, *words, "--help"], text=True)
+    return output(*words, "--help")
 
 
 @slow
@@ -139,8 +139,7 @@ def test_the_20_settings_match_their_example_and_the_defaults():
     check(len(rows) == 20, f"{page} explains {len(rows)} settings")
     example = list(settings_in(blocks(page)[0].text))
     check([key for key, _ in rows] == example, f"{page}: the example sets {example}")
-    defaults = settings_in(subprocess.check_output(
-        [Node.program, "node", "--config", os.devnull, "--print-config"], text=True))
+    defaults = settings_in(output("node", "--config", os.devnull, "--print-config"))
     for key, shown in rows:
         check(tomllib.loads(f"value = {shown}")["value"] == defaults[key],
               f"{page}: the default of {key} is {defaults[key]!r}, not {shown}")

@@ -2,6 +2,7 @@
 import json
 
 from tests.wire.admin.served import Served, make_token
+from tests.wire.auth.stored_users import add
 from tools.testbed import Cluster, ctl, equal, free_ports, run, until
 
 
@@ -53,7 +54,7 @@ class Site(Cluster):
 
     def add(self, noun, *arguments):
         """Returns the secret of a new user or token."""
-        return json.loads(self.ctl("--json", noun, "add", *arguments))["secrets"][0]["secret"]
+        return add(self.data(-1), *arguments, noun=noun)
 
     def ask(self, operation, role="watch", **parameters):
         status, answer = self.api.answer("GET", operation, self.tokens[role], **parameters)

@@ -13,7 +13,7 @@ from tests.wire import harness
 from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
 from tests.wire.harness import OWN, Bystander, folder, main, slow
 from tests.wire.nodes import node
-from tools.testbed import PATIENCE, Node, check, ctl, equal, run, until
+from tools.testbed import PATIENCE, Node, ask, check, equal, run, until
 
 
 def console(data, *arguments, fails=False):
@@ -60,7 +60,7 @@ def test_one_command_from_the_shell():
     with node() as (broker, data):
         asked = json.loads(console(data, "ranges", "--json"))
         equal([one["id"] for one in asked],
-              [one["id"] for one in json.loads(ctl(data, "--json", "ranges"))], "as skald ctl")
+              [one["id"] for one in ask(data, "ranges")], "as skald ctl")
         key = os.path.join(data, "console.pem")
         equal(stat.S_IMODE(os.stat(key).st_mode), 0o600, "mode of the certificate")
         busiest = console(data, "top")  # which actors are among them depends on the node's age

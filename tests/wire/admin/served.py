@@ -6,12 +6,11 @@ import os
 import re
 import socket
 import ssl
-import subprocess
 import urllib.parse
 
 from tests.wire.certificates import Authority
 from tests.wire.harness import folder
-from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed import Node, check, equal, free_ports, skald, until
 from tools.testbed.client import Client
 from tools.testbed.packets import connect
 
@@ -24,8 +23,8 @@ SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "ba
 
 def make_token(name, role, *options):
     """What `skald token` prints: the secret, and the entry for the configuration."""
-    made = subprocess.run([Node.program, "token", "--role", role, name, *options],
-                          capture_output=True, text=True, check=True)
+    made = skald("token", "--role", role, name, *options)
+    equal(made.returncode, 0, made.stderr)
     return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
 
 

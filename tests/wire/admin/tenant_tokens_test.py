@@ -1,12 +1,11 @@
 """API tokens for one tenant, and the role publish."""
 import json
 import re
-import subprocess
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import Stream, make_token, operations
 from tests.wire.harness import OWN, main, slow
-from tools.testbed import Node, check, equal, until
+from tools.testbed import check, equal, skald, until
 from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
 
 PRIVATE = "private"  # marks the names and payloads of the other tenants
@@ -258,8 +257,7 @@ def test_no_restriction_is_dropped_in_silence():
     with Site(1) as site:
         for command in (("token",), ("ctl", "--data", site.data(0), "token", "add")):
             for wrong in (("--tenant", ""), ("--tenant", "a b"), ("--topics", "a")):
-                done = subprocess.run([Node.program, *command, "a", *wrong], capture_output=True,
-                                      check=False)
+                done = skald(*command, "a", *wrong, text=False)
                 check(done.returncode != 0 and not done.stdout, f"{command} {wrong}")
 
 

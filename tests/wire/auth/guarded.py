@@ -2,11 +2,10 @@
 import functools
 import os
 import signal
-import subprocess
 
 from tests.wire.harness import folder
 from tests.wire.messages import quiet
-from tools.testbed import Node, equal, until
+from tools.testbed import Node, equal, run, until
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 # mosquitto_passwd 2.0.11, for "sesame".
@@ -18,10 +17,7 @@ subscribe = ["home/#", "news/+", "!home/secret/#"]
 
 
 def passwd(*arguments, password=""):
-    """(exit code, stdout, stderr) of `skald passwd`."""
-    done = subprocess.run([Node.program, "passwd", *arguments], input=password + "\n", timeout=60,
-                          capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout, done.stderr
+    return run("passwd", *arguments, stdin=password + "\n")
 
 
 @functools.cache

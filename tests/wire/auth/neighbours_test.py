@@ -1,6 +1,5 @@
 """One user cannot make another lose messages: not by its client id, and not by joining its group
 with fewer rights. Each case runs on one node and on three."""
-import json
 import re
 import signal
 import sys
@@ -10,7 +9,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.messages import KEPT, leave, quiet, subscribe_all
-from tools.testbed import Cluster, check, ctl, equal, until
+from tools.testbed import Cluster, ask, check, equal, until
 from tools.testbed.packets import NOT_AUTHORIZED, connect, publish
 
 ACL = "pattern readwrite devices/%u/#\nuser worker\ntopic readwrite devices/#\n"
@@ -76,7 +75,7 @@ class Site(Cluster):
 
     def queue(self):
         """The only queue, or an empty dict while no node reports one."""
-        queues = json.loads(ctl(self.data(0), "--json", "queues"))["queues"]
+        queues = ask(self.data(0), "queues")["queues"]
         return queues[0] if queues else {}
 
 

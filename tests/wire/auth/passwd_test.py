@@ -8,7 +8,7 @@ import termios
 from tests.wire.auth.guarded import SEVEN, Guarded, passwd
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import quiet
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, equal, skald, until
 from tools.testbed.packets import BAD_PASSWORD
 
 FAST = ("--memory", "64", "--passes", "1")
@@ -124,8 +124,7 @@ def test_a_link_to_the_file_is_kept():
         check(os.path.islink(link), "the link is replaced")
         equal(names(real), ["bob"])
         for path in ("new", "./real"):  # relative to where we are
-            done = subprocess.run([Node.program, "passwd", "kim", "--file", path, *FAST], cwd=place,
-                                  input=b"x\n", timeout=60, check=False)
+            done = skald("passwd", "kim", "--file", path, *FAST, cwd=place, stdin="x\n")
             equal(done.returncode, 0, path)
         equal((names(os.path.join(place, "new")), names(real)), (["kim"], ["bob", "kim"]))
 

@@ -2,13 +2,12 @@
 import json
 import os
 import signal
-import subprocess
 
 from tests.wire.admin.served import Served, Stream, data_of
 from tests.wire.auth.guarded import user
 from tests.wire.auth.stored_users import add, call, reason
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, output, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, puback, publish, suback, subscribe
 
 BANNED, BY_OPERATOR = 0x8A, 0x98
@@ -31,9 +30,7 @@ def test_a_user_from_its_creation_to_its_deletion():
         ctl(data, "user", "enable", "bob")
         bob = node.client(user_name="default/bob", password=secret)
         equal(reason(node, "bob", "sesame"), BAD_PASSWORD, "which the node remembers")
-        subprocess.run([Node.program, "ctl", "--data", data, "user", "change", "bob",
-                        "--ask-password", "--client-id", "one"], input=b"sesame\n", check=True,
-                       capture_output=True)
+        ctl(data, "user", "change", "bob", "--ask-password", "--client-id", "one", stdin="sesame\n")
         bob.expect_end(NOT_AUTHORIZED)
         equal([reason(node, "bob", secret, "one"), reason(node, "bob", "sesame", "two")],
               [BAD_PASSWORD, NOT_AUTHORIZED])
@@ -161,8 +158,7 @@ def test_an_import_in_pieces():
         page = broker.ask("users", prefix="d1", after="d1997", limit=1)
         equal(([one["name"] for one in page["users"]], page["more"]), (["default/d1998"], True))
         os.remove(path)
-        subprocess.run([Node.program, "passwd", "d0000", "--pbkdf2", "--file", path],
-                       input=b"sesame\n", check=True, capture_output=True)
+        output("passwd", "d0000", "--pbkdf2", "--file", path, stdin="sesame\n")
         ctl(data, "user", "import", path)
         equal([reason(broker, "d0000", "sesame"), reason(broker, *lines[0].split(":"))],
               [0, BAD_PASSWORD])

@@ -2,16 +2,14 @@
 the habits of real ones, and real nodes. tests/mqtt/bridge/broker_quirks_test.cc has the
 variants."""
 import contextlib
-import json
 import shutil
 import socket
-import subprocess
 import threading
 
 from tests.wire.bridges.ends import STATE, Mosquitto, Near, client, deliver, subscriber, take
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import PATIENCE, Client, Node, WireError, check, equal, free_ports, until
+from tools.testbed import PATIENCE, Client, Node, WireError, ask, check, equal, free_ports, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, disconnect, frame, puback, publish,
                                    read_varint)
 
@@ -64,9 +62,7 @@ class Scripted:
 
 
 def troubles(data):
-    done = subprocess.run([Node.program, "ctl", "--data", data, "--json", "status"], check=True,
-                          capture_output=True)
-    return " ".join(json.loads(done.stdout)["bridge_troubles"])
+    return " ".join(ask(data, "status")["bridge_troubles"])
 
 
 def retained(port, topic):

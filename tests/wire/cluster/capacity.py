@@ -2,11 +2,10 @@
 import collections
 import os
 import shutil
-import subprocess
 import threading
 import time
 
-from tools.testbed import (READY, Cluster, Node, WireError, ask, check, ctl, elapse, equal, fleet,
+from tools.testbed import (READY, Cluster, WireError, ask, check, ctl, elapse, equal, fleet, skald,
                            until)
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
 from tools.testbed.ports import free_ports
@@ -47,9 +46,8 @@ class Growing(Cluster):
                 and held[-1] - held[0] <= 1 and held)
 
     def remove(self, index, asked):
-        said = subprocess.run([Node.program, "ctl", "--data", self.data(asked), "remove",
-                               self.configs[index].name],
-                              capture_output=True, text=True, timeout=EVEN_S, check=False)
+        said = skald("ctl", "--data", self.data(asked), "remove", self.configs[index].name,
+                     timeout=EVEN_S)
         check("may be switched off" in said.stdout and "####]" in said.stderr, said)
         self.kill(index)
 

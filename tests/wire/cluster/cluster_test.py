@@ -2,12 +2,11 @@
 import contextlib
 import random
 import shutil
-import subprocess
 import sys
 
 from tests.wire.cluster.helpers import cluster_id, with_defaults
 from tests.wire.harness import OWN, main, slow
-from tools.testbed import READY, Node, elapse, equal, until
+from tools.testbed import READY, elapse, equal, output, until
 from tools.testbed.packets import prop
 
 KEEPS = prop(0x11, 600)  # a session that outlives its connection
@@ -112,9 +111,8 @@ def test_nodes_that_were_alone_and_hold_nothing_become_one_cluster():
 @OWN
 def test_equal_users_are_equal_wherever_their_files_name_them():
     with with_defaults(2) as cluster:
-        user = subprocess.run([Node.program, "passwd", "bob", "--memory", "64", "--passes", "1",
-                               "--stdin"], input="sesame\n", stdout=subprocess.PIPE, check=True,
-                              text=True).stdout
+        user = output("passwd", "bob", "--memory", "64", "--passes", "1", "--stdin",
+                      stdin="sesame\n")
         for config, gap in zip(cluster.configs, ("", "\n\n")):
             config.write(preamble=gap + user + "\n")
         cluster.start_all()

@@ -1,11 +1,10 @@
 """`skald ctl drain`: a node's clients go to other nodes, at a rate, and lose nothing on the way."""
-import json
 import sys
 import time
 
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.sessions.helpers import durable, send
-from tools.testbed import READY, Cluster, Node, check, ctl, elapse, equal, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
                                    subscribe)
 
@@ -23,12 +22,12 @@ class Drained(Cluster):
 
     def drains(self, index):
         """As each node knows it."""
-        return [json.loads(ctl(self.data(asked), "--json", "nodes"))[index]["drains"]
+        return [ask(self.data(asked), "nodes")[index]["drains"]
                 for asked, node in enumerate(self.nodes) if node]
 
     def leads(self, index):
         """How many ranges the node leads, as another one knows it."""
-        picture = json.loads(ctl(self.data((index + 1) % 3), "--json", "status"))
+        picture = ask(self.data((index + 1) % 3), "status")
         node = next(one["id"] for one in picture["nodes"] if one["name"] == f"node{index + 1}")
         return sum(one["leader"] == node for one in picture["ranges"])
 
@@ -193,7 +192,7 @@ def test_a_cluster():
 @OWN
 def test_a_node_alone():
     with folder() as place, Node(arguments=("--port", "0", "--data", place)) as broker:
-        node = json.loads(ctl(place, "--json", "status"))["nodes"][0]["id"]
+        node = ask(place, "status")["nodes"][0]["id"]
         check("in no cluster" in ctl(place, "drain", node, fails=True), "why it is refused")
         broker.client()
 

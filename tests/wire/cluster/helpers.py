@@ -1,12 +1,11 @@
 """What the cases about clusters share."""
 import contextlib
-import json
 import re
 import sys
 import urllib.request
 
 from tests.wire.messages import KEPT
-from tools.testbed import PATIENCE, READY, Cluster, ask, ctl, equal, free_ports, run, until
+from tools.testbed import PATIENCE, READY, Cluster, ask, equal, free_ports, run, until
 from tools.testbed.links import Links
 from tools.testbed.packets import publish, subscribe
 
@@ -84,7 +83,7 @@ class Zoned(Cluster):
 
 
 def check_no_wills(cluster):
-    equal(len(json.loads(ctl(cluster.data(0), "--json", "retained", "#"))["messages"]), 0, "wills")
+    equal(len(ask(cluster.data(0), "retained", "#")["messages"]), 0, "wills")
 
 
 def metrics(cluster, index):

@@ -8,12 +8,11 @@ import shutil
 import signal
 import socket
 import ssl
-import subprocess
 import time
 
 from tests.docs.page import blocks
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import Cluster, Node, check, equal, free_ports, until
+from tools.testbed import Cluster, check, equal, free_ports, run, until
 from tools.testbed.packets import publish
 
 DAY = 86400
@@ -27,10 +26,9 @@ def recipe(beginning):
 
 
 def skald(place, command, fails=False):
-    done = subprocess.run([Node.program, *shlex.split(command)[1:]], cwd=place, timeout=60,
-                          capture_output=True, text=True, check=False)
-    equal(done.returncode != 0, fails, f"{command}: {done.stderr}")
-    return done.stdout + done.stderr
+    code, out, error = run(*shlex.split(command)[1:], cwd=place)
+    equal(code != 0, fails, f"{command}: {error}")
+    return out + error
 
 
 def losses(node, name):

@@ -1,7 +1,6 @@
 """A rolling update: SIGTERM with a grace, `rebalance`, and files that reach nodes one by one."""
 import contextlib
 import itertools
-import json
 import sys
 import time
 
@@ -32,7 +31,7 @@ def check_sigterm_is_paced(cluster, roamers):
 
 def check_rebalance(cluster, roamers):
     equal(roamers.counts()[2], 0, "clients of the node that was restarted")
-    done = json.loads(ctl(cluster.data(0), "--json", "rebalance", "--rate", "200"))
+    done = ask(cluster.data(0), "rebalance", "--rate", "200")
     roamers.wait()
     check(all(90 <= count <= 110 for count in roamers.counts()), roamers.counts())
     check(done["closed"] <= 120, f"with a Server Reference, each client moves once: {done}")
@@ -93,7 +92,7 @@ def test_a_stop_finishes_the_subscribes_that_meet_the_hand_over():
         device.close()
         other.client("device")
         equal(node.ended(30), 0, "exit code")
-        equal(json.loads(ctl(cluster.data(index - 1), "--json", "retained"))["messages"], [])
+        equal(ask(cluster.data(index - 1), "retained")["messages"], [])
 
 
 @slow
@@ -109,7 +108,7 @@ def test_a_rolling_update():
         cluster.start(2)
         cluster.wait_until_ready()
         cluster.wait()
-        equal([one["zone"] for one in json.loads(ctl(cluster.data(0), "--json", "nodes"))],
+        equal([one["zone"] for one in ask(cluster.data(0), "nodes")],
               ["a", "b", "c"])
         with Roamers(CLIENTS, cluster.public, first=cluster.public[2]) as roamers:
             check_sigterm_is_paced(cluster, roamers)

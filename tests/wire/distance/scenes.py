@@ -1,12 +1,11 @@
 """Loads and measurements that the tests of this folder share with tests/bench/distance.py."""
 import contextlib
 import socket
-import subprocess
 import threading
 import time
 
 from tests.wire.messages import take_one
-from tools.testbed import READY, Node, WireError, ask, check, elapse, equal, run, until
+from tools.testbed import READY, WireError, ask, check, elapse, equal, output, run, until
 from tools.testbed.network import Network
 from tools.testbed.packets import PINGREQ, PINGRESP, SESSION_EXPIRY, prop, publish
 from tools.testbed.sites import HostedCluster, LoneNode
@@ -141,7 +140,7 @@ def closed_links(cluster):
 
 def leader_zone(name):
     """The setting; empty for a release without it, which would refuse to start."""
-    keys = subprocess.check_output([Node.program, "node", "--print-config"], text=True)
+    keys = output("node", "--print-config")
     return {"cluster.leader_zone": name} if "leader_zone" in keys else {}
 
 

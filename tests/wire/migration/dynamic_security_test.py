@@ -5,7 +5,7 @@ import os
 import subprocess
 
 from tests.wire.harness import OWN, Skip, folder, have, main, memory
-from tools.testbed import Client, Node, Server, check, equal, free_ports
+from tools.testbed import Client, Node, Server, check, equal, free_ports, skald
 from tools.testbed.packets import connect, publish, subscribe, unsubscribe
 
 USERS = ("ann", "bob", "eve", "joe", "off", "bound", "writer")
@@ -108,8 +108,7 @@ def compare(setup, filters):
         check(before[None][1], "anonymous clients may subscribe")
         env = {"mqtt.allow_anonymous": "true", "auth.anonymous_role": "mosquitto-anonymous"}
         with Node(arguments=("--port", "0", "--data", data), env=env) as node:
-            done = subprocess.run([Node.program, "import", path, "--data", data], text=True,
-                                  capture_output=True, check=False)
+            done = skald("import", path, "--data", data)
             check("Imported: 8 users" in done.stderr, done.stderr)
             for name, wanted in before.items():
                 equal(rights(node.port, name, filters), wanted, name)

@@ -14,7 +14,7 @@ import time
 from tests.wire import harness
 from tests.wire.harness import OWN, folder, main, memory
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening
-from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, until
+from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, skald, until
 from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, suback, subscribe, user)
 
@@ -125,9 +125,8 @@ def use_mosquitto(site, retained, sessions, each):
 
 
 def convert_state(site, file="mosquitto.db"):
-    done = subprocess.run([Node.program, "import", site.path(file), "--config",
-                           site.path("skald.toml")], capture_output=True, text=True, check=False,
-                          timeout=PATIENCE * 20)
+    done = skald("import", site.path(file), "--config", site.path("skald.toml"),
+                 timeout=PATIENCE * 20)
     return done.returncode, done.stderr
 
 

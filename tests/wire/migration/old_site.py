@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from tests.wire.harness import have
-from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports
+from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, skald
 
 CONFIGURATIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "mosquitto")
 USERS = {"alice": "sesame", "sensor7": "geheim"}
@@ -51,8 +51,8 @@ class Site:
 
     def convert(self, *arguments, file="mosquitto.conf"):
         """The table, or the errors, of a successful or failed `skald import`."""
-        done = run(Node.program, "import", self.path(file), "-o", self.path("skald.toml"),
-                   "--data", self.path("data"), *arguments)
+        done = skald("import", self.path(file), "-o", self.path("skald.toml"),
+                     "--data", self.path("data"), *arguments)
         return done.returncode, done.stderr
 
     # -- clients

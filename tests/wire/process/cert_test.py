@@ -4,13 +4,11 @@ import ssl
 import subprocess
 
 from tests.wire.harness import OWN, folder, have, main
-from tools.testbed import Node, check, equal
+from tools.testbed import check, equal, run
 
 
 def cert(place, *arguments):
-    done = subprocess.run([Node.program, "cert", "--dir", place, *arguments], timeout=60,
-                          capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout, done.stderr
+    return run("cert", "--dir", place, *arguments)
 
 
 def read(*path):

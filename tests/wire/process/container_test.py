@@ -2,7 +2,6 @@
 import os
 import socket
 import ssl
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -10,7 +9,7 @@ from pathlib import Path
 from tests.wire.admin.monitored import hashed
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import Node, check, ctl, elapse, equal, until
+from tools.testbed import Node, check, commands, ctl, elapse, equal, until
 from tools.testbed.packets import connect
 
 
@@ -26,9 +25,7 @@ def project(place, files):
 
 
 def skald(*arguments, **variables):
-    own = {name: value for name, value in os.environ.items() if not name.startswith("SKALD_")}
-    return subprocess.run([Node.program, *arguments], env={**own, **variables}, timeout=60,
-                          capture_output=True, check=False)
+    return commands.skald(*arguments, env=variables, text=False)
 
 
 def shown_certificate(port):

@@ -2,13 +2,13 @@
 import json
 import os
 import re
-import subprocess
+import shlex
 
 from tests.wire.admin.devices import ids
 from tests.wire.auth.guarded import Guarded, user
 from tests.wire.harness import OWN, folder, main, slow, split_help
 from tests.wire.nodes import node
-from tools.testbed import PATIENCE, Node, ask, check, equal, free_ports
+from tools.testbed import ask, check, commands, equal, free_ports
 
 DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")
 
@@ -82,8 +82,7 @@ ALWAYS = {
 
 
 def skald(place, words, text="sesame\n"):
-    return subprocess.run(["sh", "-c", f'exec "$0" {words}', Node.program], cwd=place, input=text,
-                          text=True, capture_output=True, timeout=PATIENCE * 3, check=False)
+    return commands.skald(*shlex.split(words), cwd=place, stdin=text)
 
 
 def prepare(place):

@@ -1,11 +1,10 @@
 """The output of commands and the log repeat no secret, and no character that steers a terminal."""
-import json
 import os
 import signal
 
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Node, check, ctl, equal, run, until
+from tools.testbed import Node, ask, check, ctl, equal, run, until
 from tools.testbed.packets import publish, subscribe
 
 # Next line (C1), delete, and a mark for the direction of text.
@@ -63,7 +62,7 @@ def test_text_of_clients_is_escaped():
             client.next()
             client.send(publish(topic, CONTROLS.encode(), retain=True))
             client.send(publish("bytes", b"\x85", retain=True))
-            until(lambda: len(json.loads(ctl(data, "--json", "retained"))["messages"]) == 2,
+            until(lambda: len(ask(data, "retained")["messages"]) == 2,
                   "both retained messages")
             for command in (("retained",), ("clients",), ("client", name),
                             ("route", "b/" + CONTROLS)):
@@ -72,7 +71,7 @@ def test_text_of_clients_is_escaped():
                     equal(code, 0, error)
                     check(is_plain(out) and "\\u0085" in out, f"{before} {command}: {out!r}")
             check("\\x85" in ctl(data, "retained", "bytes"), "a byte that is not UTF-8")
-            equal(json.loads(ctl(data, "--json", "retained"))["messages"][0]["topic"], topic)
+            equal(ask(data, "retained")["messages"][0]["topic"], topic)
             check(is_plain(ctl(data, "disconnect", name)), "the answer to a command")
             node.wait_for_log("administrative action")
             equal([line for line in node.log if not is_plain(line)], [])

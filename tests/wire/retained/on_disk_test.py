@@ -1,12 +1,11 @@
 """Large retained payloads stay on disk, and reach everybody who asks for them."""
-import json
 import random
 import sys
 
 from tests.wire.harness import MB, OWN, folder, main, memory, slack, slow
 from tests.wire.messages import silent
 from tests.wire.retained.helpers import retain
-from tools.testbed import Node, check, ctl, equal, until
+from tools.testbed import Node, ask, check, equal, until
 from tools.testbed.packets import prop, puback, publish, subscribe
 
 
@@ -45,7 +44,7 @@ def test_each_kind_of_session_and_the_operator_get_them_also_after_a_start():
                 narrow.ask(subscribe(1, ("t/+", 1)))
                 expect_all(narrow, wanted)
                 expect_all(node.subscriber(("#", 1), version=4, name=name, clean=False), wanted)
-                page = json.loads(ctl(data, "--json", "retained", "--limit", "150"))
+                page = ask(data, "retained", "--limit", "150")
                 check(page["more"], "there are more")
                 equal([(one["topic"], one["bytes"], one["payload"]) for one in page["messages"]],
                       [(topic, len(payload), payload[:256].decode())

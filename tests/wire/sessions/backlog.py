@@ -1,9 +1,8 @@
 """Nodes whose queues and disks a case fills."""
-import json
 import os
 
 from tests.wire.messages import KEPT, leave, publish_many, subscribe_all
-from tools.testbed import LONG, Cluster, ctl, equal
+from tools.testbed import LONG, Cluster, ask, equal
 from tools.testbed.packets import prop, publish
 
 
@@ -18,7 +17,7 @@ class Site(Cluster):
         self.wait_until_ready()
 
     def ask(self, *words):
-        return json.loads(ctl(self.data(0), "--json", *words))
+        return ask(self.data(0), *words)
 
     def away(self, name, topic):
         client = self.back(name)

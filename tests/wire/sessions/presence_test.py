@@ -7,7 +7,7 @@ from tests.wire.admin.monitored import hashed
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import KEPT
 from tests.wire.nodes import node_with_settings
-from tools.testbed import Cluster, check, ctl, equal, until
+from tools.testbed import Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
 EVENTS, STATES = "$SYS/brokers/+/clients/#", "$SYS/brokers/cluster/state/"
@@ -86,7 +86,7 @@ def test_any_id_is_one_level():
 @OWN
 def test_the_state_ends_with_the_session():
     def kept():
-        return json.loads(ctl(broker.data, "--json", "retained", STATES + "d"))["messages"]
+        return ask(broker.data, "retained", STATES + "d")["messages"]
     with node_with_settings(ON) as broker:
         device = broker.client("d", properties=prop(SESSION_EXPIRY, 1))
         until(kept, "its state")

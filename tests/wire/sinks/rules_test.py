@@ -1,7 +1,6 @@
 """`select`, sinks of type mqtt and influxdb, and blocked sinks. Real stores: ./dev sinks."""
 import json
 import re
-import subprocess
 import sys
 
 from tests.mqtt.sink.real.cases import SOON, Sinking, arrived, numbers, send, sink_table
@@ -10,7 +9,7 @@ from tests.wire.admin.api_site import Site
 from tests.wire.auth.guarded import user as user_table
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.sinks.helpers import SERVERS, dead_letters, fresh
-from tools.testbed import Node, check, equal, until
+from tools.testbed import check, equal, skald, until
 from tools.testbed.packets import prop, puback, publish, user
 
 RULE = {"type": "mqtt", "url": None, "user": None, "password": None}
@@ -30,8 +29,7 @@ def take(subscriber, count):
 def test_a_wrong_statement_fails_the_check_and_a_reload():
     target, wrong = fresh(Http), "SELECT topic,\n  celsius FROM messages"
     table = sink_table(target, select=wrong)
-    done = subprocess.run([Node.program, "node", "--check", "--config", "/dev/stdin"], input=table,
-                          capture_output=True, text=True, check=False)
+    done = skald("node", "--check", "--config", "/dev/stdin", stdin=table)
     line = len(table.splitlines())
     words = f":{line}: [[sink]] select: line 2, column 3: no such column: celsius"
     check(done.returncode != 0 and words in done.stderr, done.stderr)
@@ -285,8 +283,8 @@ def test_check_and_route_say_that_rules_do_not_chain():
                         select="SELECT 'alarm' AS topic, payload FROM messages")
     with Sinking(target, more=second, **RULE,
                  select="SELECT 'warm/' || topic AS topic, payload FROM messages") as node:
-        done = subprocess.run([Node.program, "node", "--check", "--config", node.config.path],
-                              capture_output=True, text=True, check=True)
+        done = skald("node", "--check", "--config", node.config.path)
+        done.check_returncode()
         equal(re.findall(r"rows of the rule (\w+) .* of the rule (\w+)", done.stdout + done.stderr),
               [("out", "second")])
         check("a rule never gets" in node.ctl("route", "warm/in/a"), "route")

@@ -21,7 +21,7 @@ from tests.wire.auth.guarded import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.sinks.helpers import SERVERS, fresh, started
-from tools.testbed import Node, ask, check, elapse, equal, until
+from tools.testbed import Node, ask, check, elapse, equal, run, until
 from tools.testbed.packets import disconnect, prop, publish, subscribe, user
 from tools.testbed.relay import Relay
 
@@ -143,8 +143,8 @@ def test_each_new_sink_gets_the_first_message_after_its_reload():
 def test_check_warns_of_a_missing_secret_and_data_directory():
     table = ("[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n"
              "headers_file = 'missing'\n")
-    said = subprocess.run([Node.program, "node", "--check", "--config", "/dev/stdin"], input=table,
-                          capture_output=True, text=True, check=True).stderr
+    code, _, said = run("node", "--check", "--config", "/dev/stdin", stdin=table)
+    equal(code, 0, said)
     check("sink s: missing" in said and "sink s: without [node] data_dir" in said, said)
 
 

@@ -3,12 +3,11 @@ code 1 and a message that names the file and the choices. It changes nothing."""
 import os
 import shutil
 import signal
-import subprocess
 import sys
 
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import acked
-from tools.testbed import Node, check, ctl, equal
+from tools.testbed import Node, check, ctl, equal, skald
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import disconnect, publish, suback, subscribe
 
@@ -43,11 +42,7 @@ def starts(data):
 
 def refused(data, *words, choices="`skald salvage "):
     before = hashes_of(data)
-    settings = {k: v for k, v in os.environ.items() if not k.startswith("SKALD_")}
-    settings["SKALD_NODE__DATA_DIR"] = data
-    ended = subprocess.run([Node.program, "node", "--port", "0"], env=settings, text=True,
-                           stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, timeout=60,
-                           check=False)
+    ended = skald("node", "--port", "0", env={"SKALD_NODE__DATA_DIR": data})
     equal(ended.returncode, 1, f"exit code; it said {ended.stderr}")
     for word in (*words, choices):
         check(word in ended.stderr, f"{word!r} is not in {ended.stderr!r}")

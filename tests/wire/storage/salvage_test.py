@@ -2,7 +2,6 @@
 environment make a campaign of the random cases."""
 import collections
 import hashlib
-import json
 import os
 import pathlib
 import random
@@ -13,7 +12,7 @@ import sys
 from tests.wire.admin.problem_scenes import attempt
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.sessions.helpers import EXPIRY, session
-from tools.testbed import Node, check, ctl, equal, run
+from tools.testbed import Node, ask, check, ctl, equal, run
 from tools.testbed.damage import damage_any, files_of, flip, hashes_of, largest
 from tools.testbed.packets import PUBLISH, connect, puback, publish, subscribe
 
@@ -156,7 +155,7 @@ def test_an_earlier_user_of_a_client_id_gets_nothing_of_a_later_one():
     with folder() as scratch:
         data = scratch + "/data"
         with start(data) as node:
-            secret = json.loads(ctl(data, "--json", "user", "add", "bob"))["secrets"][0]["secret"]
+            secret = ask(data, "user", "add", "bob")["secrets"][0]["secret"]
             for name in ("device", "other"):
                 session(node, name, "news")
         with start(data) as node:

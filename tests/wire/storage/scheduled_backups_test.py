@@ -4,13 +4,12 @@ import os
 import pathlib
 import re
 import shutil
-import subprocess
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.storage.small_disk import SmallDisk
-from tools.testbed import Node, check, ctl, equal, until
+from tools.testbed import Node, check, ctl, equal, skald, until
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 
@@ -23,8 +22,7 @@ def files_in(place):
 
 
 def verify(*words):
-    return subprocess.run([Node.program, "ctl", "verify", *words], capture_output=True, text=True,
-                          check=False)
+    return skald("ctl", "verify", *words)
 
 
 def metric(site, name):

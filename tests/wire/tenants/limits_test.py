@@ -1,13 +1,12 @@
 """`skald ctl limits` and `limit`: operators see the limits of tenants, and change them on all
 nodes at once."""
-import json
 import os
 import sys
 
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.tenants.helpers import Lasting, comes_in
-from tools.testbed import READY, Cluster, check, ctl, equal, until
+from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
 
 MAXIMUM_QOS = 0x24  # property of CONNACK; absent: 2
@@ -16,7 +15,7 @@ TABLE = "[tenant.red]\nTotalConnections = 500\nMaximumQoS = 1\n"
 
 def limits(data, *tenant):
     """By name, of a tenant."""
-    found = json.loads(ctl(data, "--json", "limits", *tenant))
+    found = ask(data, "limits", *tenant)
     return {one["name"]: one for one in found["limits"]}
 
 

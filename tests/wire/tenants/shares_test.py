@@ -1,6 +1,5 @@
 """Tenants share the memory and disk of stored state, and a publish is refused first or not at all.
 The tenant `red` is greedy, and `blue` is modest."""
-import json
 import os
 import signal
 import sys
@@ -10,7 +9,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import KEPT, gets, leave, publish_many, subscribe_all
 from tests.wire.sessions.backlog import Site, disk_bytes
-from tools.testbed import LONG, check, ctl, elapse, equal, until
+from tools.testbed import LONG, ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import QUOTA, connect, prop, puback, publish, subscribe
 
 TEN = [b"%d" % number for number in range(10)]
@@ -53,7 +52,7 @@ class Tenants(Site):
 
     def expect_red_within(self, budget):
         def reported():
-            answer = json.loads(ctl(self.data(0), "--json", "usage", "--tenant", "red"))
+            answer = ask(self.data(0), "usage", "--tenant", "red")
             return [one["held"] for one in answer["tenants"] if one["budget"] == "stored_memory"]
         elapse(2)  # the report is made once a second, and an older one would prove nothing
         held = until(reported, "red's row in the report", LONG)
